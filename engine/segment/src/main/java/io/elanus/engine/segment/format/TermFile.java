@@ -14,7 +14,8 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /// The stored terms of a VARCHAR field that filters look for terms in: blocks of 4096 rows, in the
-/// sections of a file `f<field id>.terms` whose dimension is [PackedTerms#VERSION].
+/// sections of a file `f<field id>.terms` whose dimension is
+/// [io.elanus.engine.text.terms.PackedTerms#VERSION].
 ///
 /// | section | content |
 /// | --- | --- |

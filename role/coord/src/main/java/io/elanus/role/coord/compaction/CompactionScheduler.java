@@ -75,14 +75,14 @@ public final class CompactionScheduler {
   /// A queued or running plan.
   private static final class Task {
     final CompactionPlan plan;
-    final CompletionHook hook;
+    final CompletionHook completionHook;
     @Nullable NodeId node;
     Cancellation cancellation = new Cancellation();
     int memoryWaits;
 
-    Task(CompactionPlan plan, CompletionHook hook) {
+    Task(CompactionPlan plan, CompletionHook completionHook) {
       this.plan = plan;
-      this.hook = hook;
+      this.completionHook = completionHook;
     }
   }
 
@@ -440,7 +440,7 @@ public final class CompactionScheduler {
               if (written.isEmpty() && checkpoint != null) {
                 change.put(checkpoint.raisedTo(HybridTs.ZERO, plan.readTs()));
               }
-              task.hook.prepare(change, targets);
+              task.completionHook.prepare(change, targets);
               return true;
             }),
         outcome -> {
@@ -490,7 +490,7 @@ public final class CompactionScheduler {
             slots.release(node);
             loop.schedule(BACKOFF.delayAfterFailures(task.memoryWaits), () -> enqueue(task));
           } else {
-            task.hook.onFailed(error);
+            task.completionHook.onFailed(error);
             finish(task);
           }
         });

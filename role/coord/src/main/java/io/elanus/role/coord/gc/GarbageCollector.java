@@ -372,12 +372,12 @@ public final class GarbageCollector {
     return key.substring(0, slash + 1);
   }
 
-  private void removeOrphans(Set<String> found) {
+  private void removeOrphans(Set<String> listed) {
     Set<String> referenced = referencedPaths();
     long now = loop.nanoTime();
-    orphans.keySet().retainAll(found);
+    orphans.keySet().retainAll(listed);
     List<String> due = new ArrayList<>();
-    for (String directory : found) {
+    for (String directory : listed) {
       if (referenced.contains(directory)) {
         orphans.remove(directory);
         continue;

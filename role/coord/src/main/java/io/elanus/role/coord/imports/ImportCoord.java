@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
 /// Manages import and snapshot restore jobs. The ack callback of an Import message creates a job,
 /// which then runs to its end across any number of restarts.
 ///
-/// Call [#open] before starting the [io.elanus.role.coord.datacoord.DataCoord], so that garbage
-/// collection sees the data that jobs need.
+/// Call [#open] before starting the [DataCoord], so that garbage collection sees the data that jobs
+/// need.
 ///
 /// Thread-safe. The jobs are confined to the coordinator's data loop.
 public final class ImportCoord implements SubCoordinator, RestoreJobs {
@@ -74,20 +74,20 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private boolean started;
 
   public ImportCoord(
-      CoordinatorContext context, DataCoord segments, QueryCoord queryCoord, ImportConfig config) {
+      CoordinatorContext context, DataCoord dataCoord, QueryCoord queryCoord, ImportConfig config) {
     this.deps =
         new ImportDeps(
-            segments.loop(),
+            dataCoord.loop(),
             new ImportJobStore(context.store()),
             context.catalog(),
             context.tso(),
-            segments,
+            dataCoord,
             queryCoord,
             context.deps().nodes().dataNodes());
     this.config = config;
     this.retention = config.effectiveRetention(context.deps().config().broadcasts());
     this.slots = new DataNodeSlots(deps.loop(), deps.nodes());
-    segments.attach(new Holds());
+    dataCoord.attach(new Holds());
   }
 
   public ImportConfig config() {
@@ -202,7 +202,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public Supplier<CompletableFuture<Void>> begin(
       CollectionMeta collection, Restore restore, Txn.Builder txn) {
     SnapshotMeta exported = restore.exported();
-    List<List<String>> segments =
+    List<List<String>> dataCoord =
         (exported == null ? deps.catalog().snapshots(restore.source()) : List.of(exported))
             .stream()
                 .filter(snapshot -> snapshot.id() == restore.snapshotId())
@@ -215,7 +215,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 restore.jobId(),
                 new ImportStatus.Target(collection.id(), collection.name()),
                 Message.Import.HASHED,
-                segments,
+                dataCoord,
                 Map.of(),
                 deps.loop().wallMs(),
                 0),
@@ -237,10 +237,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (persistedJobs.contains(message.jobId())) {
       ImportJobStore.addEndRequest(message, txn::put);
     }
-    return new Effect(txn, () -> end(message));
+    return new Effect(txn, () -> applyEnd(message));
   }
 
-  private CompletableFuture<Void> end(Message.EndImport message) {
+  private CompletableFuture<Void> applyEnd(Message.EndImport message) {
     return deps.loop()
         .submit(() -> {
           ImportRun run = runs.get(message.jobId());

@@ -153,7 +153,7 @@ final class DelegatorSession {
   }
 
   /// Starts serving `view` on `target`. Runs `onAcked` if the call succeeds.
-  void watch(NodeId target, WatchShard request, DelegatorView view, Runnable onAcked) {
+  void watch(NodeId target, WatchShard request, PlannedView view, Runnable onAcked) {
     Invariant.check(!isWatched(), "cannot watch %s in state %s", vchannel, state);
     node = target;
     call(
@@ -172,7 +172,7 @@ final class DelegatorSession {
   }
 
   /// Replaces the view of a watched shard. Runs `onAcked` if the call succeeds.
-  void updateView(UpdateView request, DelegatorView view, Runnable onAcked) {
+  void updateView(UpdateView request, PlannedView view, Runnable onAcked) {
     NodeId leader = requireLeader();
     views = views.afterSending(view);
     call(

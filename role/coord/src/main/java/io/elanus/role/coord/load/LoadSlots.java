@@ -30,8 +30,8 @@ final class LoadSlots {
 
   void release(NodeId node) {
     inUse.computeIfPresent(node, (_, busy) -> busy == 1 ? null : busy - 1);
-    List<ShardLoad> woken = List.copyOf(waiting);
+    List<ShardLoad> waiters = List.copyOf(waiting);
     waiting.clear();
-    woken.forEach(ShardLoad::step);
+    waiters.forEach(ShardLoad::step);
   }
 }

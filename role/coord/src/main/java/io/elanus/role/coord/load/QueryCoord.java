@@ -71,12 +71,12 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   ///   reflect yet
   public QueryCoord(
       CoordinatorContext context,
-      DataCoord segments,
+      DataCoord dataCoord,
       ChannelOwners owners,
       ReplicaNodes replicaNodes,
       Predicate<CollectionId> isBeingAltered,
       LoadConfig config) {
-    this.loop = segments.loop();
+    this.loop = dataCoord.loop();
     this.catalog = context.catalog();
     this.tso = context.tso();
     this.config = config;
@@ -84,7 +84,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     this.loadContext =
         new LoadContext(
             catalog,
-            segments,
+            dataCoord,
             context.deps().nodes(),
             owners,
             replicaNodes,
@@ -92,7 +92,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
             config);
     SegmentListener listener = this::onSegmentsChanged;
     SegmentUsage usage = this::isUsed;
-    segments.attach(listener, usage);
+    dataCoord.attach(listener, usage);
   }
 
   @Override
@@ -158,7 +158,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   private void releaseStrays(NodeId node, VChannel vchannel, List<HeldSegment> copies) {
-    List<SegmentId> segments = copies.stream().map(HeldSegment::id).toList();
+    List<SegmentId> dataCoord = copies.stream().map(HeldSegment::id).toList();
     CollectionId id = copies.getFirst().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
     CollectionLoad load = loads.get(id);
@@ -169,13 +169,13 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
     ShardLoad shard = load == null ? null : load.shard(vchannel);
     if (shard != null) {
-      shard.releaseStrays(node, segments);
+      shard.releaseStrays(node, dataCoord);
     } else if (collection == null) {
       loop.call(
-          "release segments " + segments,
+          "release segments " + dataCoord,
           config.segmentTimeout(),
           context ->
-              loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segments)),
+              loadContext.queryNodes.node(node).release(context, new ReleaseSegments(dataCoord)),
           (CallOutcome<Done> _) -> {}); // The next inventory retries a failure.
     }
   }

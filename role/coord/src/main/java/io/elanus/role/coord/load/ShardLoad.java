@@ -87,7 +87,7 @@ final class ShardLoad {
   }
 
   /// Returns the last acknowledged view.
-  DelegatorView view() {
+  PlannedView view() {
     return session.views().acked();
   }
 
@@ -263,7 +263,7 @@ final class ShardLoad {
       session.deferWatch(e.getMessage()); // The collection was just dropped; its release follows.
       return;
     }
-    DelegatorView next =
+    PlannedView next =
         planner.initialView(
             target,
             load.meta().wholeCollection(),
@@ -279,7 +279,7 @@ final class ShardLoad {
 
   private void tryUpdateView(Target target) {
     ShardViewPlanner planner = planner();
-    DelegatorView next =
+    PlannedView next =
         planner.nextView(
             target,
             load.meta().wholeCollection(),
@@ -381,7 +381,7 @@ final class ShardLoad {
     context.loop.post(() -> context.dataCoord.onUsageChanged(load.id()));
   }
 
-  private LoadMeta loadOf(DelegatorView next) {
+  private LoadMeta loadOf(PlannedView next) {
     return load.meta().withPartitions(next.wholeCollection(), List.copyOf(next.partitions()));
   }
 

@@ -127,14 +127,14 @@ final class ShardViewPlanner {
   }
 
   /// Returns the view for a delegator that starts consuming the WAL at `checkpoint`.
-  DelegatorView initialView(
+  PlannedView initialView(
       Target target,
       boolean wholeCollection,
       List<IndexMeta> indexes,
       ChannelCheckpoint checkpoint) {
     TreeMap<SegmentId, SortedSet<NodeId>> segments = new TreeMap<>();
     target.segments().forEach(record -> segments.put(record.id(), availability.readyNodes(record)));
-    return new DelegatorView(
+    return new PlannedView(
         segments,
         nonLiveSegments(),
         target.partitions(),
@@ -148,7 +148,7 @@ final class ShardViewPlanner {
   ///
   /// @param waitingForImport imported segments that must not enter a view yet
   /// @param serviceTime the tick up to which the delegator is known to have consumed the WAL
-  DelegatorView nextView(
+  PlannedView nextView(
       Target target,
       boolean wholeCollection,
       List<IndexMeta> indexes,
@@ -184,7 +184,7 @@ final class ShardViewPlanner {
       }
     }
     boolean servesAll = wholeCollection && servable.containsAll(target.partitions());
-    return new DelegatorView(
+    return new PlannedView(
         next,
         replacedIn(next.keySet(), partition -> servesAll || servable.contains(partition)),
         servable,
@@ -275,7 +275,7 @@ final class ShardViewPlanner {
   }
 
   /// Returns the earliest timestamp at which a read of `next` finds all its rows.
-  HybridTs readableFrom(DelegatorView next) {
+  HybridTs readableFrom(PlannedView next) {
     HybridTs from = stored.readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored.record(id);
@@ -289,7 +289,7 @@ final class ShardViewPlanner {
   /// Returns the service time that the delegator must reach before it receives `next`. A compacted
   /// segment lacks the rows deleted up to some tick. A delegator that reads below that tick would
   /// miss the old version of an upserted row without seeing the new one.
-  HybridTs requiredServiceTime(DelegatorView next) {
+  HybridTs requiredServiceTime(PlannedView next) {
     HybridTs required = stored.readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored.record(id);

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param acked the last acknowledged view
 /// @param unacked the merge of all views sent since, or null if there are none
-record ShardViewState(DelegatorView acked, @Nullable DelegatorView unacked) {
-  static final ShardViewState EMPTY = of(DelegatorView.EMPTY);
+record ShardViewState(PlannedView acked, @Nullable PlannedView unacked) {
+  static final ShardViewState EMPTY = of(PlannedView.EMPTY);
 
-  static ShardViewState of(DelegatorView acked) {
+  static ShardViewState of(PlannedView acked) {
     return new ShardViewState(acked, null);
   }
 
-  ShardViewState afterSending(DelegatorView next) {
+  ShardViewState afterSending(PlannedView next) {
     return new ShardViewState(acked, unacked == null ? next : next.mergedWith(unacked));
   }
 

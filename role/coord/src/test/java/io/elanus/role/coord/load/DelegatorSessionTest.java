@@ -78,18 +78,18 @@ class DelegatorSessionTest {
     session.watch(
         STREAMING,
         new WatchShard(fixture.recovery(), LOAD, List.of(), nextView()),
-        DelegatorView.EMPTY,
+        PlannedView.EMPTY,
         () -> {});
     fixture.threads.pump();
   }
 
   private void updateView() {
     session.updateView(
-        new UpdateView(V0, LOAD, List.of(), nextView()), DelegatorView.EMPTY, () -> {});
+        new UpdateView(V0, LOAD, List.of(), nextView()), PlannedView.EMPTY, () -> {});
     fixture.threads.pump();
   }
 
   private QueryView nextView() {
-    return DelegatorView.EMPTY.toQueryView(++version, HybridTs.ZERO);
+    return PlannedView.EMPTY.toQueryView(++version, HybridTs.ZERO);
   }
 }

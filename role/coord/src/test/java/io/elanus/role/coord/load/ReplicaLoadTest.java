@@ -23,15 +23,15 @@ class ReplicaLoadTest {
   private final DataCoordFixture fixture = new DataCoordFixture(2);
 
   private Map<Long, List<Long>> nodesBySegment() {
-    TreeMap<Long, List<Long>> nodes = new TreeMap<>();
+    TreeMap<Long, List<Long>> bySegment = new TreeMap<>();
     fixture
         .servedView()
         .segments()
         .forEach(copy ->
-            nodes
+            bySegment
                 .computeIfAbsent(copy.segment().value(), _ -> new ArrayList<>())
                 .add(copy.node().value()));
-    return nodes;
+    return bySegment;
   }
 
   @Test

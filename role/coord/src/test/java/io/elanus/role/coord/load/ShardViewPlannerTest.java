@@ -116,7 +116,7 @@ class ShardViewPlannerTest {
     return planner().target(new TreeSet<>(Set.of(P1)), false);
   }
 
-  private DelegatorView nextView() {
+  private PlannedView nextView() {
     return planner().nextView(target(), true, List.of(), Set.of(), HybridTs.ZERO);
   }
 }

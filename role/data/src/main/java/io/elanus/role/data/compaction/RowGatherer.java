@@ -81,9 +81,9 @@ final class RowGatherer {
     MemorySegment data = workspace.allocate(Math.max(1, unit * units));
     byte[] bits = new byte[(positions.length + 7) / 8];
     int i = 0;
-    for (int s = 0; s < columns.size(); s++) {
-      Column column = columns.get(s);
-      for (int stored : sources.get(s).rows()) {
+    for (int source = 0; source < columns.size(); source++) {
+      Column column = columns.get(source);
+      for (int stored : sources.get(source).rows()) {
         int row = rowIn(column, stored);
         workspace.check();
         int position = positions[i++];
@@ -111,10 +111,10 @@ final class RowGatherer {
   private static int[] starts(List<Column> columns, List<LiveRows> sources, int[] positions) {
     int[] starts = new int[positions.length + 1];
     int i = 0;
-    for (int s = 0; s < columns.size(); s++) {
-      Column column = columns.get(s);
+    for (int source = 0; source < columns.size(); source++) {
+      Column column = columns.get(source);
       boolean isVariable = column.offsets() != null;
-      for (int stored : sources.get(s).rows()) {
+      for (int stored : sources.get(source).rows()) {
         int row = rowIn(column, stored);
         starts[positions[i++] + 1] =
             isVariable ? column.lengthBytesAt(row) : column.isNull(row) ? 0 : 1;

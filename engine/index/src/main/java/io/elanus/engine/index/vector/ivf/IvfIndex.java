@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// gets its rows; when the filter leaves fewer rows than `nprobe` lists hold, it is scanned
 /// exactly. A range search goes on until two lists in a row gave nothing.
 ///
-/// Lists may hold codes instead of vectors ([QuantizedVectors]). Those rank the rows, and the
-/// stored vectors score as many as the search refines; a range search reads the vectors.
+/// Lists may hold codes instead of vectors
+/// ([io.elanus.engine.index.vector.dense.QuantizedVectors]). Those rank the rows, and the stored
+/// vectors score as many as the search refines; a range search reads the vectors.
 ///
 /// Several queries at once read a list of vectors once for all that probe it.
 ///

@@ -1,17 +1,16 @@
-package io.elanus.role.coord.segment;
+package io.elanus.role.coord.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.fixture.DataCoordFixture;
-import io.elanus.role.coord.task.DataNodeSlots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class NodeSlotsTest {
+class DataNodeSlotsTest {
   /// As those of jobs that failed with all their files still waiting.
   @Test
   void synchronousTasksDoNotOverflowStack() {

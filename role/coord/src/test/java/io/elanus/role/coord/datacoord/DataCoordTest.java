@@ -1,4 +1,4 @@
-package io.elanus.role.coord.segment;
+package io.elanus.role.coord.datacoord;
 
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
 import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
@@ -19,6 +19,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;

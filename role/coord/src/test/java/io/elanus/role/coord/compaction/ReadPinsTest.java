@@ -1,4 +1,4 @@
-package io.elanus.role.coord.segment;
+package io.elanus.role.coord.compaction;
 
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
 import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
@@ -6,7 +6,6 @@ import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.compaction.ReadPins;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 /// segments.
 ///
 /// Immutable.
-record DelegatorView(
+record PlannedView(
     SortedMap<SegmentId, SortedSet<NodeId>> segments,
     SortedSet<SegmentId> replaced,
     SortedSet<PartitionId> partitions,
@@ -29,8 +29,8 @@ record DelegatorView(
     List<IndexMeta> indexes,
     HybridTs deltaTick,
     HybridTs truncatedTo) {
-  static final DelegatorView EMPTY =
-      new DelegatorView(
+  static final PlannedView EMPTY =
+      new PlannedView(
           new TreeMap<>(),
           new TreeSet<>(),
           new TreeSet<>(),
@@ -39,7 +39,7 @@ record DelegatorView(
           HybridTs.ZERO,
           HybridTs.ZERO);
 
-  DelegatorView {
+  PlannedView {
     segments = Collections.unmodifiableSortedMap(new TreeMap<>(segments));
     replaced = Collections.unmodifiableSortedSet(new TreeSet<>(replaced));
     partitions = Collections.unmodifiableSortedSet(new TreeSet<>(partitions));
@@ -51,7 +51,7 @@ record DelegatorView(
   }
 
   /// Whether a delegator that has `other` serves what this one asks for; the delta tick aside.
-  boolean isSatisfiedBy(DelegatorView other) {
+  boolean isSatisfiedBy(PlannedView other) {
     return segments.equals(other.segments)
         && other.replaced.containsAll(replaced)
         && partitions.equals(other.partitions)
@@ -68,12 +68,12 @@ record DelegatorView(
 
   /// This view with what `earlier`, which was not answered, named besides; partitions are those of
   /// both.
-  DelegatorView mergedWith(DelegatorView earlier) {
+  PlannedView mergedWith(PlannedView earlier) {
     TreeMap<SegmentId, SortedSet<NodeId>> both = new TreeMap<>(earlier.segments);
     both.putAll(segments);
     SortedSet<PartitionId> common = new TreeSet<>(partitions);
     common.removeIf(partition -> !earlier.serves(partition));
-    return new DelegatorView(
+    return new PlannedView(
         both,
         replaced,
         common,

@@ -1,4 +1,4 @@
-package io.elanus.role.coord.segment;
+package io.elanus.role.coord.compaction;
 
 import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.compaction.CompactionPlanner;
+import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.TestCollectionSegments;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
@@ -18,8 +20,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Tests the cost of planning. [io.elanus.role.coord.compaction.CompactionTest] covers the
-/// resulting plans.
+/// Tests the cost of planning. [CompactionTest] covers the resulting plans.
 class CompactionPlannerTest {
   private static final int FULL = 900_000;
 
