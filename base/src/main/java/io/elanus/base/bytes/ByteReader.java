@@ -71,10 +71,6 @@ public final class ByteReader {
     return value;
   }
 
-  public double f64() {
-    return Double.longBitsToDouble(i64());
-  }
-
   public long varint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {

@@ -38,10 +38,6 @@ public final class ByteWriter {
     return bytes;
   }
 
-  public void clear() {
-    size = 0;
-  }
-
   private void ensureCapacity(int additionalBytes) {
     int required = Math.addExact(size, additionalBytes);
     if (required > bytes.length) {
@@ -69,10 +65,6 @@ public final class ByteWriter {
     LONG.set(bytes, size, value);
     size += 8;
     return this;
-  }
-
-  public ByteWriter f64(double value) {
-    return i64(Double.doubleToRawLongBits(value));
   }
 
   /// Unsigned LEB128, 1 to 10 bytes.
@@ -123,10 +115,5 @@ public final class ByteWriter {
       size += pad;
     }
     return this;
-  }
-
-  /// Overwrites four bytes at `offset`, which must be written already.
-  public void patchI32(int offset, int value) {
-    INT.set(bytes, offset, value);
   }
 }

@@ -69,10 +69,6 @@ public final class ColumnBuilder {
     return bytes;
   }
 
-  public int rows() {
-    return rows;
-  }
-
   /// Bytes of the rows added so far, but for the marks of null ones.
   public long sizeBytes() {
     return size + (width == 0 ? 4L * (rows + 1) : 0);

@@ -36,10 +36,6 @@ public final class Settings {
     return values.get(key);
   }
 
-  public Map<String, String> asMap() {
-    return Collections.unmodifiableMap(values);
-  }
-
   /// The settings whose keys begin with `prefix`, without it.
   public Map<String, String> withPrefixRemoved(String prefix) {
     TreeMap<String, String> found = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);

@@ -37,11 +37,6 @@ final class SystemWorkPool implements WorkPool {
   }
 
   @Override
-  public int queued() {
-    return pool.getQueue().size();
-  }
-
-  @Override
   public void execute(Runnable task) {
     pool.execute(() -> MailboxLoop.runReporting(name, task, faults));
   }

@@ -10,9 +10,6 @@ public interface WorkPool extends Executor, AutoCloseable {
 
   int threads();
 
-  /// Tasks waiting for a thread.
-  int queued();
-
   /// Refuses new tasks, drops waiting ones and interrupts running ones, for work that may be lost.
   /// Idempotent; [#close()] has still to be called.
   void cancel();

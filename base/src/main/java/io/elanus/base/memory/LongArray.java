@@ -16,10 +16,6 @@ public record LongArray(MemorySegment memory) {
     return new LongArray(workspace.allocate(8L * length));
   }
 
-  public int length() {
-    return (int) (memory.byteSize() / 8);
-  }
-
   public long get(int index) {
     return memory.get(ELEMENT, 8L * index);
   }

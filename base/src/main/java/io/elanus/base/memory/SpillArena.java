@@ -77,11 +77,6 @@ public final class SpillArena implements Arena {
     return reservation.bytes();
   }
 
-  /// Returns the total size of this arena's temporary files.
-  public synchronized long spilledBytes() {
-    return spilledBytes;
-  }
-
   @Override
   public MemorySegment.Scope scope() {
     return lifetime.scope();

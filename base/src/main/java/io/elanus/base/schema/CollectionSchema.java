@@ -20,7 +20,6 @@ public record CollectionSchema(
     List<FunctionSchema> functions,
     @Nullable FieldId lastDropped) {
 
-  public static final FieldId ROW_ID = new FieldId(0);
   public static final FieldId TIMESTAMP = new FieldId(1);
   public static final long FIRST_USER_FIELD_ID = 100;
 

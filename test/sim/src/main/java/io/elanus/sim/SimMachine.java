@@ -271,11 +271,6 @@ final class SimMachine implements Threads {
     }
 
     @Override
-    public int queued() {
-      return tasks.size();
-    }
-
-    @Override
     public void cancel() {
       closed = true;
       tasks.clear();

@@ -91,8 +91,7 @@ public final class TestThreads implements Threads {
       return parallelism;
     }
 
-    @Override
-    public int queued() {
+    int queued() {
       synchronized (TestThreads.this) {
         return queue.size();
       }

@@ -29,11 +29,6 @@ public sealed interface ReadRequest {
 
   String filter();
 
-  /// The same with at most so many bytes of outputs; as it is when it has none.
-  default ReadRequest withOutputLimit(long outputBytes) {
-    return this;
-  }
-
   /// What is read: a shard, the partitions (empty = all loaded ones), and whether growing segments
   /// are left out.
   record Scope(
@@ -97,7 +92,6 @@ public sealed interface ReadRequest {
           scope, guarantee, newFilter, target, outputs, grouping, boosting, outputLimit);
     }
 
-    @Override
     public Search withOutputLimit(long outputBytes) {
       OutputLimit limit = new OutputLimit("search", outputBytes);
       return new Search(scope, guarantee, filter, target, outputs, grouping, boosting, limit);
@@ -166,7 +160,6 @@ public sealed interface ReadRequest {
       return Objects.requireNonNull(outputLimit);
     }
 
-    @Override
     public Query withOutputLimit(long outputBytes) {
       OutputLimit outputLimit = new OutputLimit("query", outputBytes);
       return new Query(scope, guarantee, filter, outputs, limit, outputLimit);
