@@ -13,7 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Bounded waits and backoff.
+/// Helpers for timeouts and timers on an event loop.
 ///
 /// Thread-safe: stateless.
 public final class Waits {
@@ -21,8 +21,9 @@ public final class Waits {
 
   private Waits() {}
 
-  /// Where timers hand their tasks over: `loop`, or nowhere once it is closed. A timer that
-  /// outlives its owner by a moment is no fault; a full mailbox is, and refuses the task.
+  /// Returns an executor for timer tasks that submits to `loop` and discards them once it is
+  /// closed, since a timer may fire just after its owner stops. A full queue still rejects the
+  /// task.
   public static Executor unlessClosed(Loop loop) {
     return task -> {
       try {
@@ -31,13 +32,15 @@ public final class Waits {
         if (!loop.isClosed()) {
           throw e;
         }
-        log.debug("timer of {} came after its end", loop.name(), e);
+        log.debug("discarded a task for the closed event loop {}", loop.name(), e);
       }
     };
   }
 
-  /// A future that ends as `work` does, or with error 10001 at the deadline. `work` itself goes on.
-  /// The time-out completes on `executor`.
+  /// Returns a future that mirrors `work` but fails with DEADLINE_EXCEEDED at the deadline. `work`
+  /// is not cancelled.
+  ///
+  /// @param executor completes the future on timeout
   public static <T> CompletableFuture<T> until(
       Deadline deadline, Threads threads, Executor executor, CompletableFuture<T> work) {
     if (deadline.isNone() || work.isDone()) {

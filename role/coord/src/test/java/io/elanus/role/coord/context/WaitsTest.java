@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
+/// Tests which rejections the timer executor suppresses.
 class WaitsTest {
   private final Loop loop = new TestThreads().loop("narrow", 1);
   private final Executor executor = Waits.unlessClosed(loop);
