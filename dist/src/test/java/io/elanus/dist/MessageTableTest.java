@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /// docs/internals/broadcast.md shows the table of messages as the code has it.
 class MessageTableTest {
   @Test
-  void pageShowsEveryMessageAsItsEntrySays() throws IOException {
+  void documentedTableMatchesMessageTypes() throws IOException {
     Path page = Path.of("..").toAbsolutePath().normalize().resolve("docs/internals/broadcast.md");
     String table =
         "| message | number, version | locks on the WAL | targets | acknowledged by | resource keys | replicated |\n"

@@ -9,7 +9,7 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.Leadership;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -48,7 +48,7 @@ public final class LeaderElection implements Leadership, AutoCloseable {
   public LeaderElection(MetaStore meta, Threads threads, Loop loop, NodeId self, Duration ttl) {
     this.meta = meta;
     this.threads = threads;
-    this.executor = Waits.unlessClosed(loop);
+    this.executor = LoopTimeouts.unlessClosed(loop);
     this.self = self;
     this.ttl = ttl;
     this.watcher =

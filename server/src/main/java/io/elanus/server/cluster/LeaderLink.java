@@ -9,7 +9,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeLinks;
 import java.lang.reflect.InvocationTargetException;
@@ -72,8 +72,8 @@ public final class LeaderLink implements AutoCloseable {
 
   /// Returns a client that follows leader changes.
   ///
-  /// @param service an interface of `wire.service` whose methods take a
-  ///   [io.elanus.wire.service.CallContext] and a request and return a future
+  /// @param service an interface of `wire.service` whose methods take a [CallContext] and a request
+  ///   and return a future
   public <S> S client(Class<S> service) {
     NodeLinks<S> links = members.links(Role.COORDINATOR, service);
     Object client =
@@ -105,10 +105,10 @@ public final class LeaderLink implements AutoCloseable {
     CompletableFuture<NodeId> currentLeader = leader;
     if (!currentLeader.isDone()) {
       currentLeader =
-          Waits.until(
+          LoopTimeouts.withDeadline(
                   context.deadline().earlier(waitDeadline),
                   threads,
-                  Waits.unlessClosed(loop),
+                  LoopTimeouts.unlessClosed(loop),
                   currentLeader)
               .exceptionallyCompose(failure ->
                   CompletableFuture.failedFuture(
@@ -148,7 +148,9 @@ public final class LeaderLink implements AutoCloseable {
 
   private CompletableFuture<Boolean> retryDelay() {
     CompletableFuture<Boolean> passed = new CompletableFuture<>();
-    threads.timers().after(RETRY_DELAY, Waits.unlessClosed(loop), () -> passed.complete(true));
+    threads
+        .timers()
+        .after(RETRY_DELAY, LoopTimeouts.unlessClosed(loop), () -> passed.complete(true));
     return passed;
   }
 

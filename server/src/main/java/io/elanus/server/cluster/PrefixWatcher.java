@@ -10,7 +10,7 @@ import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Watch;
 import io.elanus.engine.storage.meta.WatchEvent;
 import io.elanus.engine.storage.meta.WatchListener;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +75,7 @@ final class PrefixWatcher implements AutoCloseable {
     }
     Subscription subscription = new Subscription();
     current = subscription;
-    meta.watch(prefix, Waits.unlessClosed(loop), subscription)
+    meta.watch(prefix, LoopTimeouts.unlessClosed(loop), subscription)
         .thenCompose(watch -> {
           subscription.watch = watch;
           return meta.range(KeyRange.prefix(prefix));
@@ -90,7 +90,7 @@ final class PrefixWatcher implements AutoCloseable {
                 resubscribe(failure);
               }
             },
-            Waits.unlessClosed(loop));
+            LoopTimeouts.unlessClosed(loop));
   }
 
   private void onSnapshot(Subscription subscription, RangeResult snapshot) {
@@ -155,7 +155,7 @@ final class PrefixWatcher implements AutoCloseable {
     current = new Subscription();
     log.atDebug().addKeyValue("prefix", prefix).setCause(cause).log("re-establishing the watch");
     Duration pause = BACKOFF.delay(attempts++);
-    threads.timers().after(pause, Waits.unlessClosed(loop), this::subscribe);
+    threads.timers().after(pause, LoopTimeouts.unlessClosed(loop), this::subscribe);
   }
 
   private void apply(WatchEvent event) {

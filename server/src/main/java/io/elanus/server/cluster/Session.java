@@ -8,7 +8,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.codec.WireJson;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -75,7 +75,7 @@ public final class Session implements AutoCloseable {
   /// @param ttl time after the last keepalive at which the session expires
   public static CompletableFuture<Session> open(
       MetaStore meta, Threads threads, Loop loop, Member member, Duration ttl) {
-    Executor executor = Waits.unlessClosed(loop);
+    Executor executor = LoopTimeouts.unlessClosed(loop);
     return LeaseKeeper.grant(meta, threads, executor, ttl)
         .thenCompose(lease ->
             meta.txn(

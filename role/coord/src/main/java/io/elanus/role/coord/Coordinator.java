@@ -16,7 +16,7 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.ddl.RootCoord;
 import io.elanus.role.coord.imports.ImportConfig;
@@ -245,7 +245,8 @@ public final class Coordinator implements AutoCloseable {
     try {
       CompletableFuture<ShardStatus> status =
           deps.nodes().delegators().node(owner).status(context, new FindShardStatus(vchannel));
-      return Waits.until(context.deadline(), deps.runtime().threads(), Runnable::run, status)
+      return LoopTimeouts.withDeadline(
+              context.deadline(), deps.runtime().threads(), Runnable::run, status)
           .handle((response, _) -> Optional.ofNullable(response));
     } catch (DbException e) {
       return CompletableFuture.completedFuture(Optional.empty()); // The node left the cluster.

@@ -11,7 +11,8 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Confined to the caller, who opens the segment; closed by any thread.
 public interface SegmentMemory extends AutoCloseable {
-  /// All bytes of a file, read-only, valid until this is closed. Errors as of [ObjectStore#map].
+  /// All bytes of a file, read-only, valid until this is closed. Errors as of
+  /// [io.elanus.engine.storage.object.ObjectStore#map].
   MemorySegment open(StoredFile file);
 
   /// Returns the budget for the segment's deletes, terms and computed fields.

@@ -13,7 +13,8 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// One field of one chunk, off-heap, in the layout of [Column] with room behind the last row.
+/// One field of one chunk, off-heap, in the layout of [io.elanus.base.column.Column] with room
+/// behind the last row.
 ///
 /// Thread-safe: one writer appends; readers use rows that were published after their append. Where
 /// a buffer is replaced by a larger one, the old one stays readable until the arena is closed.
@@ -120,7 +121,7 @@ public final class GrowingColumn {
     }
   }
 
-  /// Keeps how many vectors lie before every 64th row, see [VectorOrdinals].
+  /// Keeps how many vectors lie before every 64th row, see [io.elanus.base.column.VectorOrdinals].
   private void updateRankTable(
       MemorySegment before, Column source, int from, int count, int targetRow) {
     int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));

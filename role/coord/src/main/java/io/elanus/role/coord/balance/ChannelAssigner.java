@@ -16,7 +16,7 @@ import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
@@ -157,7 +157,7 @@ public final class ChannelAssigner implements AutoCloseable {
               runtime
                   .threads()
                   .timers()
-                  .every(CHECK_INTERVAL, Waits.unlessClosed(loop), this::checkNodes);
+                  .every(CHECK_INTERVAL, LoopTimeouts.unlessClosed(loop), this::checkNodes);
           adoptServedChannels();
         },
         loop);
@@ -179,7 +179,7 @@ public final class ChannelAssigner implements AutoCloseable {
               }
               assign(unassigned);
             },
-            Waits.unlessClosed(loop));
+            LoopTimeouts.unlessClosed(loop));
   }
 
   /// Returns the channels that each node serves, omitting nodes that do not respond in time.
@@ -196,7 +196,8 @@ public final class ChannelAssigner implements AutoCloseable {
         continue; // The node left after the list was read.
       }
       polls.add(
-          Waits.until(deadline, runtime.threads(), Waits.unlessClosed(loop), response)
+          LoopTimeouts.withDeadline(
+                  deadline, runtime.threads(), LoopTimeouts.unlessClosed(loop), response)
               .handle(
                   (open, failure) -> failure == null ? served.put(node, open.channels()) : null));
     }
@@ -338,7 +339,7 @@ public final class ChannelAssigner implements AutoCloseable {
     } catch (RuntimeException e) {
       opened = CompletableFuture.failedFuture(e);
     }
-    Waits.until(deadline, runtime.threads(), Waits.unlessClosed(loop), opened)
+    LoopTimeouts.withDeadline(deadline, runtime.threads(), LoopTimeouts.unlessClosed(loop), opened)
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure == null) {
@@ -419,7 +420,7 @@ public final class ChannelAssigner implements AutoCloseable {
               });
               reassign(lost);
             },
-            Waits.unlessClosed(loop));
+            LoopTimeouts.unlessClosed(loop));
   }
 
   private void reassign(List<Channel> lost) {
@@ -439,7 +440,7 @@ public final class ChannelAssigner implements AutoCloseable {
   }
 
   private void schedule(Duration delay, Runnable step) {
-    runtime.threads().timers().after(delay, Waits.unlessClosed(loop), step);
+    runtime.threads().timers().after(delay, LoopTimeouts.unlessClosed(loop), step);
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendReply;
@@ -96,7 +96,11 @@ final class AppendScheduler {
         continue;
       }
       outstanding[0]++;
-      Waits.until(deadline, deps.threads(), Waits.unlessClosed(loop), append(context, task, copy))
+      LoopTimeouts.withDeadline(
+              deadline,
+              deps.threads(),
+              LoopTimeouts.unlessClosed(loop),
+              append(context, task, copy))
           .whenCompleteAsync(
               (reply, failure) -> {
                 recordResponse(task, copy, reply, failure);
@@ -161,6 +165,6 @@ final class AppendScheduler {
           .setCause(task.lastError)
           .log("failed to append broadcast to all targets, retrying");
     }
-    deps.threads().timers().after(delay, Waits.unlessClosed(loop), () -> submit(task));
+    deps.threads().timers().after(delay, LoopTimeouts.unlessClosed(loop), () -> submit(task));
   }
 }

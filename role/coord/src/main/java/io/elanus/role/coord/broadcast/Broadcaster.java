@@ -13,7 +13,7 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ResourceKey;
@@ -280,7 +280,7 @@ public final class Broadcaster implements AutoCloseable {
           .timers()
           .after(
               BACKOFF.jitteredDelay(attempt, deps.rng()),
-              Waits.unlessClosed(loop),
+              LoopTimeouts.unlessClosed(loop),
               () -> persist(task, encoded, attempt + 1));
     }
   }
@@ -424,8 +424,7 @@ public final class Broadcaster implements AutoCloseable {
     loop.close();
   }
 
-  /// Only stops working: the process learns of the lost term through
-  /// [io.elanus.role.coord.context.FencedStore#lost].
+  /// Only stops working: the process learns of the lost term through [FencedStore#lost].
   private void onDeposed() {
     if (!stopped) {
       stop();
@@ -462,7 +461,8 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private <T> CompletableFuture<T> withDeadline(Deadline deadline, CompletableFuture<T> future) {
-    return Waits.until(deadline, deps.threads(), Waits.unlessClosed(loop), future);
+    return LoopTimeouts.withDeadline(
+        deadline, deps.threads(), LoopTimeouts.unlessClosed(loop), future);
   }
 
   private static <T> void forward(CompletableFuture<T> source, CompletableFuture<T> target) {

@@ -5,7 +5,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.message.ResourceKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,6 +196,6 @@ final class CallbackScheduler {
           .setCause(cause)
           .log("ack callback failed, retrying");
     }
-    deps.threads().timers().after(delay, Waits.unlessClosed(loop), retry);
+    deps.threads().timers().after(delay, LoopTimeouts.unlessClosed(loop), retry);
   }
 }

@@ -8,7 +8,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
 import java.util.LinkedHashSet;
@@ -91,7 +91,7 @@ final class LockAcquirer {
               .timers()
               .after(
                   context.deadline().remaining(threads.clock()),
-                  Waits.unlessClosed(loop),
+                  LoopTimeouts.unlessClosed(loop),
                   () -> onTimeout(waiter, request));
     }
     return waiter.result;

@@ -5,7 +5,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -82,7 +82,10 @@ final class TombstoneKeeper {
     timer =
         deps.threads()
             .timers()
-            .every(config.tombstoneCheckInterval(), Waits.unlessClosed(loop), this::evictExpired);
+            .every(
+                config.tombstoneCheckInterval(),
+                LoopTimeouts.unlessClosed(loop),
+                this::evictExpired);
   }
 
   void stop() {

@@ -6,7 +6,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.ProxyCacheService;
@@ -44,7 +44,7 @@ public final class ProxyInvalidator {
   public ProxyInvalidator(NodeLinks<ProxyCacheService> proxies, Threads threads, Loop loop) {
     this.proxies = proxies;
     this.threads = threads;
-    this.timeouts = Waits.unlessClosed(loop);
+    this.timeouts = LoopTimeouts.unlessClosed(loop);
   }
 
   /// Invalidates a collection or a database. Completes when every live proxy has confirmed; never
@@ -90,7 +90,7 @@ public final class ProxyInvalidator {
     CallContext context = new CallContext(deadline, "invalidate-" + round.request().collectionId());
     CompletableFuture<Void> all =
         proxies.refresh().thenCompose(_ -> sendToUnconfirmed(context, round));
-    Waits.until(deadline, threads, timeouts, all)
+    LoopTimeouts.withDeadline(deadline, threads, timeouts, all)
         .whenComplete((_, failure) -> {
           if (failure == null) {
             round.done().complete(null);

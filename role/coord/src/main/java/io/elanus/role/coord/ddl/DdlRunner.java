@@ -10,7 +10,7 @@ import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.catalog.Catalog;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
@@ -79,8 +79,8 @@ final class DdlRunner {
     Ddl ddl = new Ddl(context, request, locks, idempotency, check);
     CompletableFuture<DdlReply> reply =
         run(ddl, 0).exceptionallyCompose(DdlRunner::translateFailure);
-    return Waits.until(
-        context.deadline(), threads, Waits.unlessClosed(broadcaster.executor()), reply);
+    return LoopTimeouts.withDeadline(
+        context.deadline(), threads, LoopTimeouts.unlessClosed(broadcaster.executor()), reply);
   }
 
   /// Runs the most common kind of operation: one that locks a single collection and scopes its

@@ -8,7 +8,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -147,7 +147,7 @@ final class PersistedBound {
           .addKeyValue("key", key)
           .setCause(cause)
           .log("failed to persist allocation bound, retrying");
-      threads.timers().after(BACKOFF.delay(attempt), Waits.unlessClosed(loop), this::write);
+      threads.timers().after(BACKOFF.delay(attempt), LoopTimeouts.unlessClosed(loop), this::write);
     }
   }
 }

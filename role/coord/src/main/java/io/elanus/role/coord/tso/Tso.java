@@ -9,7 +9,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
-import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -111,7 +111,8 @@ public final class Tso implements TsoService, AutoCloseable {
           refreshTimer =
               threads
                   .timers()
-                  .every(REFRESH_INTERVAL, Waits.unlessClosed(loop), this::extendWindowIfLow);
+                  .every(
+                      REFRESH_INTERVAL, LoopTimeouts.unlessClosed(loop), this::extendWindowIfLow);
         });
   }
 
@@ -187,7 +188,8 @@ public final class Tso implements TsoService, AutoCloseable {
       CallContext context, AllocTimestamp request, long needed) {
     CompletableFuture<TimestampRange> granted =
         window.extend(needed).thenComposeAsync(_ -> allocTimestamp(context, request), loop);
-    return Waits.until(context.deadline(), threads, Waits.unlessClosed(loop), granted);
+    return LoopTimeouts.withDeadline(
+        context.deadline(), threads, LoopTimeouts.unlessClosed(loop), granted);
   }
 
   private static DbException deposedOwner(ChannelTerm owner) {
@@ -219,7 +221,8 @@ public final class Tso implements TsoService, AutoCloseable {
     }
     CompletableFuture<IdRange> ids =
         idRange.extend(-first).thenComposeAsync(_ -> allocId(context, request), loop);
-    return Waits.until(context.deadline(), threads, Waits.unlessClosed(loop), ids);
+    return LoopTimeouts.withDeadline(
+        context.deadline(), threads, LoopTimeouts.unlessClosed(loop), ids);
   }
 
   /// Advances the next id to the current hybrid timestamp before data of another cluster is

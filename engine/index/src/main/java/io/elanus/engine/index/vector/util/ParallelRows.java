@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Hands out the rows `from .. to` in small ranges to a few threads and returns when all are done
 /// and no thread works on rows any more. An interrupt of one of the threads ends the run with
-/// [ErrorCode#CANCELED].
+/// [io.elanus.base.error.ErrorCode#CANCELED].
 ///
 /// Thread-safe: ranges come from one counter.
 public final class ParallelRows {

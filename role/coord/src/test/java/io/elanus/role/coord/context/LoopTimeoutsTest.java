@@ -10,12 +10,12 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 /// Tests which rejections the timer executor suppresses.
-class WaitsTest {
+class LoopTimeoutsTest {
   private final Loop loop = new TestThreads().loop("narrow", 1);
-  private final Executor executor = Waits.unlessClosed(loop);
+  private final Executor executor = LoopTimeouts.unlessClosed(loop);
 
   @Test
-  void aTaskThatAFullMailboxRefusesIsNotDroppedInSilence() {
+  void rejectsTaskWhenQueueIsFull() {
     executor.execute(() -> {});
 
     assertThatExceptionOfType(RejectedExecutionException.class)
@@ -23,7 +23,7 @@ class WaitsTest {
   }
 
   @Test
-  void aTaskThatComesAfterItsLoopHasEndedIsNoFault() {
+  void discardsTaskAfterLoopIsClosed() {
     loop.close();
 
     assertThatNoException().isThrownBy(() -> executor.execute(() -> {}));

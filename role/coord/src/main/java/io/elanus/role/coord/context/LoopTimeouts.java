@@ -16,10 +16,10 @@ import org.slf4j.LoggerFactory;
 /// Helpers for timeouts and timers on an event loop.
 ///
 /// Thread-safe: stateless.
-public final class Waits {
-  private static final Logger log = LoggerFactory.getLogger(Waits.class);
+public final class LoopTimeouts {
+  private static final Logger log = LoggerFactory.getLogger(LoopTimeouts.class);
 
-  private Waits() {}
+  private LoopTimeouts() {}
 
   /// Returns an executor for timer tasks that submits to `loop` and discards them once it is
   /// closed, since a timer may fire just after its owner stops. A full queue still rejects the
@@ -41,7 +41,7 @@ public final class Waits {
   /// is not cancelled.
   ///
   /// @param executor completes the future on timeout
-  public static <T> CompletableFuture<T> until(
+  public static <T> CompletableFuture<T> withDeadline(
       Deadline deadline, Threads threads, Executor executor, CompletableFuture<T> work) {
     if (deadline.isNone() || work.isDone()) {
       return work;
