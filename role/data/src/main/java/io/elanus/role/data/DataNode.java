@@ -59,6 +59,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private final WorkPool imports;
   private final FileImporter importer;
 
+  /// Creates the node and its thread pools, which [#close] shuts down.
   public DataNode(
       Threads threads,
       ObjectStore store,

@@ -38,12 +38,12 @@ import org.jspecify.annotations.Nullable;
 /// than rebuilding a large index.
 ///
 /// Not thread-safe.
-public final class CompactionPlanner {
+final class CompactionPlanner {
   private static final double FULL_RATIO = 0.8;
   private static final double NEGLIGIBLE_DELETE_RATIO = 0.02;
 
   /// The trigger of a compaction. Manual compactions use lower thresholds.
-  public enum Mode {
+  enum Mode {
     AUTO,
     MANUAL
   }
@@ -77,7 +77,7 @@ public final class CompactionPlanner {
   ///
   /// @param horizon rows deleted or expired after this timestamp are kept for older reads
   /// @param collection supplies the TTL and the functions, or null to ignore both
-  public CompactionPlanner(
+  CompactionPlanner(
       DataCoordConfig.Compaction config,
       CollectionSegments state,
       Mode mode,
@@ -87,7 +87,7 @@ public final class CompactionPlanner {
   }
 
   /// Creates a planner with a custom count of the rows that a delta log may affect, for tests.
-  public CompactionPlanner(
+  CompactionPlanner(
       DataCoordConfig.Compaction config,
       CollectionSegments state,
       Mode mode,
@@ -108,7 +108,7 @@ public final class CompactionPlanner {
   }
 
   /// Returns disjoint plans that exclude the segments in `busy`.
-  public List<CompactionPlan> plan(Set<SegmentId> busy) {
+  List<CompactionPlan> plan(Set<SegmentId> busy) {
     affectedRowsByDelta.clear();
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
     for (SegmentRecord record : state.live()) {

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 /// therefore merged, so iterators never evict each other's snapshots.
 ///
 /// Confined to the coordinator's data loop.
-public final class ReadPins {
+final class ReadPins {
   static final int MAX_PER_COLLECTION = 32;
 
   /// Represents the pages fetched between `firstNanos` and `renewedNanos`, whose oldest timestamp
@@ -29,12 +29,12 @@ public final class ReadPins {
   /// Least recently pinned collection first; each list ascends in both timestamp and renewal.
   private final LinkedHashMap<CollectionId, List<Pin>> byCollection = new LinkedHashMap<>();
 
-  public ReadPins(Duration idleTimeout, LongSupplier nanoTime) {
+  ReadPins(Duration idleTimeout, LongSupplier nanoTime) {
     this.idleNanos = TimeUnit.NANOSECONDS.convert(idleTimeout);
     this.nanoTime = nanoTime;
   }
 
-  public void pin(CollectionId collection, HybridTs readTs) {
+  void pin(CollectionId collection, HybridTs readTs) {
     while (!byCollection.isEmpty() && isExpired(byCollection.firstEntry().getValue().getLast())) {
       byCollection.pollFirstEntry();
     }
@@ -65,8 +65,8 @@ public final class ReadPins {
     return pins.get(index + 1).renewedNanos() - pins.get(index).firstNanos();
   }
 
-  /// Returns the oldest pinned timestamp, or [io.elanus.base.time.HybridTs#MAX] if there is none.
-  public HybridTs oldest(CollectionId collection) {
+  /// Returns the oldest pinned timestamp, or [HybridTs#MAX] if there is none.
+  HybridTs oldest(CollectionId collection) {
     for (Pin pin : byCollection.getOrDefault(collection, List.of())) {
       if (!isExpired(pin)) {
         return pin.readTs();

@@ -51,12 +51,12 @@ final class FlushReportHandler {
     this.retirement = retirement;
   }
 
+  /// Adds a flushed segment. Throws IO_KEY_NOT_FOUND if its files were removed as orphans.
   CompletableFuture<Done> onSegment(SegmentMeta segment) {
-
     CollectionId id = segment.location().collectionId();
     if (gc.isDropping(id)) {
-      return CompletableFuture.completedFuture(
-          Done.INSTANCE); // Its files are removed with the collection.
+      // Its files are removed with the collection.
+      return CompletableFuture.completedFuture(Done.INSTANCE);
     }
     rejectIfCollected(segment.path());
     CompletableFuture<Boolean> committed =
@@ -87,8 +87,8 @@ final class FlushReportHandler {
     return committed.thenApply(_ -> Done.INSTANCE);
   }
 
+  /// Adds a delta log. Throws IO_KEY_NOT_FOUND if its file was removed as an orphan.
   CompletableFuture<Done> onDelta(DeltaLogMeta delta) {
-
     CollectionId id = delta.collectionId();
     if (gc.isDropping(id)) {
       return CompletableFuture.completedFuture(Done.INSTANCE);
@@ -115,8 +115,8 @@ final class FlushReportHandler {
     return committed.thenApply(_ -> Done.INSTANCE);
   }
 
+  /// Advances a channel's checkpoint. A report that is not ahead of it is ignored.
   CompletableFuture<Done> onCheckpoint(ChannelCheckpoint checkpoint) {
-
     CollectionId id = VChannelLookup.collectionOf(checkpoint.vchannel());
     if (gc.isDropping(id)) {
       return CompletableFuture.completedFuture(Done.INSTANCE);

@@ -79,6 +79,7 @@ public final class GarbageCollector {
   private boolean started;
   private boolean closed;
 
+  /// Creates a collector. Until [#start] it removes only dropped collections and discarded paths.
   public GarbageCollector(
       SchedulerDeps deps,
       ObjectStore objects,

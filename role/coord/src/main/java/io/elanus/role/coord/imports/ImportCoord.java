@@ -73,6 +73,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private final AtomicInteger unfinished = new AtomicInteger();
   private boolean started;
 
+  /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
   public ImportCoord(
       CoordinatorContext context, DataCoord dataCoord, QueryCoord queryCoord, ImportConfig config) {
     this.deps =

@@ -195,7 +195,7 @@ final class ImportFileScheduler {
     FileChecked checked = new FileChecked(rows, progress.file(index).sizeBytes());
     ImportFile request =
         new ImportFile(
-            collection, job.get().order().partitionId(), job.get().unit(index), checked, output);
+            collection, job.get().request().partitionId(), job.get().unit(index), checked, output);
     submit(
         "import " + nameOf(index),
         index,

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param finishedMs the end time in epoch milliseconds; 0 while the job runs
 /// @param source the snapshot to restore, whose segments count as files; null for a file import
 record ImportJob(
-    Request order,
+    @JsonProperty("order") Request request,
     ImportPhase phase,
     HybridTs ts,
     int registered,
@@ -56,23 +57,23 @@ record ImportJob(
 
   /// Returns whether the client must commit the job explicitly.
   boolean isManual() {
-    return "false".equalsIgnoreCase(order.options().get(ImportRequestValidator.AUTO_COMMIT));
+    return "false".equalsIgnoreCase(request.options().get(ImportRequestValidator.AUTO_COMMIT));
   }
 
-  static ImportJob pending(Request order, @Nullable SnapshotSource source) {
-    return new ImportJob(order, ImportPhase.PENDING, HybridTs.ZERO, 0, "", 0, source);
+  static ImportJob pending(Request request, @Nullable SnapshotSource source) {
+    return new ImportJob(request, ImportPhase.PENDING, HybridTs.ZERO, 0, "", 0, source);
   }
 
   long id() {
-    return order.jobId();
+    return request.jobId();
   }
 
   int fileCount() {
-    return order.files().size();
+    return request.files().size();
   }
 
   FileUnit unit(int index) {
-    return new FileUnit(order.files().get(index), order.options());
+    return new FileUnit(request.files().get(index), request.options());
   }
 
   /// Returns whether the job is past the point at which it can be aborted.
@@ -100,18 +101,18 @@ record ImportJob(
   }
 
   ImportJob withTimestamp(HybridTs newTs) {
-    return new ImportJob(order, phase, newTs, registered, reason, finishedMs, source);
+    return new ImportJob(request, phase, newTs, registered, reason, finishedMs, source);
   }
 
   ImportJob withPhase(ImportPhase next) {
-    return new ImportJob(order, next, ts, registered, reason, finishedMs, source);
+    return new ImportJob(request, next, ts, registered, reason, finishedMs, source);
   }
 
   ImportJob withRegistered(int count) {
-    return new ImportJob(order, phase, ts, count, reason, finishedMs, source);
+    return new ImportJob(request, phase, ts, count, reason, finishedMs, source);
   }
 
   ImportJob finished(ImportPhase terminalPhase, String failReason, long nowMs) {
-    return new ImportJob(order, terminalPhase, ts, registered, failReason, nowMs, source);
+    return new ImportJob(request, terminalPhase, ts, registered, failReason, nowMs, source);
   }
 }

@@ -64,7 +64,7 @@ final class ImportProgress {
         reportedPhase(job),
         percent(job, isReady),
         job.reason(),
-        new ImportStatus.Times(job.order().createdMs(), job.finishedMs()),
+        new ImportStatus.Times(job.request().createdMs(), job.finishedMs()),
         statuses);
   }
 

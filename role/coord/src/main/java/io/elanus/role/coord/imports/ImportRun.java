@@ -74,7 +74,7 @@ final class ImportRun {
   }
 
   CollectionId collection() {
-    return job.order().target().collectionId();
+    return job.request().target().collectionId();
   }
 
   void recoverFile(ImportedFile file) {
@@ -190,12 +190,12 @@ final class ImportRun {
     if (job.source() != null && job.snapshot(deps.catalog()) == null) {
       return "the snapshot was dropped";
     }
-    boolean hasExplicitPartition = !job.order().partitionId().equals(Message.Import.HASHED);
-    if (hasExplicitPartition && collection.partition(job.order().partitionId()) == null) {
+    boolean hasExplicitPartition = !job.request().partitionId().equals(Message.Import.HASHED);
+    if (hasExplicitPartition && collection.partition(job.request().partitionId()) == null) {
       return "the partition was dropped";
     }
     String failure = abortRequested ? ABORTED : files.failure();
-    long deadlineMs = job.order().deadlineMs();
+    long deadlineMs = job.request().deadlineMs();
     if (deadlineMs > 0 && failure == null) {
       long remainingMs = deadlineMs - deps.loop().wallMs();
       if (remainingMs <= 0) {
@@ -418,7 +418,7 @@ final class ImportRun {
     CollectionMeta collection = deps.catalog().collection(collection());
     ImportStatus.Target target =
         collection == null
-            ? job.order().target()
+            ? job.request().target()
             : new ImportStatus.Target(collection.id(), collection.name());
     return progress.status(job, target, this::isReady);
   }

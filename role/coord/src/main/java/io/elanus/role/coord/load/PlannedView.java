@@ -15,12 +15,16 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What a delegator was told to serve: where the copies of each sealed segment are, which segments'
-/// rows are not (or no more) under their own id, and which partitions are whole. `wholeCollection`
-/// says that partitions made later are served too. Rows up to `truncatedTo` are in none of the
-/// segments.
+/// The coordinator's description of the data that a delegator serves.
 ///
 /// Immutable.
+///
+/// @param segments the nodes that hold each sealed segment
+/// @param replaced compacted or dropped segments whose growing copies must be discarded
+/// @param partitions the partitions that are served completely
+/// @param wholeCollection whether partitions created later are served too
+/// @param deltaTick the tick up to which all segments have every delete
+/// @param truncatedTo the tick up to which rows were truncated
 record PlannedView(
     SortedMap<SegmentId, SortedSet<NodeId>> segments,
     SortedSet<SegmentId> replaced,
@@ -50,7 +54,7 @@ record PlannedView(
     return wholeCollection || partitions.contains(partition);
   }
 
-  /// Whether a delegator that has `other` serves what this one asks for; the delta tick aside.
+  /// Returns whether a delegator with the view `other` needs no update, ignoring the delta tick.
   boolean isSatisfiedBy(PlannedView other) {
     return segments.equals(other.segments)
         && other.replaced.containsAll(replaced)
@@ -60,14 +64,14 @@ record PlannedView(
         && truncatedTo.equals(other.truncatedTo);
   }
 
-  /// Whether the delegator reads this copy.
+  /// Returns whether the view includes this copy.
   boolean contains(SegmentId segment, NodeId node) {
     SortedSet<NodeId> nodes = segments.get(segment);
     return nodes != null && nodes.contains(node);
   }
 
-  /// This view with what `earlier`, which was not answered, named besides; partitions are those of
-  /// both.
+  /// Combines this view with an earlier unacknowledged one. The result has the union of their
+  /// segments and the intersection of their partitions.
   PlannedView mergedWith(PlannedView earlier) {
     TreeMap<SegmentId, SortedSet<NodeId>> both = new TreeMap<>(earlier.segments);
     both.putAll(segments);

@@ -47,6 +47,7 @@ public final class CollectionSegments {
     return records.get(segment);
   }
 
+  /// Returns a read-only view of all delta logs, in order of id.
   public Collection<DeltaLogMeta> deltas() {
     return Collections.unmodifiableCollection(deltas.values());
   }
@@ -55,6 +56,7 @@ public final class CollectionSegments {
     return deltas.get(deltaId);
   }
 
+  /// Returns the channel's checkpoint, or null if none has been reported.
   public @Nullable ChannelCheckpoint checkpoint(VChannel vchannel) {
     return checkpoints.get(vchannel);
   }
@@ -105,6 +107,7 @@ public final class CollectionSegments {
         .toList();
   }
 
+  /// Returns the delta logs of one shard, in order of id.
   public List<DeltaLogMeta> deltasOf(VChannel vchannel) {
     return deltas.values().stream().filter(d -> d.vchannel().equals(vchannel)).toList();
   }

@@ -36,30 +36,35 @@ public final class SegmentChange {
     return prefixOf(kind, collection) + FencedStore.idInKey(id);
   }
 
+  /// Adds or replaces a segment's record.
   public SegmentChange put(SegmentRecord record) {
     txn.put(key(SEGMENTS, record.id().value()), WireJson.write(record));
     effects.add(state -> state.put(record));
     return this;
   }
 
+  /// Removes a segment's record, but not its files.
   public SegmentChange remove(SegmentId segment) {
     txn.delete(key(SEGMENTS, segment.value()));
     effects.add(state -> state.removeSegment(segment));
     return this;
   }
 
+  /// Adds the record of a delta log.
   public SegmentChange put(DeltaLogMeta delta) {
     txn.put(key(DELTAS, delta.id()), WireJson.write(delta));
     effects.add(state -> state.put(delta));
     return this;
   }
 
+  /// Removes the record of a delta log, but not its file.
   public SegmentChange removeDelta(long delta) {
     txn.delete(key(DELTAS, delta));
     effects.add(state -> state.removeDelta(delta));
     return this;
   }
 
+  /// Replaces a channel's checkpoint. The caller must ensure that it does not move back.
   public SegmentChange put(ChannelCheckpoint checkpoint) {
     txn.put(
         prefixOf(CHECKPOINTS, collection) + checkpoint.vchannel().name(),

@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
+/// Tests the dispatching of queued tasks to DataNodes.
 class DataNodeSlotsTest {
-  /// As those of jobs that failed with all their files still waiting.
+  /// The queued files of a failed import job release their slots synchronously.
   @Test
   void synchronousTasksDoNotOverflowStack() {
     DataCoordFixture fixture = new DataCoordFixture(1);
     DataNodeSlots slots = new DataNodeSlots(fixture.dataCoord.loop(), fixture.dataNodes);
-    slots.submit(_ -> {}); // Keeps the only node.
+    slots.submit(_ -> {}); // Occupies the only node.
     AtomicInteger ended = new AtomicInteger();
     for (int i = 0; i < 100_000; i++) {
       slots.submit(node -> {

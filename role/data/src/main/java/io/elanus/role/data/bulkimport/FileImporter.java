@@ -36,13 +36,12 @@ public final class FileImporter {
   /// The timestamps of stopped jobs, in the order in which they were stopped.
   private final Queue<HybridTs> stopped = new ConcurrentLinkedQueue<>();
 
-  /// Limits of one import task.
+  /// The size limits of one import task.
   ///
-  /// @param stagedBytes the rows staged off the heap per shard and partition before they are
-  ///   written
-  /// @param heapBytes the heap at which staged rows are written, and at which a segment is closed
+  /// @param stagedBytes the off-heap bytes per shard and partition at which staged rows are written
+  /// @param heapBytes the heap use at which staged rows are written and a segment is closed
   public record Limits(long maxFileBytes, long stagedBytes, long heapBytes) {
-    /// Returns limits under which segments grow with the budget.
+    /// Derives the limits from the memory budget; a larger budget produces larger segments.
     public static Limits of(long maxFileBytes, MemoryBudget budget) {
       long share = budget.pool(MemoryUse.TASKS).guaranteedBytes();
       return new Limits(maxFileBytes, Math.clamp(3 * share, 32L << 20, 256L << 20), share);

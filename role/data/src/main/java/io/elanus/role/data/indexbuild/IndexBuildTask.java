@@ -96,8 +96,8 @@ public final class IndexBuildTask {
           column == null
               ? null
               : elementType == null ? column.vectors() : column.elements(elementType);
-      if (vectors == null
-          || vectors.rows() == 0) { // The segment predates the field or has only nulls.
+      // The segment predates the field or has only nulls.
+      if (vectors == null || vectors.rows() == 0) {
         return new SegmentIndexMeta(index.id(), index.fieldId(), "", 0, segment.rows());
       }
       long seed = request.segment().id().value() * 31 + index.id().value();

@@ -4,7 +4,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.function.LongSupplier;
 
-/// Decodes DELTA_BINARY_PACKED integers. Sums wrap around; callers cut 32-bit values to size.
+/// Decodes DELTA_BINARY_PACKED integers. Sums wrap around, and callers truncate INT32 values.
 ///
 /// Not thread-safe.
 final class DeltaDecoder implements LongSupplier {

@@ -31,7 +31,7 @@ enum ParquetCodec {
   private static final int STEP_BYTES = 16 << 10;
   private static final int BROTLI_TABLE_BYTES = 4 << 20;
 
-  /// Fills `target` exactly. Both segments are native.
+  /// Decompresses `source`, which must fill `target` exactly. Both must be native memory.
   void decompress(MemorySegment source, MemorySegment target, Workspace workspace) {
     if (target.byteSize() == 0) {
       return;
