@@ -5,7 +5,7 @@
   <!-- One switch over all codes, without default, so that a new code is a compile error here. -->
   <suppress-xpath checks="MethodLength" files="WireStatus\.java" query="//METHOD_DEF[./IDENT[@text='oldCode']]"/>
   <!-- Registers of a kernel: an object around them costs more than the kernel. -->
-  <suppress-xpath checks="ParameterNumber" files="SimdKernels\.java" query="//METHOD_DEF/IDENT[@text='dot4' or @text='l24']"/>
+  <suppress-xpath checks="ParameterNumber" files="SimdKernels\.java" query="//METHOD_DEF/IDENT[@text='dot4' or @text='squaredL2x4']"/>
   <!-- The columns of a table of cases. -->
   <suppress-xpath checks="ParameterNumber" files="GuaranteeTsTest\.java" query="//METHOD_DEF/IDENT[@text='followsTheTable']"/>
   <!-- One switch over all expressions. -->

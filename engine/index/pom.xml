@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>elanus-engine-index</artifactId>
-  <name>Elanus engine: indexes</name>
+  <name>Elanus engine: vector indexes</name>
   <properties>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-incubating</lint.flags>
     <test.jit.level>4</test.jit.level>

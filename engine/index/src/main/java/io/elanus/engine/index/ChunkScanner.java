@@ -15,12 +15,10 @@ import io.elanus.engine.index.vector.sparse.SparseRows;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// An exact search through rows that lie in several columns, one after another: those of a growing
-/// segment. Scores are those of [io.elanus.engine.index.vector.flat.FlatIndex],
-/// [io.elanus.engine.index.vector.sparse.SparseIndex] and
-/// [io.elanus.engine.index.vector.minhash.MinHashIndex].
+/// Runs an exact search over the chunks of a growing segment and accumulates the hits across
+/// chunks. The scores equal those of [VectorIndexBuilder#exact].
 ///
-/// Confined to the caller; the columns' memory must stay open until [#scan] has returned.
+/// Not thread-safe. A chunk's memory must stay open until [#scan] returns.
 public final class ChunkScanner {
   private static final int QUERY_BATCH_SIZE = 64;
 
@@ -29,8 +27,8 @@ public final class ChunkScanner {
   private final SearchParams params;
   private final TopK[] outs;
 
-  /// Query `q` is row `q` of `queries`, with its result in `outs[q]`, which the caller resets
-  /// before and finishes after.
+  /// Creates a scanner that collects the hits for row `q` of `queries` in `outs[q]`. The caller
+  /// resets the collectors before the first chunk and finishes them after the last.
   public ChunkScanner(Column queries, MetricType metric, SearchParams params, TopK[] outs) {
     this.queries = queries;
     this.metric = metric;
@@ -38,8 +36,9 @@ public final class ChunkScanner {
     this.outs = outs;
   }
 
-  /// Offers rows to the results of the queries `from .. to`; null for `filter`, which is about the
-  /// whole segment, means all of them.
+  /// Scans one chunk for the queries `[from, to)`.
+  ///
+  /// @param filter the accepted rows of the whole segment, or null for all
   public void scan(Chunk chunk, int from, int to, @Nullable RowSet filter) {
     if (chunk.vectors.type() == DataType.SPARSE_FLOAT_VECTOR) {
       SparseRows vectors = SparseRows.of(chunk.vectors);
@@ -74,7 +73,7 @@ public final class ChunkScanner {
     SearchScratch.POOL.release(scratch);
   }
 
-  /// Scans the vectors alone, then gives the hits the numbers of their rows.
+  /// Scans the non-null vectors by ordinal, then maps the hits back to rows.
   private void scanNullable(
       Chunk chunk, VectorOrdinals ordinals, int from, int to, @Nullable RowSet filter) {
     RowSet accepted =
@@ -100,9 +99,12 @@ public final class ChunkScanner {
     }
   }
 
-  /// The rows from `firstRow` on, a multiple of 64, of a segment: native vectors and, where
-  /// [io.elanus.engine.index.vector.dense.NormWriter#isNeeded], their inverse norms.
+  /// Consecutive rows of a segment.
   ///
   /// Immutable.
+  ///
+  /// @param vectors the vectors, in native memory
+  /// @param norms their inverse norms; null if the data type does not support COSINE
+  /// @param firstRow the segment row number of the first row; a multiple of 64
   public record Chunk(Column vectors, @Nullable MemorySegment norms, int firstRow) {}
 }

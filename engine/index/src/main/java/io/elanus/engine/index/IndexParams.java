@@ -20,19 +20,23 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Checks and reads users' index and search parameters (index contract, section 2). Keys that an
-/// index doesn't know are ignored.
+/// Validates and parses the build and search parameters of vector indexes, with the error codes and
+/// messages of Milvus. This class applies the rules that all types share and delegates the rest to
+/// each [IndexFamily]. Unknown keys are ignored.
 ///
-/// Build values are texts as the wire carries them (`16`). Search values are JSON texts: `32`,
-/// `"32"`, `32.0`, `true`, `null`, `[32]`; a quoted integer counts as integer.
+/// The parameters are listed in docs/reference/indexes.md.
 ///
 /// Thread-safe: stateless.
 public final class IndexParams {
 
   private IndexParams() {}
 
-  /// Code 1100 when a parameter is of the wrong type or out of range, when the metric is missing or
-  /// doesn't fit, or when the type can't carry vectors of this data type.
+  /// Checks that an index can be built on a field.
+  ///
+  /// @param dim the vector dimension; ignored for sparse vectors
+  /// @param params the build parameters as plain strings, including `metric_type`
+  /// @throws DbException PARAMETER_INVALID if the data type or metric is unsupported, the metric is
+  ///   missing, or a parameter is malformed or out of range
   public static void validateBuild(
       IndexType type, DataType dataType, int dim, Map<String, String> params) {
     IndexFamily family = IndexFamilies.of(type);
@@ -69,7 +73,9 @@ public final class IndexParams {
     }
   }
 
-  /// The build parameters with their defaults; errors as in [#validateBuild].
+  /// Parses build parameters and applies their defaults.
+  ///
+  /// @throws DbException PARAMETER_INVALID if a parameter is malformed or out of range
   public static BuildParams parseBuild(IndexType type, Map<String, String> params) {
     return IndexFamilies.of(type).parseBuild(type, params);
   }
@@ -86,20 +92,20 @@ public final class IndexParams {
     }
   }
 
-  /// Search parameters of an index of this type for `k` hits. Knows `ef` (HNSW), `nprobe`
-  /// (IVF_FLAT), `drop_ratio_search` (sparse), `mh_search_with_jaccard` (MinHash signatures),
-  /// `radius` and `range_filter` (all others), for lists of vectors `retrieval_ann_ratio`, for BM25
-  /// the `bm25_k1`, `bm25_b` and `bm25_avgdl` that the server adds, and for signatures its
-  /// `mh_lsh_band` and `mh_element_bit_width`.
+  /// Parses the parameters of a search for `k` hits and applies their defaults.
   ///
-  /// Code 65535, blamed on the caller, for a wrong type or range and for `ef < k`; code 2000 for
-  /// range bounds in the wrong order or a `range_filter` alone.
+  /// @param params the client's parameters as JSON values, plus those that the server adds:
+  ///   `bm25_k1`, `bm25_b` and `bm25_avgdl` for BM25, and `mh_lsh_band` and `mh_element_bit_width`
+  ///   for MHJACCARD
+  /// @throws DbException UNEXPECTED if a value is malformed or out of range, or `ef < k`; SEGCORE
+  ///   if the range bounds are inverted or `radius` is missing. Both are attributed to the client's
+  ///   input.
   public static SearchParams parseSearch(
       IndexType type, MetricType metric, int k, Map<String, String> params) {
     return parseSearch(type, metric, k, k, params);
   }
 
-  /// The same, but with `minEf` as the least `ef` that is taken.
+  /// Parses search parameters, but accepts an `ef` as low as `minEf` even if that is below `k`.
   public static SearchParams parseSearch(
       IndexType type, MetricType metric, int k, int minEf, Map<String, String> params) {
     try {
@@ -124,7 +130,8 @@ public final class IndexParams {
     }
   }
 
-  /// How many times `k` vectors near to one of a list's are looked at; 0 when it isn't said.
+  /// Returns the multiple of `k` neighbours to retrieve per vector of a MAX_SIM query, or 0 if it
+  /// is not set.
   private static float parseRetrievalRatio(Map<String, String> params)
       throws InvalidParamException {
     String key = "retrieval_ann_ratio";

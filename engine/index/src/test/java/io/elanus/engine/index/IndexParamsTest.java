@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the defaults, bounds and Milvus-compatible error messages of index parameters.
 class IndexParamsTest {
   private static String buildError(IndexType type, DataType dataType, Map<String, String> params) {
     try {

@@ -28,12 +28,14 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests round trips, corruption detection and versioning of vector index files.
 class VectorIndexFormatTest {
   private static final List<BuildParams> INDEX_PARAMS =
       List.of(
@@ -81,8 +83,7 @@ class VectorIndexFormatTest {
                 buildParams, metric, base.column(), BuildContext.singleThreaded(5));
         Path indexFile = directory.resolve(buildParams.type() + "-" + metric);
         Path columnFile = directory.resolve(buildParams.type() + "-" + metric + "-vectors");
-        Files.write(
-            columnFile, base.column().data().toArray(java.lang.foreign.ValueLayout.JAVA_BYTE));
+        Files.write(columnFile, base.column().data().toArray(ValueLayout.JAVA_BYTE));
         try (FileChannel channel =
             FileChannel.open(indexFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
           VectorIndexFormat.write(built, channel);
@@ -136,15 +137,15 @@ class VectorIndexFormatTest {
     }
   }
 
-  /// Bytes between sections belong to no checksum.
+  /// Returns whether a byte is padding between sections, which no checksum covers.
   private static boolean isPadding(MemorySegment file, int position) {
-    int sections = file.get(java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED, 52);
+    int sections = file.get(ValueLayout.JAVA_INT_UNALIGNED, 52);
     if (position < 56 + 24 * sections + 4) {
       return false;
     }
     for (int i = 0; i < sections; i++) {
-      long offset = file.get(java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED, 64 + 24L * i);
-      long length = file.get(java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED, 72 + 24L * i);
+      long offset = file.get(ValueLayout.JAVA_LONG_UNALIGNED, 64 + 24L * i);
+      long length = file.get(ValueLayout.JAVA_LONG_UNALIGNED, 72 + 24L * i);
       if (position >= offset && position < offset + length) {
         return false;
       }
@@ -157,7 +158,7 @@ class VectorIndexFormatTest {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] good = bytesOf(buildParams, MetricType.COSINE);
       for (int length : new int[] {0, 7, 55, 70, good.length / 2, good.length - 1}) {
-        byte[] truncated = java.util.Arrays.copyOf(good, length);
+        byte[] truncated = Arrays.copyOf(good, length);
         assertThatExceptionOfType(DbException.class)
             .isThrownBy(() -> open(truncated, base.column()))
             .withMessageContaining("object " + KEY)

@@ -11,17 +11,21 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The vectors in the lists of a segment's rows, each a hit of its own. They are numbered through
-/// the segment: the list of the first row, then that of the second.
+/// Runs element-level searches, in which each vector of an embedding list is a separate hit. Hit
+/// ids are vector ordinals, which are consecutive across the rows of the segment.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 public final class ElementSearcher implements HitIdMapping {
   private final List<Chunk> chunks;
   private final int[] firstElements;
 
-  /// Lists of rows that lie together, from row `firstRow` on of the segment, a multiple of 64.
+  /// The embedding lists of consecutive rows.
+  ///
+  /// @param source the chunk's columns, for the element filter
+  /// @param firstRow the segment row number of the first row; a multiple of 64
   public record Chunk(ListOffsets offsets, ColumnSource source, int firstRow) {}
 
+  /// Creates a searcher over chunks in row order.
   public ElementSearcher(List<Chunk> chunks) {
     this.chunks = chunks;
     this.firstElements = new int[chunks.size() + 1];
@@ -57,8 +61,11 @@ public final class ElementSearcher implements HitIdMapping {
     return element - offsets.start(offsets.rowOf(element));
   }
 
-  /// Offers the best elements of the selected rows, of those that pass the search's filter of
-  /// elements. `indexOf` has the index over all vectors of a part.
+  /// Offers the best elements that pass the element filter of `spec`.
+  ///
+  /// @param rows the accepted rows of the segment, or null for all
+  /// @param indexOf supplies the index over all vectors of a chunk
+  /// @param outs one collector per query, which the caller resets and finishes
   public void search(
       SearchSpec spec,
       @Nullable RowSet rows,

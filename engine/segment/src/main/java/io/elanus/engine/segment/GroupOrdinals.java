@@ -15,13 +15,13 @@ import java.util.Set;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
-/// Which group each row of a segment is in, as a number a row. Rows never change, so each is looked
-/// at once.
+/// Maps each row of a segment to the ordinal of its group. Rows are immutable, so the mapping is
+/// computed once and extended as the segment grows.
 ///
-/// The dictionary of groups is bounded. A row whose group did not fit has a negative hash instead
-/// of a number, and its value is read again when that hash is asked for.
+/// The dictionary of groups is bounded. A row whose group does not fit stores a negative hash
+/// instead of an ordinal, and its value is read again whenever that hash matches.
 ///
-/// Thread-safe: by its own lock; numbers that were given out are not written again.
+/// Thread-safe: guarded by its monitor; assigned ordinals never change.
 public final class GroupOrdinals {
   private static final int BATCH_ROWS = 4096;
   private static final long DICTIONARY_BYTES = 128 << 10;
@@ -47,7 +47,7 @@ public final class GroupOrdinals {
     this.key = key;
   }
 
-  /// The rows of `selection` that are in one of `values`, or with `exclude` those in none.
+  /// Returns the rows of `selection` whose group is in `values` or, with `exclude`, is not.
   public Selection narrow(Selection selection, Set<Object> values, boolean exclude) {
     int[] groupOf;
     BitSet marked = new BitSet();
@@ -137,7 +137,7 @@ public final class GroupOrdinals {
     }
   }
 
-  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
+  /// Returns the group value of each row, as defined by [GroupKey#valueAt].
   public static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
     var fetched = segment.fetch(rows, key.fields());
     var column = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));
@@ -149,17 +149,18 @@ public final class GroupOrdinals {
     return values;
   }
 
-  /// The groups of a segment's rows by the last keys that were asked for.
+  /// An LRU cache of one segment's group ordinals, by group key.
   ///
-  /// Thread-safe: by its own lock.
+  /// Thread-safe.
   public static final class Cache {
     private static final int MAX_ENTRIES = 2;
 
     @GuardedBy("this")
     private final Map<GroupKey, GroupOrdinals> byKey = new LinkedHashMap<>(4, 0.75f, true);
 
+    /// Returns the cached ordinals for `key`, creating them if necessary.
     public synchronized GroupOrdinals of(Segment segment, GroupKey key) {
-      // Rows that a search may not see must not fail it.
+      // Disable strict casts: rows outside a search's selection must not make it fail.
       GroupKey lenient = new GroupKey(key.field(), key.path(), key.jsonType(), false, key.others());
       GroupOrdinals groups = byKey.computeIfAbsent(lenient, k -> new GroupOrdinals(segment, k));
       if (byKey.size() > MAX_ENTRIES) {

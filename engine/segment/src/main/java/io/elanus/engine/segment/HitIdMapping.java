@@ -1,10 +1,11 @@
 package io.elanus.engine.segment;
 
-/// What the numbers of a search's hits mean: rows of the segment, or elements of their lists.
+/// Resolves the ids in a search result. An id is a row number or, in an element-level search, the
+/// ordinal of a vector in an embedding list column.
 ///
 /// Thread-safe.
 public interface HitIdMapping {
-  /// A hit is a row.
+  /// The identity mapping, for searches whose hits are rows.
   HitIdMapping ROWS =
       new HitIdMapping() {
         @Override
@@ -23,15 +24,16 @@ public interface HitIdMapping {
         }
       };
 
-  /// Whether hits are elements, of which a row may have several.
+  /// Returns whether hits are list elements, so that several can belong to one row.
   boolean areElements();
 
+  /// Returns the row that a hit belongs to.
   int rowOf(int hit);
 
-  /// Which element of the row's list it is, from 0; -1 when hits are rows.
+  /// Returns the zero-based offset of a hit in its row's list, or -1 if hits are rows.
   int elementOf(int hit);
 
-  /// The rows of several hits.
+  /// Returns the row of each hit.
   default int[] rowsOf(int[] hits) {
     int[] rows = new int[hits.length];
     for (int i = 0; i < rows.length; i++) {

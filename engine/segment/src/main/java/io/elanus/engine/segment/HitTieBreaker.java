@@ -3,14 +3,15 @@ package io.elanus.engine.segment;
 import io.elanus.engine.index.vector.TopK;
 import java.util.Arrays;
 
-/// Orders hits by score, then primary key, and chooses by key among rows that tie at the limit: the
-/// answer of an exact search doesn't depend on where in which segment a row lies.
+/// Breaks score ties by primary key, including ties at the limit. This makes the result of an exact
+/// search independent of how the rows are distributed over segments.
 ///
 /// Thread-safe: stateless.
 public final class HitTieBreaker {
   private HitTieBreaker() {}
 
-  /// Orders finished hits of a segment; elements of a row by their place in it.
+  /// Reorders each run of equal scores in the finished `hits`. Elements of one row are ordered by
+  /// their offset.
   public static void breakTies(Segment segment, HitIdMapping mapping, TopK hits) {
     int size = hits.size();
     int to;

@@ -6,7 +6,7 @@ import io.elanus.engine.expr.eval.CompiledFilter;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
-/// What both kinds of segment do with lists of rows.
+/// Primary key operations on lists of rows, shared by growing and sealed segments.
 ///
 /// Thread-safe: stateless.
 public final class PrimaryKeyRows {
@@ -17,7 +17,7 @@ public final class PrimaryKeyRows {
 
   private PrimaryKeyRows() {}
 
-  /// Reserves the memory of the string keys of `rows`.
+  /// Charges the current request for materializing the string keys of `rows`.
   public static void reserveStrings(Segment.FieldReader keys, int[] rows) {
     long bytes = 0;
     for (int row : rows) {
@@ -26,8 +26,10 @@ public final class PrimaryKeyRows {
     WorkScope.reserve(bytes);
   }
 
-  /// Applies `select`, which sorts rows and keeps the first `limit`, to one block of `rows` after
-  /// another together with the rows kept so far. The memory needed then depends on `limit` only.
+  /// Selects the first `limit` rows with memory that depends only on `limit`. Each block of `rows`
+  /// is passed to `select` together with the rows kept so far.
+  ///
+  /// @param select sorts its input and returns the first `limit` rows
   static int[] selectInBlocks(int[] rows, long limit, UnaryOperator<int[]> select) {
     int[] kept = {};
     int from = 0;
@@ -46,7 +48,8 @@ public final class PrimaryKeyRows {
     return kept;
   }
 
-  /// The rows in key order, of equal keys the newest, at most `limit` (-1 = all).
+  /// Returns up to `limit` rows in key order, with only the newest row of each key. A limit of -1
+  /// returns all.
   public static int[] firstByKey(Segment segment, int[] rows, long limit) {
     return selectInBlocks(
         rows, limit < 0 ? rows.length : limit, block -> firstOfBlock(segment, block, limit));
@@ -73,14 +76,14 @@ public final class PrimaryKeyRows {
     return Arrays.copyOf(first, n);
   }
 
-  /// The row with the larger timestamp, the later one when they are equal.
+  /// Returns the row with the later timestamp, or the higher row if the timestamps are equal.
   public static int newer(Segment segment, int a, int b) {
     int byTs = Long.compareUnsigned(segment.rowTsAt(a), segment.rowTsAt(b));
     return byTs != 0 ? (byTs > 0 ? a : b) : Math.max(a, b);
   }
 
-  /// The rows of `candidates`, ascending and each once, that pass what the filter asks besides
-  /// keys.
+  /// Deduplicates the first `count` candidates of a key lookup, and selects those that satisfy the
+  /// rest of the filter.
   public static Selection applyResidualFilter(
       Segment segment, SegmentFilter filter, int bound, int[] candidates, int count) {
     int[] rows = Arrays.copyOf(candidates, count);

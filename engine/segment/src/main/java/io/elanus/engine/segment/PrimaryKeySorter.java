@@ -1,10 +1,10 @@
 package io.elanus.engine.segment;
 
 import io.elanus.base.column.PrimaryKeys;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// Sorts primary keys on the heap. Whole segments are sorted by
-/// [io.elanus.engine.segment.format.RowSorter].
+/// Sorts batches of primary keys on the heap. Whole segments are sorted off-heap by `RowSorter`.
 ///
 /// Thread-safe: stateless.
 public final class PrimaryKeySorter {
@@ -19,7 +19,7 @@ public final class PrimaryKeySorter {
     return true;
   }
 
-  /// Stable, byte by byte from the lowest; bytes that all keys share cost one pass of counting.
+  /// Sorts with a stable LSD radix sort. A byte that all keys share costs only a counting pass.
   static void radixSort(long[] keys, int[] rows) {
     long[] fromKeys = keys;
     int[] fromRows = rows;
@@ -92,7 +92,8 @@ public final class PrimaryKeySorter {
     }
   }
 
-  /// The order of a list of keys, equal ones in list order.
+  /// Returns the indexes of `keys` in ascending key order. The sort is stable, and strings compare
+  /// by their UTF-8 bytes.
   public static int[] sortedIndexes(PrimaryKeys keys) {
     int[] order = new int[keys.size()];
     for (int i = 0; i < order.length; i++) {
@@ -107,7 +108,7 @@ public final class PrimaryKeySorter {
       case PrimaryKeys.Strings(String[] values) -> {
         byte[][] bytes = new byte[values.length][];
         for (int i = 0; i < bytes.length; i++) {
-          bytes[i] = values[i].getBytes(java.nio.charset.StandardCharsets.UTF_8);
+          bytes[i] = values[i].getBytes(StandardCharsets.UTF_8);
         }
         mergeSort(bytes, order);
       }

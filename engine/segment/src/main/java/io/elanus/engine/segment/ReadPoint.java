@@ -2,16 +2,19 @@ package io.elanus.engine.segment;
 
 import io.elanus.base.time.HybridTs;
 
-/// When a read looks: it sees rows with a timestamp in `(expired, readTs]` that are not deleted at
-/// `readTs`. `expired` is zero where rows don't expire.
+/// The MVCC snapshot of a read. It sees the rows with a timestamp in `(expired, readTs]` that are
+/// not deleted at `readTs`.
 ///
 /// Immutable.
+///
+/// @param expired the TTL cutoff, or zero if rows do not expire
 public record ReadPoint(HybridTs readTs, HybridTs expired) {
+  /// Returns a snapshot in which rows do not expire.
   public static ReadPoint at(HybridTs readTs) {
     return new ReadPoint(readTs, HybridTs.ZERO);
   }
 
-  /// A read of rows that live `ttlMs` milliseconds; 0 or less = for ever.
+  /// Returns a snapshot for a TTL of `ttlMs` milliseconds; zero or less disables expiry.
   public static ReadPoint of(HybridTs readTs, long ttlMs) {
     if (ttlMs <= 0) {
       return at(readTs);
@@ -22,12 +25,12 @@ public record ReadPoint(HybridTs readTs, HybridTs expired) {
         : new ReadPoint(readTs, HybridTs.of(cutoffMs, HybridTs.LOGICAL_MASK));
   }
 
-  /// The same read without rows up to `tick`.
+  /// Returns a snapshot that also hides all rows with a timestamp of at most `tick`.
   public ReadPoint after(HybridTs tick) {
     return new ReadPoint(readTs, HybridTs.max(expired, tick));
   }
 
-  /// Whether a row of this timestamp is neither too new nor expired.
+  /// Returns whether a row with this timestamp is neither too new nor expired.
   public boolean covers(long rowTs) {
     return Long.compareUnsigned(rowTs, readTs.value()) <= 0
         && Long.compareUnsigned(rowTs, expired.value()) > 0;

@@ -15,12 +15,10 @@ import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A vector search: the best `k` rows for each row of `queries`, a column of the field's type. With
-/// queries of the type of a list's elements, the best elements.
+/// Specifies a vector search that runs on many segments. The client's parameters are parsed once
+/// for each index type that the segments have.
 ///
-/// `params` are the user's; each kind of index reads what it knows and checks it, once a search.
-///
-/// Thread-safe: immutable, parsed parameters are cached.
+/// Thread-safe: immutable except for the cache of parsed parameters.
 public final class SearchSpec {
   private final FieldId field;
   private final MetricType metric;
@@ -31,13 +29,22 @@ public final class SearchSpec {
   private final @Nullable ElementFilter elementFilter;
   private volatile @Nullable Parsed parsed;
 
-  /// How many hits are looked for, how many the user asked for, and the least `ef` that is no
-  /// mistake; `exhaustive` if no row may be missed.
+  /// The limits of the search.
+  ///
+  /// @param k the number of hits to retrieve
+  /// @param requestedK the client's limit, against which the parameters are validated
+  /// @param minEf the smallest valid `ef`
+  /// @param exhaustive whether approximate indexes are bypassed
   private record Limits(int k, int requestedK, int minEf, boolean exhaustive) {}
 
-  /// Parameters as one type reads them, and those of other types.
+  /// A node in the linked list of parameters parsed per index type.
   private record Parsed(IndexType type, SearchParams params, @Nullable Parsed next) {}
 
+  /// Specifies a search for the best `k` hits of each query.
+  ///
+  /// @param queries one row per query, of the field's type; plain vectors against a field of
+  ///   embedding lists request an element-level search
+  /// @param params the client's search parameters as JSON values
   public SearchSpec(
       FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
     this(field, metric, queries, new Limits(k, k, k, false), params, DataType.FLOAT_VECTOR, null);
@@ -60,7 +67,8 @@ public final class SearchSpec {
     this.elementFilter = elementFilter;
   }
 
-  /// The same search for more hits than its user asked for, by whose `k` parameters are checked.
+  /// Returns a copy that retrieves `newK` hits. Parameters are still validated against the original
+  /// `k`.
   public SearchSpec withK(int newK) {
     return new SearchSpec(
         field,
@@ -72,8 +80,8 @@ public final class SearchSpec {
         elementFilter);
   }
 
-  /// The same search with `k` as a number of groups. These are looked for until there are enough,
-  /// so an `ef` below `k` is no mistake.
+  /// Returns a copy in which `k` counts groups. A grouping search repeats until it has enough
+  /// groups, so `ef` may be below `k`.
   public SearchSpec forGrouping() {
     return new SearchSpec(
         field,
@@ -95,12 +103,12 @@ public final class SearchSpec {
     return limits.exhaustive;
   }
 
-  /// Returns the index to search in place of a segment's own.
+  /// Returns `index`, or its exact counterpart if this search is exhaustive.
   public VectorIndex searcher(VectorIndex index) {
     return limits.exhaustive ? index.exhaustive() : index;
   }
 
-  /// The same among the elements that pass the filter's test of them, if it has one.
+  /// Returns a copy restricted by the `element_filter` of `filter`, if it has one.
   public SearchSpec withElementFilter(@Nullable SegmentFilter filter) {
     return filter == null || filter.elementFilter() == null
         ? this
@@ -108,7 +116,8 @@ public final class SearchSpec {
             field, metric, queries, limits, params, elementType, filter.elementFilter());
   }
 
-  /// The same in a collection: there a field of lists has vectors of another type than float32.
+  /// Returns a copy that takes the element type of an embedding list field from `schema`. The
+  /// default is FLOAT_VECTOR.
   public SearchSpec withSchema(CollectionSchema schema) {
     FieldSchema searched = schema.field(field);
     return searched == null || searched.type() != DataType.ARRAY_OF_VECTOR
@@ -117,7 +126,7 @@ public final class SearchSpec {
             field, metric, queries, limits, params, searched.arrayElement(), elementFilter);
   }
 
-  /// The type of the vectors in lists.
+  /// Returns the vector type of the field's embedding lists.
   public DataType elementType() {
     return elementType;
   }
@@ -126,7 +135,7 @@ public final class SearchSpec {
     return elementFilter;
   }
 
-  /// Whether the search finds single elements of a field of lists.
+  /// Returns whether the hits are individual elements of embedding lists.
   public boolean isElementLevel(DataType fieldType) {
     return fieldType == DataType.ARRAY_OF_VECTOR && queries.type() != fieldType;
   }
@@ -143,7 +152,9 @@ public final class SearchSpec {
     return queries;
   }
 
-  /// Refuses queries that are not of a field's type and dimension.
+  /// Checks the queries against the searched vectors.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the type or the dimension differs
   public void checkQueries(DataType type, int dim) {
     if (queries.type() != type) {
       throw DbException.invalid("vector type mismatch", type, queries.type());
@@ -157,12 +168,12 @@ public final class SearchSpec {
     return limits.k;
   }
 
+  /// Returns the number of queries.
   public int nq() {
     return queries.rows();
   }
 
-  /// The parameters as an index of this type reads them; errors as in
-  /// [io.elanus.engine.index.IndexParams#parseSearch].
+  /// Returns the parameters for an index of `type`. Fails as [IndexParams#parseSearch] does.
   public SearchParams paramsFor(IndexType type) {
     for (Parsed entry = parsed; entry != null; entry = entry.next) {
       if (entry.type == type) {

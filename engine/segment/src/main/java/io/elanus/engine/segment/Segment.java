@@ -18,82 +18,89 @@ import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// What reads ask of a segment. Rows are numbered from 0 and never change, so row numbers that one
-/// call answers hold for later calls.
+/// The read interface of growing and sealed segments. Rows are numbered from 0 and never move, so a
+/// row number stays valid across calls.
 ///
-/// A segment's memory is freed when nobody holds it: [#retain] before use, [#release] after.
+/// A segment is reference-counted: call [#retain] before using it and [#release] afterwards.
 ///
 /// Thread-safe.
 public interface Segment {
-  /// Rows held, visible or not.
+  /// Returns the number of rows, including deleted and expired ones.
   int rows();
 
-  /// Holds the memory; false when it is freed already.
+  /// Adds a reference, or returns false if the segment has already been freed.
   boolean retain();
 
-  /// Lets go of the memory; whoever is last frees it.
+  /// Drops a reference. The last release frees the segment's memory.
   void release();
 
-  /// Bytes held, mapped files included.
+  /// Returns the memory that the segment uses, including mapped files.
   long memoryBytes();
 
-  /// From now on a field that a function of `schema` fills can be read too when the rows are older
-  /// than it.
+  /// Makes the function outputs of a newer schema readable. Outputs that the segment predates are
+  /// computed on first use.
   void updateSchema(CollectionSchema schema);
 
-  /// False when what is known of the segment's values says that no row passes `filter`; tells
-  /// without reading columns.
+  /// Returns false if the segment's statistics prove that no row matches `filter`. Reads no column
+  /// values.
   default boolean mayMatch(@Nullable SegmentFilter filter) {
     return true;
   }
 
-  /// The rows visible at a point that pass `filter`; null = no filter.
+  /// Returns the rows that are visible at `point` and match `filter`. A null filter matches all.
   Selection select(ReadPoint point, @Nullable SegmentFilter filter);
 
-  /// The same without expiry.
+  /// Selects at `readTs` without a TTL.
   default Selection select(HybridTs readTs, @Nullable SegmentFilter filter) {
     return select(ReadPoint.at(readTs), filter);
   }
 
-  /// The best rows of `selection` for the queries `fromQuery .. toQuery` of `spec`, query `q` into
-  /// `outs[q]`, each reset before and finished after. Equal scores are in the order of the keys; of
-  /// the rows that tie at the limit, an exact search takes those with the smallest keys.
+  /// Searches the selected rows for the queries `[fromQuery, toQuery)` of `spec`. Equal scores are
+  /// ordered by primary key, and an exact search keeps the smallest keys among ties at the limit.
+  ///
+  /// @param selection a result of [#select] on this segment
+  /// @param outs `outs[q]` receives the hits of query `q`; this method resets and finishes it.
+  ///   Resolve the hits with [#hitMapping].
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if the queries do not match the
+  ///   field, or an error of [SearchSpec#paramsFor]
   void search(SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs);
 
-  /// What the hits of this search stand for.
+  /// Returns the mapping from the hit ids of this search to rows and list elements.
   HitIdMapping hitMapping(SearchSpec spec);
 
   /// Returns the cached mapping from rows to their groups under `key`.
   GroupOrdinals groupOrdinals(GroupKey key);
 
-  /// Adds the selected rows of a sparse field to the statistics of BM25.
+  /// Adds the selected rows of a sparse field to the BM25 statistics in `out`.
   void collectTermStatistics(FieldId field, Selection selection, TermStatistics out);
 
-  /// The selected rows in the order of their primary keys, at most `limit` (-1 = all). Of rows with
-  /// the same key only the newest.
+  /// Returns the selected rows in primary key order, with only the newest row of each key.
+  ///
+  /// @param limit the maximum number of rows, or -1 for all
   int[] firstByKey(Selection selection, long limit);
 
-  /// The primary keys of rows.
+  /// Returns the primary key of each of `rows`.
   PrimaryKeys keysAt(int[] rows);
 
-  /// The timestamp of a row, a [io.elanus.base.time.HybridTs] value.
+  /// Returns the insert timestamp of a row as a [HybridTs] value.
   long rowTsAt(int row);
 
-  /// Reads a field of single rows; one that these rows don't have reads as its default or null.
+  /// Returns a reader for use by one thread. A field that the segment predates reads as its default
+  /// or null.
   FieldReader reader(FieldSchema field);
 
-  /// Marks every row of the keys that is older than the delete as deleted at `ticks[i]`. Applying a
-  /// delete again does nothing.
+  /// Deletes, as of `ticks[i]`, every row of key `i` whose timestamp is strictly lower. Idempotent.
   void applyDeletes(PrimaryKeys keys, long[] ticks);
 
-  /// Rows with a delete.
+  /// Returns the number of rows that are deleted at any timestamp.
   int deletedRows();
 
-  /// The tick at which a row was deleted first, 0 when it was not.
+  /// Returns the earliest delete timestamp of a row, or 0 if it is not deleted.
   long deleteTickAt(int row);
 
-  /// Copies a field of one row.
+  /// Provides random access to the values of one field.
   interface FieldReader {
+    /// Appends the value of `row` to `to`.
     void copy(int row, ColumnBuilder to);
 
     /// Returns the bytes that [#copy] adds to a column's data.
@@ -125,7 +132,7 @@ public interface Segment {
     }
   }
 
-  /// Rows as columns on the heap, in the order asked for.
+  /// Copies `fields` of `rows` to the heap, in the order of `rows`.
   default ColumnBatch fetch(int[] rows, List<FieldSchema> fields) {
     Map<FieldId, Column> columns = new TreeMap<>();
     for (FieldSchema field : fields) {

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A filter made ready for segments: a predicate, the primary keys that it pins down if it does,
-/// and tests by which zones of a sealed segment are left out unread.
+/// A filter expression compiled for evaluation on segments. It consists of a predicate, an optional
+/// primary key lookup, and the conditions that prune zones of sealed segments.
 ///
 /// Immutable.
 public final class SegmentFilter {
@@ -52,18 +52,18 @@ public final class SegmentFilter {
     return List.copyOf(fields);
   }
 
-  /// Parses and compiles; null when every row passes. Errors as in
-  /// [io.elanus.engine.expr.parse.FilterExpressions].
+  /// Parses and compiles an expression. Returns null if it matches every row, and fails with the
+  /// parser's error if it is invalid.
   public static @Nullable SegmentFilter compile(String text, CollectionSchema schema) {
     return of(FilterExpressions.parseForQuery(text, schema, Map.of()), schema);
   }
 
-  /// Compiles a checked filter; null when every row passes.
+  /// Compiles a type-checked expression. Returns null if it matches every row.
   public static @Nullable SegmentFilter of(Expr expr, CollectionSchema schema) {
     return ExprAnalysis.isAlwaysTrue(expr) ? null : new SegmentFilter(expr, schema);
   }
 
-  /// Which of `rows` pass, a bit each.
+  /// Returns a bit set whose bit `i` is set if `rows[i]` matches.
   public long[] test(Segment segment, int[] rows) {
     return RowBatches.test(segment, rows, fields, predicate);
   }
@@ -72,11 +72,12 @@ public final class SegmentFilter {
     return predicate;
   }
 
+  /// Returns the primary keys to which the filter is restricted, or null if it is not.
   public @Nullable PrimaryKeyLookup lookup() {
     return lookup;
   }
 
-  /// What is asked besides the keys of the lookup; null when nothing.
+  /// Returns the conditions that remain after the key lookup, or null if there are none.
   @Nullable CompiledFilter residual() {
     return residual;
   }
@@ -85,11 +86,12 @@ public final class SegmentFilter {
     return residualFields;
   }
 
-  /// What a search by single elements asks of these; null when nothing.
+  /// Returns the `element_filter` for an element-level search, or null if there is none.
   @Nullable ElementFilter elementFilter() {
     return elementFilter;
   }
 
+  /// Returns conditions that every matching row satisfies.
   public List<ZonePredicate> zonePredicates() {
     return zonePredicates;
   }

@@ -2,11 +2,13 @@ package io.elanus.engine.segment;
 
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Rows of a segment that a read may see: all below a bound, a set, or a short ascending list.
+/// The rows of a segment that a read may see, represented as a prefix, a bit set or a short sorted
+/// list.
 ///
-/// Immutable; arrays may not be written.
+/// Immutable, provided that the arrays are not modified.
 public final class Selection {
   private final int bound;
   private final @Nullable RowSet set;
@@ -18,19 +20,22 @@ public final class Selection {
     this.list = list;
   }
 
+  /// Selects the rows `[0, bound)`.
   public static Selection all(int bound) {
     return new Selection(bound, null, null);
   }
 
+  /// Selects the rows of `set`.
   public static Selection of(RowSet set) {
     return set.isFull() ? all(set.rows()) : new Selection(set.rows(), set, null);
   }
 
+  /// Selects distinct rows below `bound`, without copying the array.
   public static Selection ofList(int bound, int[] ascending) {
     return new Selection(bound, null, ascending);
   }
 
-  /// Every selected row is below this.
+  /// Returns an exclusive upper bound on the selected rows.
   public int bound() {
     return bound;
   }
@@ -39,7 +44,7 @@ public final class Selection {
     return cardinality() == 0;
   }
 
-  /// How many rows are selected.
+  /// Returns the number of selected rows.
   public int cardinality() {
     if (list != null) {
       return list.length;
@@ -47,7 +52,7 @@ public final class Selection {
     return set == null ? bound : set.cardinality();
   }
 
-  /// The selection as a set; null when it is everything below the bound.
+  /// Returns the selection as a bit set, or null if it is the prefix `[0, bound)`.
   public @Nullable RowSet asSet() {
     if (list == null) {
       return set;
@@ -61,12 +66,12 @@ public final class Selection {
 
   public boolean contains(int row) {
     if (list != null) {
-      return java.util.Arrays.binarySearch(list, row) >= 0;
+      return Arrays.binarySearch(list, row) >= 0;
     }
     return row < bound && (set == null || set.contains(row));
   }
 
-  /// The selected rows, ascending.
+  /// Returns the selected rows in ascending order. The array must not be modified.
   public int[] toRows() {
     if (list != null) {
       return list;

@@ -1,12 +1,11 @@
-/// Segments: rows of one shard and partition as columns, with deletes and MVCC.
-/// [io.elanus.engine.segment.format.SegmentWriter] makes the files of a sealed segment,
-/// [io.elanus.engine.segment.sealed.SealedSegment] serves them from mapped memory,
-/// [io.elanus.engine.segment.growing.GrowingSegment] takes rows while it is searched,
-/// [io.elanus.engine.segment.format.DeltaLog] keeps deletes. [Segment] is what reads use of both.
+/// The read API of segments. A [Segment] holds rows of one shard and partition in columnar form. A
+/// read first obtains a [Selection] from a [ReadPoint] and a [SegmentFilter], and then searches it
+/// with a [SearchSpec] or fetches its rows. The implementations are in the `growing` and `sealed`
+/// subpackages; the other classes here are shared by both.
 ///
-/// Invariants: a row is visible at `readTs` exactly when its timestamp is at most `readTs` and no
-/// delete of its key lies after its timestamp and at or before `readTs` (rule C-05); nothing that
-/// failed its checksum is served.
+/// Invariant (rule C-05): a row is visible at `readTs` if and only if its timestamp is at most
+/// `readTs` and no delete of its key has a timestamp in `(row timestamp, readTs]`. A TTL
+/// additionally hides expired rows.
 @NullMarked
 package io.elanus.engine.segment;
 

@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/// Searches for single elements of structs in growing and sealed segments, against sorted lists.
+/// Compares element-level search in growing and sealed segments with a sorted reference list.
 class ElementSearchTest {
   private static final int ROWS = 900;
   private static final int K = 40;
@@ -47,7 +47,7 @@ class ElementSearchTest {
           List.of(KEY, VECTORS, PRICES, NAMES),
           List.of(new StructSchema(new FieldId(200), "s", "", Map.of())));
 
-  /// Elements by row; coordinates out of few, so that scores tie.
+  /// One struct element. Its coordinates come from a small range, so that scores tie.
   private record Element(int row, int index, float x, float y, int price) {
     double distance(float qx, float qy) {
       return (x - qx) * (x - qx) + (y - qy) * (y - qy);
@@ -112,7 +112,7 @@ class ElementSearchTest {
     return out.build();
   }
 
-  /// Nearest first; equal ones by key, which falls by row, then by place.
+  /// Sorts by distance, then by primary key (which descends with the row), then by element offset.
   private List<Element> sorted(List<Element> subset, float x, float y) {
     return subset.stream()
         .sorted(

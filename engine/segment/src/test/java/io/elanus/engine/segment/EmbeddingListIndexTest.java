@@ -26,17 +26,19 @@ import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Searches by an index over the vectors in lists, against those that score every row.
+/// Compares indexed searches on embedding lists with brute-force search.
 class EmbeddingListIndexTest {
   private static final int DIM = 16;
   private static final int ROWS = 5000;
@@ -59,12 +61,13 @@ class EmbeddingListIndexTest {
   private final SplittableRandom random = new SplittableRandom(11);
   private final List<SealedSegment> opened = new ArrayList<>();
 
-  /// Lists of up to `max` vectors. With a spread, those of a list lie around one of 50 topics.
+  /// Returns lists of up to `max` vectors. If `spread` is non-zero, each list clusters around one
+  /// of 50 topics.
   private Column lists(int rows, int max, double spread) {
     SplittableRandom topics = new SplittableRandom(3);
     double[][] centres = new double[50][DIM];
     for (double[] centre : centres) {
-      java.util.Arrays.setAll(centre, d -> topics.nextGaussian());
+      Arrays.setAll(centre, d -> topics.nextGaussian());
     }
     ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, DIM, rows);
     for (int row = 0; row < rows; row++) {
@@ -98,7 +101,7 @@ class EmbeddingListIndexTest {
     opened.forEach(SealedSegment::release);
   }
 
-  /// As the stored index is opened.
+  /// Builds an index and attaches it after a round trip through the file format.
   private static void attach(SealedSegment segment, BuildParams params, MetricType metric) {
     segment.attachIndex(
         LISTS,
@@ -120,9 +123,9 @@ class EmbeddingListIndexTest {
   }
 
   private static List<Set<Integer>> search(
-      SealedSegment segment, SearchSpec spec, @org.jspecify.annotations.Nullable String filter) {
+      SealedSegment segment, SearchSpec spec, @Nullable String filter) {
     TopK[] outs = new TopK[spec.nq()];
-    java.util.Arrays.setAll(outs, i -> new TopK());
+    Arrays.setAll(outs, i -> new TopK());
     SegmentFilter compiled = filter == null ? null : SegmentFilter.compile(filter, SCHEMA);
     segment.search(spec, segment.select(new HybridTs(9), compiled), 0, outs.length, outs);
     List<Set<Integer>> found = new ArrayList<>();

@@ -18,6 +18,7 @@ import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Searches by lists of vectors in growing and sealed segments, against sums over single vectors.
+/// Compares MAX_SIM search in growing and sealed segments with a naive implementation.
 class MaxSimSearchTest {
   private static final int DIM = 5;
   private static final int ROWS = 700;
@@ -91,7 +92,7 @@ class MaxSimSearchTest {
     SegmentFilter filter = SegmentFilter.compile("id % 3 != 0", schema());
     Selection selection = segment.select(new HybridTs(9), filter);
     TopK[] outs = new TopK[queries.size()];
-    java.util.Arrays.setAll(outs, i -> new TopK());
+    Arrays.setAll(outs, i -> new TopK());
     segment.search(spec, selection, 0, outs.length, outs);
     for (int q = 0; q < outs.length; q++) {
       Map<Integer, Double> scores = new TreeMap<>();

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Schemas and rows of tests.
+/// The schema and row generators that the segment tests share.
 public final class SegmentFixtures {
   static final FieldId KEY = new FieldId(100);
   public static final FieldId VECTOR = new FieldId(101);
@@ -27,7 +27,7 @@ public final class SegmentFixtures {
 
   private SegmentFixtures() {}
 
-  /// What a row holds; the key is `key`, as number or as text.
+  /// One row. With a VARCHAR primary key, `key` is converted by [#stringKey].
   public record Row(
       long key,
       float[] vector,
@@ -133,7 +133,7 @@ public final class SegmentFixtures {
         array.addBytes(elements.finish());
       }
     }
-    Map<FieldId, io.elanus.base.column.Column> columns = new TreeMap<>();
+    Map<FieldId, Column> columns = new TreeMap<>();
     columns.put(KEY, key.build());
     columns.put(VECTOR, vector.build());
     columns.put(NUMBER, number.build());

@@ -21,6 +21,8 @@ import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.testkit.Seeds;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -28,9 +30,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 
-/// Segments against lists that are filtered row by row.
+/// Compares growing and sealed segments with a naive row-by-row model on random histories.
 class SegmentProperties {
   private static final Set<FieldId> INDEXED =
       Set.of(
@@ -45,7 +48,8 @@ class SegmentProperties {
 
   private record Filter(String text, Predicate<SegmentFixtures.Row> test) {}
 
-  /// A history of inserts, deletes and upserts on one shard, and its truth.
+  /// A random history of inserts, deletes and upserts, applied to a growing segment and to the
+  /// model.
   private static final class History {
     final Rng rng;
     final boolean stringKeys;
@@ -100,7 +104,7 @@ class SegmentProperties {
 
     void delete(long[] keys) {
       long[] ticks = new long[keys.length];
-      java.util.Arrays.fill(ticks, tick);
+      Arrays.fill(ticks, tick);
       growing.applyDeletes(keysOf(keys), ticks);
       for (long key : keys) {
         deletes.add(new Deleted(key, tick));
@@ -147,7 +151,8 @@ class SegmentProperties {
       return found;
     }
 
-    /// The same rows as a sealed segment; deletes are applied in an order of their own, some twice.
+    /// Writes the rows as a sealed segment and applies the deletes in random order, some of them
+    /// twice.
     SealedSegment seal() {
       MemoryObjectStore store = new MemoryObjectStore();
       SegmentWriter writer = new SegmentWriter(store, "segments/1", schema);
@@ -173,7 +178,7 @@ class SegmentProperties {
       }
       List<Deleted> order = new ArrayList<>(deletes);
       for (int i = order.size() - 1; i > 0; i--) {
-        java.util.Collections.swap(order, i, rng.nextInt(i + 1));
+        Collections.swap(order, i, rng.nextInt(i + 1));
       }
       order.addAll(deletes.subList(0, deletes.size() / 3));
       for (int i = 0; i < order.size(); i++) {
@@ -294,14 +299,13 @@ class SegmentProperties {
             .toArray();
     assertThat(outs[0].size()).isEqualTo(expected.length);
     for (int i = 0; i < expected.length; i++) {
-      assertThat((double) outs[0].scoreAt(i))
-          .isCloseTo(expected[i], org.assertj.core.data.Offset.offset(1e-4));
+      assertThat((double) outs[0].scoreAt(i)).isCloseTo(expected[i], Offset.offset(1e-4));
       assertThat(visible).contains(outs[0].rowAt(i));
     }
     compareTies(history, segment, selection, visible);
   }
 
-  /// Few distances for many rows: which of them are hits is up to the keys.
+  /// Searches with a zero vector, so that all rows tie and the primary keys determine the hits.
   private static void compareTies(
       History history, Segment segment, Selection selection, List<Integer> visible) {
     int k = 1 + history.rng.nextInt(20);

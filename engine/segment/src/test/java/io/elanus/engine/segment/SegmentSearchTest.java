@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Completeness and cancellation of reads inside a segment, whatever its index.
+/// Tests the completeness and cancellation of segment reads with several index types.
 class SegmentSearchTest {
   private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
   private static final HybridTs TS = new HybridTs(7);

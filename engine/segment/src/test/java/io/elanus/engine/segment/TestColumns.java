@@ -1,10 +1,11 @@
 package io.elanus.engine.segment;
 
 import io.elanus.base.column.Column;
+import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Values of columns as texts that compare.
+/// Formats column values as strings for comparison in assertions.
 public final class TestColumns {
   private TestColumns() {}
 
@@ -18,6 +19,6 @@ public final class TestColumns {
     if (column.offsets() != null) {
       return Arrays.toString(column.bytesAt(row));
     }
-    return Arrays.toString(column.sliceAt(row).toArray(java.lang.foreign.ValueLayout.JAVA_BYTE));
+    return Arrays.toString(column.sliceAt(row).toArray(ValueLayout.JAVA_BYTE));
   }
 }

@@ -21,6 +21,7 @@ import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -32,7 +33,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// Every type of vector in growing and in sealed segments, against float64.
+/// Compares searches on every vector type in growing and sealed segments with float64 reference
+/// scores.
 class VectorTypesTest {
   private static final int DIM = 24;
   private static final int ROWS = 3000;
@@ -84,7 +86,7 @@ class VectorTypesTest {
         default -> {
           float[] numbers = new float[DIM];
           for (int i = 0; i < DIM; i++) {
-            // One in eight is subnormal in half precision.
+            // One value in eight is subnormal in float16.
             float scale = random.nextInt(8) == 0 ? 0x1p-16f : 1;
             numbers[i] = scale * (float) random.nextGaussian();
           }
@@ -107,8 +109,8 @@ class VectorTypesTest {
     if (a.type() == DataType.BINARY_VECTOR) {
       double differ = 0;
       for (int i = 0; i < DIM / 8; i++) {
-        int x = a.sliceAt(row).toArray(java.lang.foreign.ValueLayout.JAVA_BYTE)[i];
-        int y = b.sliceAt(other).toArray(java.lang.foreign.ValueLayout.JAVA_BYTE)[i];
+        int x = a.sliceAt(row).toArray(ValueLayout.JAVA_BYTE)[i];
+        int y = b.sliceAt(other).toArray(ValueLayout.JAVA_BYTE)[i];
         differ += Integer.bitCount((x ^ y) & 0xFF);
       }
       return differ;

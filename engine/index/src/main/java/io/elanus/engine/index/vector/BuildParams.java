@@ -3,11 +3,16 @@ package io.elanus.engine.index.vector;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import org.jspecify.annotations.Nullable;
 
-/// What to build, after defaults and checks (see [io.elanus.engine.index.IndexParams#parseBuild]).
-/// `m` and `efConstruction` count for graphs, `nlist` for inverted lists; `quantization` is null
-/// where searches read the vectors themselves; `minHashParams` count for MinHash signatures.
+/// Validated build parameters with defaults applied. Each index family reads only its own
+/// components.
 ///
 /// Immutable.
+///
+/// @param m HNSW: the maximum number of neighbours per node; twice as many at level 0
+/// @param efConstruction HNSW: the size of the candidate list during the build
+/// @param nlist IVF: the requested number of inverted lists
+/// @param quantization null if searches read the original vectors
+/// @param minHashParams MINHASH_LSH: the division of signatures into bands
 public record BuildParams(
     IndexType type,
     int m,
@@ -45,12 +50,12 @@ public record BuildParams(
     return new BuildParams(IndexType.MINHASH_LSH, 0, 0, 0, null, minHashParams);
   }
 
-  /// The server's choice.
+  /// Returns the parameters of AUTOINDEX.
   public static BuildParams auto() {
     return new BuildParams(IndexType.AUTOINDEX, AUTO_M, AUTO_EF_CONSTRUCTION, 0);
   }
 
-  /// The same graph or lists, under another name and with codes.
+  /// Returns the quantized variant `newType` of this index.
   public BuildParams withQuantization(IndexType newType, Quantization newQuantization) {
     return new BuildParams(newType, m, efConstruction, nlist, newQuantization, minHashParams);
   }

@@ -1,45 +1,52 @@
 package io.elanus.engine.index.vector;
 
-/// Kinds of vector index that this module builds.
+import org.jspecify.annotations.Nullable;
+
+/// The vector index types, named as in Milvus's `index_type` parameter. The registry
+/// `IndexFamilies` maps each type to its implementation.
 ///
 /// Immutable.
 public enum IndexType {
-  /// Exact: every row is scored.
+  /// Exact search that scores every row.
   FLAT,
-  /// Layered proximity graph.
+  /// A hierarchical navigable small world graph.
   HNSW,
-  /// Rows grouped by the nearest of `nlist` centroids.
+  /// An inverted file: rows are grouped by the nearest of `nlist` centroids.
   IVF_FLAT,
-  /// [#IVF_FLAT] whose lists hold short codes instead of vectors.
+  /// An inverted file with scalar quantization.
   IVF_SQ8,
+  /// An inverted file with product quantization.
   IVF_PQ,
+  /// An inverted file with one-bit RaBitQ codes.
   IVF_RABITQ,
+  /// An inverted file with 4-bit product quantization and reranking.
   SCANN,
-  /// [#HNSW] that is walked by short codes.
+  /// [#HNSW] with scalar quantization.
   HNSW_SQ,
+  /// [#HNSW] with product quantization.
   HNSW_PQ,
+  /// [#HNSW] with product residual quantization.
   HNSW_PRQ,
-  /// A graph that stays on the disk with its vectors, walked by codes in memory.
+  /// A memory-mapped graph that stores vectors with their neighbour lists and navigates by PQ
+  /// codes.
   DISKANN,
-  /// [#FLAT] over bits.
+  /// [#FLAT] for binary vectors.
   BIN_FLAT,
-  /// [#IVF_FLAT] over bits.
+  /// [#IVF_FLAT] for binary vectors.
   BIN_IVF_FLAT,
-  /// Postings of each term, of which a search reads few; SPARSE_WAND is the same under an older
-  /// name.
+  /// An inverted index of sparse vectors with dynamic pruning.
   SPARSE_INVERTED_INDEX,
+  /// An older name for [#SPARSE_INVERTED_INDEX].
   SPARSE_WAND,
-  /// Rows by the bands of their MinHash signatures.
+  /// Locality-sensitive hashing of MinHash signatures.
   MINHASH_LSH,
-  /// The server's choice: a graph with M=16, efConstruction=240 whose blocks carry the codes of a
-  /// row's neighbours beside their ids ([io.elanus.engine.index.vector.hnsw.NeighbourCodes]); twice
-  /// as fast as HNSW at equal recall, for several times its memory. Where codes don't pay (few or
-  /// very many dimensions, bits, rows that they don't tell apart) a plain graph, an exact index for
-  /// metrics that know no distance, postings for sparse vectors.
+  /// Lets the server choose. Dense vectors get an HNSW graph (M=16, efConstruction=240) that stores
+  /// 4-bit codes with each neighbour list. It is about twice as fast as [#HNSW] at equal recall and
+  /// needs several times the memory. Vectors that the codes do not suit get a plain graph.
   AUTOINDEX;
 
-  /// The type of this exact name, or null.
-  public static @org.jspecify.annotations.Nullable IndexType ofName(String name) {
+  /// Returns the type with this case-sensitive name, or null if there is none.
+  public static @Nullable IndexType ofName(String name) {
     for (IndexType type : values()) {
       if (type.name().equals(name)) {
         return type;

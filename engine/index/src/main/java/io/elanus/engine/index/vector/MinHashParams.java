@@ -1,11 +1,14 @@
 package io.elanus.engine.index.vector;
 
-/// How MinHash signatures are compared: as numbers of `elementBytes` bytes each, in `bandCount`
-/// bands of neighbouring ones. `scoreByJaccard` scores a row by the share of numbers that are
-/// equal; else every row that has a whole band in common scores 1, and no other is a hit.
+/// Parameters for comparing MinHash signatures.
 ///
 /// Immutable.
+///
+/// @param bandCount the number of LSH bands, each a run of consecutive elements
+/// @param elementBytes the width of one hash value in the signature
+/// @param scoreByJaccard whether a hit's score is the fraction of equal elements; otherwise every
+///   row with a matching band scores 1
 public record MinHashParams(int bandCount, int elementBytes, boolean scoreByJaccard) {
-  /// The whole signature is one band.
+  /// Treats the whole signature as one band.
   public static final MinHashParams DEFAULT = new MinHashParams(1, 1, false);
 }

@@ -1,11 +1,12 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.error.Invariant;
+import java.util.Arrays;
 
-/// Rows of a segment that a search may return: bit `i & 63` of word `i >> 6`, 1 = may be returned.
-/// Deleted and not yet visible rows are left out by whoever builds the set.
+/// A bit set of the rows that a search may return, like Lucene's `acceptDocs`. Row `i` is bit `i &
+/// 63` of word `i >> 6`. The creator excludes deleted and invisible rows.
 ///
-/// Immutable: nobody may write the words any more.
+/// Immutable, provided that the backing array is not modified.
 public final class RowSet {
   private final long[] words;
   private final int rows;
@@ -17,10 +18,10 @@ public final class RowSet {
     this.cardinality = cardinality;
   }
 
-  /// Takes over `words`, of which `rows` bits count; bits beyond `rows` must be 0.
+  /// Wraps `words` without copying. Bits at or beyond `rows` must be 0.
   public static RowSet of(long[] words, int rows) {
     Invariant.check(words.length >= (rows + 63) >> 6, "%d words for %d rows", words.length, rows);
-    Invariant.check(hasNoBitsFrom(words, rows), "bits beyond the %d rows", rows);
+    Invariant.check(hasNoBitsFrom(words, rows), "bits are set beyond the row count %d", rows);
     int cardinality = 0;
     for (long word : words) {
       cardinality += Long.bitCount(word);
@@ -28,7 +29,7 @@ public final class RowSet {
     return new RowSet(words, rows, cardinality);
   }
 
-  /// A bit too many would have a search read past the vectors.
+  /// Guards against a stray bit, which would make a search read past the end of the vectors.
   private static boolean hasNoBitsFrom(long[] words, int rows) {
     int last = rows >> 6;
     for (int i = last + 1; i < words.length; i++) {
@@ -39,10 +40,10 @@ public final class RowSet {
     return last >= words.length || words[last] >>> (rows & 63) == 0;
   }
 
-  /// All of `rows` rows.
+  /// Returns a new set that contains the rows `[0, rows)`.
   public static RowSet all(int rows) {
     long[] words = new long[(rows + 63) >> 6];
-    java.util.Arrays.fill(words, -1L);
+    Arrays.fill(words, -1L);
     if ((rows & 63) != 0) {
       words[words.length - 1] = (1L << (rows & 63)) - 1;
     }
@@ -53,12 +54,12 @@ public final class RowSet {
     return (words[row >> 6] >>> row & 1) != 0;
   }
 
-  /// Rows in the set.
+  /// Returns the number of rows in the set.
   public int cardinality() {
     return cardinality;
   }
 
-  /// Rows of the segment.
+  /// Returns the length of the bit set, which is the row count of the segment.
   public int rows() {
     return rows;
   }
@@ -67,7 +68,7 @@ public final class RowSet {
     return cardinality == rows;
   }
 
-  /// The live words, not to be written.
+  /// Returns the backing array, which must not be modified while the set is in use.
   public long[] words() {
     return words;
   }

@@ -2,21 +2,22 @@ package io.elanus.engine.index.vector;
 
 import io.elanus.base.schema.MetricType;
 
-/// How to search, after defaults and checks.
+/// Validated search parameters. A range search has a radius and returns only these scores:
 ///
-/// `ef` (HNSW) and `nprobe` (IVF) are 0 when the index shall choose. `refineK` is how many times
-/// the asked hits a search by codes scores by their vectors, and one by lists takes as the nearest
-/// vectors to one of a list's (0: as the search finds best). `radius` and `rangeFilter` are NaN
-/// when not given; a range search has at least a radius.
-///
-/// | metric | a hit must satisfy |
+/// | metric | condition |
 /// | --- | --- |
 /// | smaller is better | `rangeFilter <= score < radius` |
 /// | larger is better | `radius < score <= rangeFilter` |
 ///
-/// With `reproducible`, a scan gives a row the same score in every process and at any time.
-///
 /// Immutable.
+///
+/// @param ef HNSW: the size of the candidate list, or 0 for the default
+/// @param nprobe IVF: the number of lists to probe, or 0 for the default
+/// @param radius the outer bound of a range search, or NaN for a top-k search
+/// @param rangeFilter the inner bound of a range search, or NaN for none
+/// @param refineK the multiple of `k` candidates that a quantized index rescores. For MAX_SIM, the
+///   multiple of `k` neighbours to retrieve per query vector, or 0 to choose adaptively.
+/// @param reproducible whether a scan must compute bit-identical scores in every process
 public record SearchParams(
     int ef,
     int nprobe,
@@ -26,7 +27,7 @@ public record SearchParams(
     SparseParams sparse,
     MinHashParams minHash,
     boolean reproducible) {
-  /// Everything by default, no range.
+  /// A top-k search with the index's defaults.
   public static final SearchParams DEFAULT = new SearchParams(0, 0, Float.NaN, Float.NaN);
 
   public SearchParams(
@@ -40,12 +41,12 @@ public record SearchParams(
     this(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, false);
   }
 
-  /// For dense vectors.
+  /// Creates parameters for dense vectors, without refinement.
   public SearchParams(int ef, int nprobe, float radius, float rangeFilter) {
     this(ef, nprobe, radius, rangeFilter, 1, SparseParams.DEFAULT, MinHashParams.DEFAULT);
   }
 
-  /// For sparse vectors.
+  /// Returns the parameters of a top-k search on sparse vectors.
   public static SearchParams ofSparse(SparseParams sparse) {
     return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, sparse, MinHashParams.DEFAULT);
   }
@@ -81,7 +82,7 @@ public record SearchParams(
     return !Float.isNaN(radius);
   }
 
-  /// Whether a score lies in the range; true for all when there is no range.
+  /// Returns whether `score` is within the range; always true for a top-k search.
   public boolean inRange(float score, MetricType metric) {
     if (!isRange()) {
       return true;

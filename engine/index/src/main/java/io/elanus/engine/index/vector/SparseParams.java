@@ -1,22 +1,26 @@
 package io.elanus.engine.index.vector;
 
-/// How sparse vectors are searched.
+/// Parameters for scoring sparse vectors. A row's score is the sum of `query weight × impact` over
+/// the terms that it shares with the query.
 ///
-/// The smallest `dropRatio` of a query's values are left out. An entry of a row is worth its value
-/// times the query's weight by inner product. By BM25 it is worth the weight times what the entry's
-/// value, the number of times that a term is in a text of `length` terms, saturates to: `k1` and
-/// `b` are the parameters of BM25 (Robertson and Zaragoza, 2009), `averageLength` is that of all
-/// texts searched. The query's weights are the terms' inverse document frequencies: whoever makes
-/// the query knows them.
+/// For IP, the impact is the row's value. For BM25, it is the saturated term frequency, and the
+/// caller has already multiplied the query weights by the IDF. See Robertson and Zaragoza, "The
+/// Probabilistic Relevance Framework: BM25 and Beyond" (2009).
 ///
 /// Immutable.
+///
+/// @param dropRatio the fraction of the query's smallest weights to ignore, in `[0, 1)`
+/// @param k1 BM25: term frequency saturation
+/// @param b BM25: document length normalization
+/// @param averageLength BM25: the average document length of the searched corpus, in terms
 public record SparseParams(
     float dropRatio, boolean isBm25, float k1, float b, float averageLength) {
-  /// Inner product, nothing left out.
+  /// Inner product with all query terms.
   public static final SparseParams DEFAULT = new SparseParams(0, false, 0, 0, 1);
 
-  /// Never falls with `value`, never rises with `length`: so of several entries the largest value
-  /// and the smallest length bound them all.
+  /// Returns the impact of a value in a document of `length` terms. It is non-decreasing in `value`
+  /// and non-increasing in `length`, so the maximum value and the minimum length bound a block of
+  /// postings.
   public double impact(float value, float length) {
     if (!isBm25 || value == 0) {
       return value;

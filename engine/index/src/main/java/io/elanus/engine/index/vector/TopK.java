@@ -5,18 +5,19 @@ import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
 
-/// The best `k` rows seen so far, with their scores; equal scores are ordered by lower row.
-/// Reusable. Rows that scored like the worst hit but found no room are kept beside ([#tied]), for
-/// callers that prefer others among equals.
+/// Collects the best `k` hits of a query; ties go to the lower row. Rows that tie with the worst
+/// hit but do not fit are available from [#tied], so that callers can break ties differently.
 ///
-/// Each hit is one `long`: the score as order-preserving bits above the row, so that the smallest
-/// key is the best hit. Until [#finish] the keys form a heap with the worst on top.
+/// Call [#reset], then [#offer] for each candidate, then [#finish]. Instances are reusable.
 ///
-/// Confined to the caller.
+/// Each hit is one `long`, with order-preserving score bits in the high half and the row in the low
+/// half, so the smallest key is the best hit. Until [#finish], the keys form a max-heap.
+///
+/// Not thread-safe.
 public final class TopK {
   private static final int[] NO_ROWS = {};
 
-  /// Takes nothing.
+  /// A placeholder with `k = 0`, which collects nothing.
   public static final TopK NONE = new TopK();
 
   private long[] keys;
@@ -30,7 +31,7 @@ public final class TopK {
     keys = new long[16];
   }
 
-  /// Forgets everything and takes up to `k` hits from now on.
+  /// Clears the collector and prepares it for up to `newK` hits ordered by `metric`.
   public void reset(int newK, MetricType metric) {
     k = newK;
     size = 0;
@@ -38,7 +39,7 @@ public final class TopK {
     largerIsBetter = metric.isLargerBetter();
   }
 
-  /// Offers a hit in the metric's own score.
+  /// Offers a hit. `score` is the metric's own value, so distances are not negated.
   public void offer(int row, float score) {
     offerKey(key(row, score));
   }
@@ -48,7 +49,7 @@ public final class TopK {
     return (long) (largerIsBetter ? ~bits : bits) << 32 | row;
   }
 
-  /// Bits that compare like the float; both zeros are one value.
+  /// Maps a float to an int with the same order, treating -0.0 as 0.0.
   public static int orderedBits(float value) {
     int bits = Float.floatToRawIntBits(value + 0.0f);
     return bits ^ ((bits >> 31) & 0x7FFFFFFF);
@@ -87,7 +88,7 @@ public final class TopK {
     return (a ^ b) >>> 32 == 0;
   }
 
-  /// Remembers a row that is out if it scored like the worst one that is in.
+  /// Records a rejected or evicted row if it ties with the worst hit.
   private void keepTie(long key) {
     if (isTie(key, keys[0])) {
       if (tiedCount == tied.length) {
@@ -130,22 +131,22 @@ public final class TopK {
     keys[position] = key;
   }
 
-  /// True when only a better hit than [#worstScore] (or an equal one of a lower row) can enter.
+  /// Returns whether `k` hits are collected, so that a new hit must beat the worst one.
   public boolean isFull() {
     return size == k;
   }
 
-  /// Score of the worst hit while the keys are a heap, i.e. before [#finish].
+  /// Returns the score of the worst hit, or NaN if there is none. Valid only before [#finish].
   public float worstScore() {
     return size == 0 ? Float.NaN : scoreAt(0);
   }
 
-  /// Puts the hits in order, best first. Offering ends here.
+  /// Sorts the hits, best first. No hits may be offered afterwards.
   public void finish() {
     Arrays.sort(keys, 0, size);
   }
 
-  /// Gives the rows other numbers in the same order.
+  /// Maps every row through a strictly increasing function.
   public void renumber(IntUnaryOperator mapping) {
     for (int i = 0; i < size; i++) {
       replaceRow(i, mapping.applyAsInt((int) keys[i]));
@@ -163,28 +164,28 @@ public final class TopK {
     return size;
   }
 
-  /// Row of the hit at `index`; in order of rank after [#finish].
+  /// Returns the row of the hit at `index`, which is its rank after [#finish].
   public int rowAt(int index) {
     return (int) keys[index];
   }
 
-  /// The rows that scored like the worst hit and found no room, in no order.
+  /// Returns the rows that tie with the worst hit but did not fit, in no particular order.
   public int[] tied() {
     return Arrays.copyOf(tied, tiedCount);
   }
 
-  /// Puts another row of the same score at `index`; after [#finish].
+  /// Replaces the row of a hit and keeps its score. Valid only after [#finish].
   public void replaceRow(int index, int row) {
     keys[index] = (keys[index] & 0xFFFFFFFF_00000000L) | row;
   }
 
-  /// Score of the hit at `index`, as the wire wants it.
+  /// Returns the score of the hit at `index`, as reported to clients.
   public float scoreAt(int index) {
     int bits = (int) (keys[index] >> 32);
     return ofOrderedBits(largerIsBetter ? ~bits : bits);
   }
 
-  /// Frees the tied rows and unused capacity; after [#finish].
+  /// Frees the tied rows and unused capacity. Valid only after [#finish].
   public void trim() {
     tied = NO_ROWS;
     tiedCount = 0;

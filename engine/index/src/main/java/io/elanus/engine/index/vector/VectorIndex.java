@@ -4,42 +4,48 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.MetricType;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the nearest rows of one sealed segment's vector column. The index holds graph, lists or
-/// norms; the vectors stay in the column.
+/// Finds nearest neighbours in an immutable vector column, usually that of a sealed segment. The
+/// index holds the search structure; the original vectors stay in the column.
 ///
-/// The column's memory (and, for an opened index, the mapped index file) must stay open until the
-/// last search has returned: closing an arena under a running search crashes the process.
+/// The memory of the column and of the index file must stay open until the last search has
+/// returned. Accesses are unchecked, so closing an arena during a search crashes the process.
 ///
-/// Thread-safe: immutable after build; searches take scratch space from a pool.
+/// Thread-safe.
 public interface VectorIndex {
+  /// Returns the type of the structure that was built. It can differ from the requested type:
+  /// BIN_FLAT yields FLAT, and AUTOINDEX may yield HNSW, for example.
   IndexType type();
 
+  /// Returns the metric that the index was built for.
   MetricType metric();
 
+  /// Returns the vector dimension, or 0 for sparse vectors.
   int dim();
 
+  /// Returns the number of indexed vectors.
   int rows();
 
-  /// The raw vectors the index is about.
+  /// Returns the indexed column.
   Column vectors();
 
-  /// Bytes held beside the column.
+  /// Returns the size of the index, excluding the column.
   long sizeBytes();
 
-  /// The `k` best rows for one query into `out`, best first, in the wire's scores (squared distance
-  /// for L2, inner product for IP, -1..1 for COSINE ...). `out` is reset first and finished at the
-  /// end.
+  /// Finds the best `k` rows for one query. Scores are those reported to clients: the squared
+  /// distance for L2, the inner product for IP, and a value in `[-1, 1]` for COSINE.
   ///
-  /// The query is row `query` of `queries`, a column of the vectors' type and dimension. Only rows
-  /// of `filter` are returned; null means all. A range in `params` bounds the scores, still at most
-  /// `k` hits.
+  /// @param queries a column with the type and dimension of the indexed vectors
+  /// @param query the row of `queries` to search for
+  /// @param params the search parameters; a range search also returns at most `k` hits
+  /// @param filter a set of length [#rows] with the rows that may be returned, or null for all
+  /// @param out receives the hits, best first; this method resets and finishes it
   void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out);
 
   /// Returns an index over the same vectors, with the same scores, that misses no row.
   VectorIndex exhaustive();
 
-  /// One search for each of the queries `from .. to`, query `q` into `outs[q]`.
+  /// Runs [#search] for each query `q` in `[from, to)` and stores its hits in `outs[q]`.
   default void searchAll(
       Column queries,
       int from,

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class VectorMetrics {
   private VectorMetrics() {}
 
-  /// Whether vectors of this type can be compared by this metric.
+  /// Returns whether vectors of `dataType` can be compared with `metric`.
   public static boolean supports(DataType dataType, MetricType metric) {
     return switch (dataType) {
       case FLOAT_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, INT8_VECTOR ->
@@ -26,7 +26,8 @@ public final class VectorMetrics {
     };
   }
 
-  /// Why vectors of this type can't be compared by the metric of this name; null when they can.
+  /// Returns the client-visible error message if the named metric does not apply to `dataType`,
+  /// otherwise null. The name is case-insensitive.
   public static @Nullable String validationError(DataType dataType, String name) {
     for (MetricType metric : MetricType.values()) {
       if (metric.name().equalsIgnoreCase(name) && supports(dataType, metric)) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.IndexParams;
@@ -13,9 +14,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Indexes that search by codes, against brute force.
+/// Compares the quantized index types with brute-force search.
 class QuantizedIndexProperties {
   private static final List<MetricType> METRICS =
       List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
@@ -23,11 +25,11 @@ class QuantizedIndexProperties {
   private static final Map<String, String> SIZES =
       Map.of("nlist", "16", "M", "8", "efConstruction", "80");
 
-  /// `recall` without and with three times the rows scored by their vectors.
+  /// An index configuration with its minimum recall without refinement and with `refine_k = 3`.
   private record IndexCase(
       IndexType type, Map<String, String> params, double recall, double refined) {
     BuildParams build() {
-      Map<String, String> all = new java.util.TreeMap<>(SIZES);
+      Map<String, String> all = new TreeMap<>(SIZES);
       all.putAll(params);
       all.put("refine", "true");
       return IndexParams.parseBuild(type, all);
@@ -87,7 +89,7 @@ class QuantizedIndexProperties {
     }
   }
 
-  /// A search reads the disk in the blocks that it steps to, not in the column too.
+  /// Rescoring must use the vectors in the node blocks, to avoid a second disk read per candidate.
   @Test
   void diskAnnSearchDoesNotReadColumn() {
     TestVectors all = TestVectors.clustered(5, 6100, 32, 40);
@@ -149,8 +151,7 @@ class QuantizedIndexProperties {
       TopK out = new TopK();
       index.search(TestVectors.column(rows[30]), 0, 100, SearchParams.DEFAULT, null, out);
       assertThat(TestVectors.rowsOf(out)).as("%s", indexCase).hasSize(40).startsWith(20, 21);
-      io.elanus.base.column.Column none =
-          new io.elanus.base.column.ColumnBuilder(DataType.FLOAT_VECTOR, 16, 1).build();
+      Column none = new ColumnBuilder(DataType.FLOAT_VECTOR, 16, 1).build();
       VectorIndex empty =
           VectorIndexBuilder.build(
               indexCase.build(), MetricType.L2, none, BuildContext.singleThreaded(1));

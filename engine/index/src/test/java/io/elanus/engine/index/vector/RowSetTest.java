@@ -8,6 +8,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import org.junit.jupiter.api.Test;
 
+/// Tests membership and bounds validation in [RowSet].
 class RowSetTest {
   @Test
   void reportsCardinalityAndMembership() {

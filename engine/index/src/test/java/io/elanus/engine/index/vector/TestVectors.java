@@ -5,12 +5,13 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Seeded vectors and the naive answers about them.
+/// Seeded float32 test vectors with a brute-force reference search.
 public final class TestVectors {
   public final int dim;
   public final float[][] rows;
@@ -20,7 +21,7 @@ public final class TestVectors {
     this.rows = rows;
   }
 
-  /// Points around `clusters` centres: what graphs and lists are made for.
+  /// Returns points drawn from a mixture of `clusters` Gaussians.
   public static TestVectors clustered(long seed, int count, int dim, int clusters) {
     SplittableRandom random = new SplittableRandom(seed);
     float[][] centres = new float[clusters][dim];
@@ -44,10 +45,10 @@ public final class TestVectors {
   }
 
   public TestVectors slice(int from, int to) {
-    return new TestVectors(dim, java.util.Arrays.copyOfRange(rows, from, to));
+    return new TestVectors(dim, Arrays.copyOfRange(rows, from, to));
   }
 
-  /// The same with a share of all values replaced.
+  /// Returns a copy in which a random fraction of all components is replaced by `value`.
   TestVectors withOutliers(long seed, double fraction, float value) {
     SplittableRandom random = new SplittableRandom(seed);
     float[][] changed = new float[rows.length][];
@@ -94,7 +95,8 @@ public final class TestVectors {
     };
   }
 
-  /// The exact `k` best rows that pass filter and range, best first, ties by lower row.
+  /// Returns the exact top `k` rows within the filter and range, best first; ties go to the lower
+  /// row.
   List<Integer> groundTruth(
       MetricType metric, float[] query, int k, SearchParams params, @Nullable RowSet filter) {
     List<Integer> passing = new ArrayList<>();
@@ -131,7 +133,7 @@ public final class TestVectors {
     return found;
   }
 
-  /// Share of the true rows that were found, over all queries.
+  /// Returns the recall at `k` over all queries.
   static double recall(
       VectorIndex index,
       TestVectors base,

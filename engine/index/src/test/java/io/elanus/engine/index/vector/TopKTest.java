@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/// Tests the ordering and tie-breaking of [TopK].
 class TopKTest {
   @Test
   void keepsBestHitsAndBreaksTiesByRow() {

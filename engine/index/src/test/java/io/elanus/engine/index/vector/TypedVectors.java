@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/// Seeded vectors of every dense type, edge values among them, and what float64 says of them.
+/// Seeded test vectors of every dense type, with float64 reference scores.
 public final class TypedVectors {
   static final List<DataType> NUMERIC_TYPES =
       List.of(
@@ -18,7 +18,7 @@ public final class TypedVectors {
           DataType.BFLOAT16_VECTOR,
           DataType.INT8_VECTOR);
 
-  /// Zeros, subnormal and smallest normal numbers of half precision, large ones.
+  /// Signed zeros, subnormal and smallest normal float16 values, and large values.
   private static final float[] EDGE_VALUES = {
     0f, -0f, 0x1p-24f, -0x1p-24f, 0x3ffp-24f, 0x1p-14f, -0x1.ffcp-14f, 1f, -1f, 100f, -250f
   };
@@ -31,12 +31,12 @@ public final class TypedVectors {
         : List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
   }
 
-  /// Rows around `clusters` centres; every tenth row has edge values in some places.
+  /// Returns clustered rows, of which every tenth contains some edge values.
   static Column withEdgeValues(DataType type, long seed, int rows, int dim, int clusters) {
     return clustered(type, seed, rows, dim, clusters, 10);
   }
 
-  /// The same without edge values.
+  /// Returns clustered rows without edge values.
   public static Column clustered(DataType type, long seed, int rows, int dim, int clusters) {
     return clustered(type, seed, rows, dim, clusters, Integer.MAX_VALUE);
   }
@@ -86,7 +86,7 @@ public final class TypedVectors {
     }
   }
 
-  /// The score of two rows; NaN when a structure metric says that they don't match.
+  /// Returns the score of two rows, or NaN if they do not match under a structure metric.
   static double score(MetricType metric, Column a, int row, Column b, int other) {
     return a.type() == DataType.BINARY_VECTOR
         ? bitScore(metric, bits(a, row), bits(b, other))
@@ -116,7 +116,7 @@ public final class TypedVectors {
     };
   }
 
-  /// Scores of the `k` best rows of `filter`, best first.
+  /// Returns the scores of all matching rows of `filter`, best first.
   static double[] sortedScores(
       MetricType metric, Column queries, int query, Column rows, RowSet filter) {
     double sign = metric.isLargerBetter() ? -1 : 1;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.flat.FlatIndex;
@@ -19,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/// Every kind of index against brute force.
+/// Compares FLAT, HNSW, IVF_FLAT and AUTOINDEX with brute-force search.
 class VectorIndexProperties {
   private static final List<MetricType> METRICS =
       List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
@@ -164,9 +166,7 @@ class VectorIndexProperties {
   @Test
   void emptyColumnReturnsNoHits() {
     TestVectors none = TestVectors.clustered(2, 10, 5, 4).slice(0, 0);
-    io.elanus.base.column.Column column =
-        new io.elanus.base.column.ColumnBuilder(io.elanus.base.schema.DataType.FLOAT_VECTOR, 5, 1)
-            .build();
+    Column column = new ColumnBuilder(DataType.FLOAT_VECTOR, 5, 1).build();
     assertThat(none.rows).isEmpty();
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index =
@@ -359,7 +359,7 @@ class VectorIndexProperties {
     }
   }
 
-  /// Rare values a hundred times the others: one of them must not cost all other rows their codes.
+  /// Rare values that are a hundred times larger must not degrade the codes of the other rows.
   @Test
   void autoIndexPreservesRecallWithOutliers() {
     for (MetricType metric : METRICS) {

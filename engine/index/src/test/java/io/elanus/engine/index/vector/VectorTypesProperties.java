@@ -14,10 +14,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Every type of dense vector against float64, in every kind of index.
+/// Compares every dense vector type, in each dense index family, with float64 reference scores.
 class VectorTypesProperties {
   private static final int K = 10;
 
@@ -31,7 +32,7 @@ class VectorTypesProperties {
     return VectorIndexBuilder.build(buildParams, metric, vectors, BuildContext.singleThreaded(7));
   }
 
-  /// Rounding of sums of `dim` products of numbers up to 250.
+  /// Returns the rounding tolerance for a sum of `dim` products of values up to 250.
   private static double tolerance(MetricType metric, double score, int dim) {
     return metric == MetricType.COSINE ? 1e-5 : 1e-5 * Math.max(1, Math.abs(score)) + 1e-4 * dim;
   }
@@ -40,7 +41,7 @@ class VectorTypesProperties {
     MetricType metric = index.metric();
     Column rows = index.vectors();
     TopK[] outs = new TopK[queries.rows()];
-    java.util.Arrays.setAll(outs, i -> new TopK());
+    Arrays.setAll(outs, i -> new TopK());
     index.searchAll(queries, 0, outs.length, K, SearchParams.DEFAULT, filter, outs);
     for (int q = 0; q < outs.length; q++) {
       double[] best = TypedVectors.sortedScores(metric, queries, q, rows, filter);
@@ -105,7 +106,7 @@ class VectorTypesProperties {
 
   @Test
   void hnswAndIvfReachHighRecallForEveryType() {
-    // So few that a graph is really walked: wider searches scan this many rows.
+    // With a larger ef, the planner would scan this few rows instead of searching the graph.
     SearchParams params = new SearchParams(64, 12, Float.NaN, Float.NaN);
     List<BuildParams> indexParams =
         List.of(BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16), BuildParams.auto());
@@ -121,7 +122,8 @@ class VectorTypesProperties {
     }
   }
 
-  /// Share of the hits that are as good as the true ones, so that equal scores don't matter.
+  /// Returns the fraction of hits that score at least as well as the true k-th hit, so ties do not
+  /// matter.
   private static double recall(VectorIndex index, Column queries, int from, SearchParams params) {
     TopK out = new TopK();
     int good = 0;

@@ -11,10 +11,9 @@ import java.nio.channels.WritableByteChannel;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/// Writes a file front to back through a buffer of one block, whose CRC32C is taken when it is
-/// full.
+/// Writes a file sequentially through a one-block buffer and computes the CRC32C of each block.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class BlockSink {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -34,7 +33,7 @@ final class BlockSink {
     this.out = out;
   }
 
-  /// Bytes written so far.
+  /// Returns the number of bytes written so far.
   long position() {
     return flushed + used;
   }
@@ -66,7 +65,7 @@ final class BlockSink {
     }
   }
 
-  /// Zeros up to the next section boundary.
+  /// Pads with zeros up to the next section boundary.
   void align() throws IOException {
     int rest = used % SegmentFormat.ALIGNMENT;
     if (rest != 0) {
@@ -94,7 +93,7 @@ final class BlockSink {
     used = 0;
   }
 
-  /// Writes what is left and answers the checksums of all blocks.
+  /// Flushes the last block and returns the checksums of all blocks.
   int[] finish() throws IOException {
     flush();
     return Arrays.copyOf(checksums, blocks);

@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 
-/// Writes the concatenation of columns of one type as the sections of one column file.
+/// Writes the concatenation of several columns of one type as the sections of a column file.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ColumnFileWriter {
   private final DataType type;
   private final List<Column> columns;

@@ -8,18 +8,20 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.zip.CRC32C;
 
-/// Deletes as an object: keys and when each was deleted. `partitions[i]` is where key `i` was
-/// deleted, -1 = in all partitions.
+/// A batch of deletes that is stored as one object.
 ///
-/// Bytes: magic `ELDL` i32, version i32, keys as in [io.elanus.base.column.ColumnCodec], then per
-/// key tick i64 and partition i64; at the end the CRC32C of everything before, i32.
+/// Layout: magic `ELDL` i32, version i32, the keys as in [ColumnCodec], a timestamp i64 and a
+/// partition i64 per key, and the CRC32C of all preceding bytes i32.
 ///
-/// Immutable; arrays may not be written.
+/// Immutable, provided that the arrays are not modified.
+///
+/// @param ticks the delete timestamp of each key
+/// @param partitions the partition id of each delete, or [#ALL_PARTITIONS]
 public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   private static final int MAGIC = 0x4C444C45; // "ELDL"
   private static final int VERSION = 1;
 
-  /// Deletes in every partition.
+  /// The partition id of a delete that applies to every partition.
   public static final long ALL_PARTITIONS = -1;
 
   public DeltaLog {
@@ -29,10 +31,10 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     }
   }
 
-  /// What was written.
+  /// The size and timestamp range of a stored delta log.
   public record WriteResult(int entries, long sizeBytes, HybridTs minTs, HybridTs maxTs) {}
 
-  /// Stores the deletes under `key`. Blocks.
+  /// Stores the deletes under `key`. Blocks on the object store.
   public WriteResult write(ObjectStore store, String key) {
     ByteWriter out = new ByteWriter(32 + 24 * ticks.length);
     out.i32(MAGIC).i32(VERSION);
@@ -53,8 +55,10 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     return new WriteResult(ticks.length, bytes.length, ticks.length == 0 ? max : min, max);
   }
 
-  /// Reads a delta log. Blocks. Errors: SEGMENT_LOAD_FAILED when it is missing, DATA_INTEGRITY when
-  /// it is damaged, OPERATION_UNSUPPORTED when a newer version wrote it; all name the object.
+  /// Reads a delta log. Blocks on the object store.
+  ///
+  /// @throws io.elanus.base.error.DbException SEGMENT_LOAD_FAILED if the object is missing,
+  ///   DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
   public static DeltaLog read(ObjectStore store, String key) {
     byte[] bytes = SegmentObjects.getOrFail(store, key);
     int body = bytes.length - 4;
@@ -65,7 +69,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     }
     ByteReader in = new ByteReader(bytes, 0, body);
     if (in.i32() != MAGIC) {
-      throw SegmentManifest.corrupt(key, "no delta log");
+      throw SegmentManifest.corrupt(key, "not a delta log");
     }
     SegmentManifest.checkVersion(key, in.i32(), VERSION);
     PrimaryKeys keys = ColumnCodec.readKeys(in);

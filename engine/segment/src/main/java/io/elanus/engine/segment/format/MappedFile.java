@@ -9,10 +9,10 @@ import java.util.BitSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// One open file of a segment. Size and header are checked when it is opened, the blocks' checksums
-/// before the first use of a section in them.
+/// An open file of a sealed segment. Its size and header are checked on open. The checksum of a
+/// block is verified before the first use of a section that overlaps it.
 ///
-/// Thread-safe: verified under `lock`, else immutable.
+/// Thread-safe: the verification state is guarded by `lock`; everything else is immutable.
 public final class MappedFile {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -37,8 +37,10 @@ public final class MappedFile {
     this.bytes = bytes;
   }
 
-  /// Errors naming the object: DATA_INTEGRITY when it does not fit the manifest,
-  /// SEGMENT_LOAD_FAILED when it is missing, OPERATION_UNSUPPORTED when a newer version wrote it.
+  /// Opens a file and checks it against its manifest entry.
+  ///
+  /// @throws io.elanus.base.error.DbException DATA_INTEGRITY if it does not match,
+  ///   SEGMENT_LOAD_FAILED if it is missing, OPERATION_UNSUPPORTED if a newer version wrote it
   public static MappedFile open(
       SegmentMemory memory, StoredFile stored, FileEntry entry, int rows) {
     MemorySegment bytes = SegmentObjects.openOrFail(memory, stored);
@@ -55,7 +57,7 @@ public final class MappedFile {
     boolean hasMagic =
         bytes.byteSize() >= SegmentFormat.HEADER_BYTES && bytes.get(INT, 0) == SegmentFormat.MAGIC;
     if (hasMagic && bytes.get(INT, 4) != SegmentFormat.VERSION) {
-      verify(); // Tells a flipped bit from a newer version.
+      verify(); // Distinguishes a corrupt version field from a newer version.
       SegmentManifest.checkVersion(key, bytes.get(INT, 4), SegmentFormat.VERSION);
     }
     boolean matches =
@@ -65,12 +67,12 @@ public final class MappedFile {
             && bytes.get(INT, 20) == entry.dim()
             && bytes.get(INT, 24) == rows;
     if (!matches) {
-      throw SegmentManifest.corrupt(key, "its header does not fit the manifest");
+      throw SegmentManifest.corrupt(key, "header does not match the manifest");
     }
     for (int section = 0; section < SegmentManifest.SECTIONS; section++) {
       long end = entry.offsetOf(section) + entry.lengthOf(section);
       if (end > bytes.byteSize()) {
-        throw SegmentManifest.corrupt(key, "a section ends behind the file");
+        throw SegmentManifest.corrupt(key, "a section extends past the end of the file");
       }
     }
   }
@@ -87,7 +89,8 @@ public final class MappedFile {
     return key;
   }
 
-  /// A section after its checksums have been verified; null when the file has none such.
+  /// Verifies and returns a section, or returns null if the file does not have it. Fails with
+  /// DATA_INTEGRITY if it is corrupt.
   public @Nullable MemorySegment section(int section) {
     if (!entry.has(section)) {
       return null;
@@ -96,6 +99,7 @@ public final class MappedFile {
     return bytes.asSlice(entry.offsetOf(section), entry.lengthOf(section));
   }
 
+  /// Like [#section], but also fails with DATA_INTEGRITY if the section is missing.
   public MemorySegment sectionOrFail(int section) {
     MemorySegment found = section(section);
     if (found == null) {
@@ -104,7 +108,8 @@ public final class MappedFile {
     return found;
   }
 
-  /// Checks all blocks, once. Error DATA_INTEGRITY naming the object and the block.
+  /// Verifies all blocks that are not yet verified. Fails with DATA_INTEGRITY, naming the object
+  /// and the block.
   public void verify() {
     verify(0, bytes.byteSize());
   }

@@ -18,11 +18,12 @@ public final class RowSorter {
   private final Workspace workspace;
   private final List<Column> columns = new ArrayList<>();
 
-  /// The [#numericKey] of each row; for strings, its column's index above its row number.
+  /// The [#numericKey] of each row, or `column index << 32 | row` for strings.
   private final LongArray entries;
 
   private int size;
 
+  /// Creates a sorter for up to `capacity` rows, with its buffers in `workspace`.
   public RowSorter(Workspace workspace, int capacity) {
     this.workspace = workspace;
     this.entries = LongArray.allocate(workspace, capacity);
@@ -53,7 +54,7 @@ public final class RowSorter {
   }
 
   private static long ordered(double value) {
-    long bits = Double.doubleToLongBits(value + 0.0); // Both zeros are one value.
+    long bits = Double.doubleToLongBits(value + 0.0); // Normalizes -0.0 to 0.0.
     return bits ^ (bits >> 63 & Long.MAX_VALUE);
   }
 

@@ -2,9 +2,9 @@ package io.elanus.engine.segment.format;
 
 import java.io.IOException;
 
-/// Marks where the sections of a file begin and end.
+/// Aligns the sections of a file and records their offsets and lengths.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class SectionSink {
   private final BlockSink sink;
   private final long[] table = new long[2 * SegmentManifest.SECTIONS];

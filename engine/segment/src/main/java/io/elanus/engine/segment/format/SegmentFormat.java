@@ -2,36 +2,34 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.id.FieldId;
 
-/// Names and numbers of the segment format, version 1.
+/// The file names and constants of the segment format, version 1.
 ///
-/// A segment is a folder of immutable objects; the manifest is written last, and a folder without
-/// one is no segment.
+/// A segment is a directory of immutable objects. The manifest is written last, so a directory
+/// without one is incomplete.
 ///
 /// | object | content |
 /// | --- | --- |
-/// | `f<field id>.col` | one column: header, data, offsets, validity, zones |
-/// | `f1.col` | the rows' timestamps, an INT64 column |
-/// | `f<field id>.terms` | the terms of a field's texts ([TermFile]) |
-/// | `keys.idx` | header, keys sorted (INT64 only), their rows as int32 |
+/// | `f<field id>.col` | one column: header, data, offsets, validity, zone map |
+/// | `f1.col` | the row timestamps, as an INT64 column |
+/// | `f<field id>.terms` | the term index of a VARCHAR field ([TermFile]) |
+/// | `keys.idx` | header, sorted keys (INT64 only), their rows as int32 |
 /// | `manifest` | [SegmentManifest] |
 ///
-/// All files are little-endian. They start with a header of 64 bytes:
+/// All values are little-endian. Every file except the manifest starts with a 64-byte header:
 ///
 /// | offset | bytes | content |
 /// | --- | --- | --- |
 /// | 0 | 4 | magic `ELSC` |
 /// | 4 | 4 | format version |
 /// | 8 | 8 | field id |
-/// | 16 | 4 | data type number (0 for `keys.idx`) |
+/// | 16 | 4 | data type number; 0 for key and term files |
 /// | 20 | 4 | dimension |
-/// | 24 | 4 | rows |
+/// | 24 | 4 | row count |
 /// | 28 | 36 | zeros |
 ///
-/// Sections follow, each at a multiple of 64 bytes, in the layout of
-/// [io.elanus.base.column.Column], so that a mapped file is a column without copying. Zones
-/// describe 4096 rows each in 24 bytes: smallest and largest value (int64, or float64 bits), int32
-/// nulls, int32 0; smallest > largest means that all are null. [ZoneMap] says what stands for a
-/// text. Where sections lie and the CRC32C of every 1 MiB block stand in the manifest.
+/// The sections follow at multiples of 64 bytes, in the layout of [io.elanus.base.column.Column],
+/// so a mapped file can be used without copying. The manifest holds the section offsets and the
+/// CRC32C of every 1 MiB block.
 ///
 /// Thread-safe: stateless.
 public final class SegmentFormat {
@@ -56,6 +54,7 @@ public final class SegmentFormat {
     return "f" + field.value() + TERMS_SUFFIX;
   }
 
+  /// Returns the object key of the file `name` in the segment directory `path`.
   public static String key(String path, String name) {
     return path.endsWith("/") ? path + name : path + "/" + name;
   }

@@ -14,15 +14,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/// What a segment's folder holds. Version 2 says that there are files of terms, which older servers
-/// would take for columns; without any it is 1.
+/// Lists the files of a sealed segment with their sections and checksums.
 ///
-/// Bytes: magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64,
-/// key field varint, file count varint; per file: name text, field varint, type u8, dim varint,
-/// size varint, 4 × (section offset varint, length varint), block count varint, block CRCs i32
-/// each; at the end the CRC32C of everything before, i32.
+/// The version is 2 if the segment has term files, which older servers would mistake for columns,
+/// and otherwise 1. The layout is:
 ///
-/// Immutable; arrays may not be written.
+/// - Magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64, key
+///   field varint, file count varint.
+/// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
+///   offset and length varints, block count varint, one CRC32C i32 per block.
+/// - The CRC32C of all preceding bytes, i32.
+///
+/// Immutable, provided that the arrays are not modified.
 public record SegmentManifest(
     int rows,
     int schemaVersion,
@@ -42,7 +45,10 @@ public record SegmentManifest(
     files = List.copyOf(files);
   }
 
-  /// One file: sections are offset and length in turn; length 0 with offset 0 = not there.
+  /// Describes one file.
+  ///
+  /// @param sections alternating offsets and lengths in bytes; an offset of 0 marks an absent
+  ///   section
   public record FileEntry(
       String name,
       FieldId field,
@@ -68,7 +74,7 @@ public record SegmentManifest(
     }
   }
 
-  /// What `file` is in the segment's folder `path`.
+  /// Returns the object key and classification of `file` in the segment directory `path`.
   public StoredFile describe(String path, FileEntry file) {
     boolean isKey =
         file.name.equals(SegmentFormat.KEYS)
@@ -79,6 +85,7 @@ public record SegmentManifest(
     return new StoredFile(SegmentFormat.key(path, file.name), file.field, kind, file.sizeBytes);
   }
 
+  /// Returns the total size of the listed files.
   public long sizeBytes() {
     long total = 0;
     for (FileEntry file : files) {
@@ -112,8 +119,10 @@ public record SegmentManifest(
     return out.toArray();
   }
 
-  /// Errors naming `key`: DATA_INTEGRITY when a byte is wrong, OPERATION_UNSUPPORTED when a newer
-  /// version wrote it.
+  /// Decodes the manifest that was read from the object `key`.
+  ///
+  /// @throws DbException DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version
+  ///   wrote it
   public static SegmentManifest decode(String key, byte[] bytes) {
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();
@@ -123,7 +132,7 @@ public record SegmentManifest(
     }
     ByteReader in = new ByteReader(bytes, 0, body);
     if (in.i32() != MAGIC) {
-      throw corrupt(key, "no segment manifest");
+      throw corrupt(key, "not a segment manifest");
     }
     int version = in.i32();
     checkVersion(key, version, VERSION_WITH_TERMS);
@@ -157,16 +166,17 @@ public record SegmentManifest(
     return new FileEntry(name, field, type, dim, sizeBytes, sections, checksums);
   }
 
-  /// Errors as of [#decode]: for a version that was found in an object whose checksum is right.
+  /// Checks a version number whose checksum has already been verified. Fails as [#decode] does.
   static void checkVersion(String key, int found, int supported) {
     if (found > supported) {
       throw FormatErrors.versionTooNew("object " + key, found, supported);
     }
     if (found < 1) {
-      throw corrupt(key, "format version " + found + " never was");
+      throw corrupt(key, "invalid format version " + found);
     }
   }
 
+  /// Returns a DATA_INTEGRITY error that names the object `key`.
   public static DbException corrupt(String key, String detail) {
     return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + detail);
   }

@@ -7,12 +7,13 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/// Where the files of one open segment are. The segment closes it when nobody reads it any more.
+/// Maps or loads the files of one sealed segment and owns their memory. The segment closes it when
+/// its last reference is released.
 ///
-/// Confined to the caller, who opens the segment; closed by any thread.
+/// Not thread-safe: the thread that opens the segment calls [#open]; any thread may close it later.
 public interface SegmentMemory extends AutoCloseable {
-  /// All bytes of a file, read-only, valid until this is closed. Errors as of
-  /// [io.elanus.engine.storage.object.ObjectStore#map].
+  /// Returns the read-only contents of a file, valid until [#close]. Fails as [ObjectStore#map]
+  /// does.
   MemorySegment open(StoredFile file);
 
   /// Returns the budget for the segment's deletes, terms and computed fields.
@@ -28,8 +29,8 @@ public interface SegmentMemory extends AutoCloseable {
   @Override
   void close();
 
-  /// Maps every file, for `task` to read.
-  @SuppressWarnings("MustBeClosedChecker") // Closed with the memory.
+  /// Returns an instance that maps every file and uses the budget and cancellation of `task`.
+  @SuppressWarnings("MustBeClosedChecker") // The returned instance closes the arena.
   static SegmentMemory mapped(ObjectStore store, Workspace task) {
     Arena arena = Arena.ofShared();
     return new SegmentMemory() {

@@ -5,12 +5,14 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.MemorySegment;
 
-/// Reads objects of a segment, with errors that name the object.
+/// Reads a segment's objects and converts storage failures to SEGMENT_LOAD_FAILED errors that name
+/// the object.
 ///
 /// Thread-safe: stateless.
 public final class SegmentObjects {
   private SegmentObjects() {}
 
+  /// Reads a whole object. Blocks on the object store.
   public static byte[] getOrFail(ObjectStore store, String key) {
     try {
       return store.get(key);
@@ -29,7 +31,7 @@ public final class SegmentObjects {
 
   private static DbException loadFailure(String key, DbException cause) {
     if (cause.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
-      return cause; // Nothing is wrong with the object.
+      return cause; // The object itself is intact.
     }
     String detail = cause.code() == ErrorCode.IO_KEY_NOT_FOUND ? "is missing" : cause.getMessage();
     return DbException.described(ErrorCode.SEGMENT_LOAD_FAILED, "object " + key + " " + detail)

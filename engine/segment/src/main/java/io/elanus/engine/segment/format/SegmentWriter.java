@@ -17,18 +17,19 @@ import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.terms.PackedTerms;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/// Writes the files of one sealed segment. Batches are kept (not copied) until [#finish]; their
-/// memory must stay valid and unchanged until then. A field that a batch lacks is written as what a
-/// function of the schema makes of the batch, its default, or null.
+/// Writes the files of one sealed segment. Writing the same directory again replaces its files.
 ///
-/// `finish` blocks on the object store. Writing the same folder again replaces it.
+/// Batches are retained without copying, so their memory must stay valid and unchanged until
+/// [#finish]. A field that a batch lacks is written as its function output, its default or null.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class SegmentWriter {
   private final ObjectStore store;
   private final String path;
@@ -40,21 +41,21 @@ public final class SegmentWriter {
   private int rows;
   private long pendingBytes;
 
-  /// A segment in folder `path` with the fields of `schema`.
+  /// Creates a writer for a segment with the fields of `schema` in the directory `path`.
   public SegmentWriter(ObjectStore store, String path, CollectionSchema schema) {
     this.store = store;
     this.path = path;
     this.schema = schema;
   }
 
-  /// Adds rows that all became visible at `ts`.
+  /// Adds rows that all have the timestamp `ts`.
   public void add(ColumnBatch batch, HybridTs ts) {
     long[] all = new long[batch.rows()];
-    java.util.Arrays.fill(all, ts.value());
+    Arrays.fill(all, ts.value());
     add(batch, all);
   }
 
-  /// Adds rows with a timestamp each.
+  /// Adds rows with one [HybridTs] value per row.
   public void add(ColumnBatch batch, long[] rowTs) {
     Invariant.check(
         rowTs.length == batch.rows(), "%d timestamps, %d rows", rowTs.length, batch.rows());
@@ -67,17 +68,18 @@ public final class SegmentWriter {
     pendingBytes += batch.sizeBytes();
   }
 
-  /// Rows added so far.
+  /// Returns the number of rows added so far.
   public int rows() {
     return rows;
   }
 
-  /// Bytes of the batches added so far.
+  /// Returns the size of the batches added so far.
   public long pendingBytes() {
     return pendingBytes;
   }
 
-  /// Writes all files, the manifest last.
+  /// Writes all files, the manifest last, and returns the segment's statistics. Blocks on the
+  /// object store.
   public SegmentStats finish() {
     return finish(Workspace.UNTRACKED);
   }
@@ -147,15 +149,15 @@ public final class SegmentWriter {
         .toList();
   }
 
-  /// Makes all rows of the segment that is in the folder already visible at `ts` instead; its other
-  /// files stay, and so does its size. Nobody may have it open. Done again after a failure it gives
-  /// the same.
+  /// Sets the timestamp of every row of the existing segment in the directory to `ts`. Only the
+  /// timestamp column and the manifest are rewritten, and the size does not change. The segment
+  /// must not be open. Idempotent, so a new writer can retry after a failure.
   public void rewriteTimestamps(HybridTs ts) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
     SegmentManifest old = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
     rows = old.rows();
     long[] all = new long[rows];
-    java.util.Arrays.fill(all, ts.value());
+    Arrays.fill(all, ts.value());
     timestamps.add(all);
     for (FileEntry file : old.files()) {
       files.add(file.field().equals(CollectionSchema.TIMESTAMP) ? writeTimestamps() : file);
@@ -232,9 +234,9 @@ public final class SegmentWriter {
     return write(SegmentFormat.KEYS, key.id(), 0, 0, order::writeKeyFile);
   }
 
-  /// Writes sections to a file.
+  /// Writes the sections of one file.
   interface SectionWriter {
-    void write(SectionSink sections) throws java.io.IOException;
+    void write(SectionSink sections) throws IOException;
   }
 
   private FileEntry write(String name, FieldId field, int type, int dim, SectionWriter writer) {

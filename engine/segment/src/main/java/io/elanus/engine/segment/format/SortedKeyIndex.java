@@ -7,9 +7,10 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/// Rows of a sealed segment in key order: position `p` of the order has row [#rowAt].
+/// The primary key index of a sealed segment. A *position* is an index into the rows sorted by key;
+/// rows with equal keys are adjacent.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 public abstract sealed class SortedKeyIndex {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -24,25 +25,28 @@ public abstract sealed class SortedKeyIndex {
     this.size = size;
   }
 
+  /// Opens the index of INT64 keys from `size` sorted int64 keys and their int32 rows.
   public static SortedKeyIndex ofLongs(MemorySegment sorted, MemorySegment rows, int size) {
     return new Longs(sorted, rows, size);
   }
 
+  /// Opens the index of VARCHAR keys from the key column and its int32 rows in key order.
   public static SortedKeyIndex ofStrings(Column keys, MemorySegment rows) {
     return new Strings(keys, rows, keys.rows());
   }
 
+  /// Returns the row at a position.
   public int rowAt(int position) {
     return rows.get(INT, 4L * position);
   }
 
-  /// The first position whose key is at least key `index` of `keys`.
+  /// Returns the first position whose key is not less than the key at `index` of `keys`.
   public abstract int lowerBound(PrimaryKeys keys, int index);
 
-  /// Whether the key at `position` is key `index` of `keys`; false at the end.
+  /// Returns whether `position` is in bounds and holds the key at `index` of `keys`.
   public abstract boolean matchesAt(int position, PrimaryKeys keys, int index);
 
-  /// Whether two positions hold the same key.
+  /// Returns whether two positions hold the same key.
   public abstract boolean isSameKey(int a, int b);
 
   private static final class Longs extends SortedKeyIndex {
@@ -61,7 +65,7 @@ public abstract sealed class SortedKeyIndex {
     public int lowerBound(PrimaryKeys keys, int index) {
       long key = ((PrimaryKeys.Longs) keys).values()[index];
       if (key > largest) {
-        return size; // Deletes of young keys meet many old segments.
+        return size; // Fast path: deletes of recent keys are applied to many older segments.
       }
       if (key <= smallest) {
         return 0;

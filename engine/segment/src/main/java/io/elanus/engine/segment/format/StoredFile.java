@@ -2,13 +2,13 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.id.FieldId;
 
-/// One file of a stored segment: the object `key`, which holds data of `field`.
+/// Identifies one file of a sealed segment by its object key and the field that it belongs to.
 ///
 /// Immutable.
 public record StoredFile(String key, FieldId field, Kind kind, long sizeBytes) {
-  /// What reads want of a file.
+  /// Classifies files, so that a loader can choose a policy for each class.
   public enum Kind {
-    /// Primary keys and timestamps: every delete and most reads look at them.
+    /// Primary keys and timestamps, which every delete and most reads access.
     KEY,
     SCALAR,
     VECTOR

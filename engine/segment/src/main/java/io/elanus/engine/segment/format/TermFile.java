@@ -13,16 +13,16 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
 
-/// The stored terms of a VARCHAR field that filters look for terms in: blocks of 4096 rows, in the
-/// sections of a file `f<field id>.terms` whose dimension is
-/// [io.elanus.engine.text.terms.PackedTerms#VERSION].
+/// Reads and writes `f<field id>.terms`, the term index of a VARCHAR field with `enable_match`.
+/// Each block of 4096 rows has its own dictionary. The header's dimension field holds
+/// [PackedTerms#VERSION].
 ///
-/// | section | content |
+/// | section | content per block |
 /// | --- | --- |
-/// | 0 | the places of all blocks |
-/// | 1 | per block where each term's places start within the block's, and their end, int32 |
-/// | 2 | per block its terms, int64, rising |
-/// | 3 | per block how many terms it has, and how many bytes of places, int32 each |
+/// | 0 | the positional postings |
+/// | 1 | the offset of each term's postings within the block, and their end, as int32 |
+/// | 2 | the term hashes as int64, ascending |
+/// | 3 | the number of terms and the size of the postings in bytes, as int32 |
 ///
 /// Thread-safe: stateless.
 public final class TermFile {
@@ -34,7 +34,7 @@ public final class TermFile {
 
   private TermFile() {}
 
-  /// Whether a field has such a file.
+  /// Returns whether a field has a term file.
   static boolean isWrittenFor(FieldSchema field) {
     return field.type() == DataType.VARCHAR
         && FieldAnalyzer.isEnabled(field)
@@ -75,7 +75,7 @@ public final class TermFile {
     out.end(BLOCKS);
   }
 
-  /// One block, read in place.
+  /// Returns a zero-copy view of one block.
   public static PackedTerms read(MappedFile file, int block) {
     MemorySegment sizes = file.sectionOrFail(BLOCKS);
     long term = 0;

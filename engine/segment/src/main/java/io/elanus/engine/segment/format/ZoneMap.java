@@ -10,9 +10,14 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Smallest and largest value of every 4096 rows of a scalar column; bytes as in [SegmentFormat].
-/// BOOL is 0 or 1, a text the number that [#prefixKey] gives it. Of texts the smallest and largest
-/// of all rows are there too, up to [#MAX_BOUND_BYTES] of them: many texts begin alike.
+/// The minimum, maximum and null count of every 4096 rows of a scalar column. See Moerkotte, "Small
+/// Materialized Aggregates" (1998).
+///
+/// A zone takes 24 bytes: the minimum and maximum as int64 or float64, the null count as int32, and
+/// an int32 zero. A minimum above the maximum means that all rows are null. BOOL is stored as 0 or
+/// 1, and a string as its [#prefixKey]. Strings often share long prefixes, so the zones of a
+/// VARCHAR column are followed by the segment's minimum and maximum string, truncated to
+/// [#MAX_BOUND_BYTES].
 ///
 /// Immutable.
 public final class ZoneMap {
@@ -27,7 +32,7 @@ public final class ZoneMap {
   private final byte @Nullable [] smallest;
   private final byte @Nullable [] largest;
 
-  /// `count` zones and what follows them.
+  /// Wraps a section that holds `count` zones, optionally followed by the string bounds.
   public ZoneMap(MemorySegment bytes, int count) {
     this.bytes = bytes;
     long position = (long) count * SegmentFormat.ZONE_BYTES;
@@ -44,12 +49,12 @@ public final class ZoneMap {
             .toArray(ValueLayout.JAVA_BYTE);
   }
 
-  /// What is kept of a text: never larger for a smaller one.
+  /// Truncates a string to the stored length. Truncation never reverses the order of two strings.
   private static byte[] truncate(byte[] utf8) {
     return utf8.length <= MAX_BOUND_BYTES ? utf8 : Arrays.copyOf(utf8, MAX_BOUND_BYTES);
   }
 
-  /// Whether a text of the segment may lie between two; null = no bound.
+  /// Returns whether the segment may contain a string in `[low, high]`. A null bound is unlimited.
   boolean mayOverlap(byte @Nullable [] low, byte @Nullable [] high) {
     return smallest == null
         || largest == null
@@ -57,12 +62,12 @@ public final class ZoneMap {
             && (high == null || Arrays.compareUnsigned(truncate(high), smallest) >= 0));
   }
 
-  /// Whether columns of this type have zones.
+  /// Returns whether columns of this type have a zone map.
   static boolean supports(DataType type) {
     return type.isOrderable();
   }
 
-  /// The first eight bytes of a text as a number: never larger for a smaller text.
+  /// Returns the first eight bytes of a string as an order-preserving `long`.
   static long prefixKey(byte[] utf8) {
     long prefixKey = 0;
     for (int i = 0; i < Long.BYTES; i++) {
@@ -91,7 +96,7 @@ public final class ZoneMap {
     return bytes.get(INT, (long) zone * SegmentFormat.ZONE_BYTES + 16);
   }
 
-  /// Collects zones over several columns in a row.
+  /// Computes and writes the zone map of a concatenation of columns.
   static final class Builder {
     private final DataType type;
     private long minLong;

@@ -14,16 +14,18 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A necessary condition of a filter: the field is null, or its value lies between two bounds. A
-/// zone without such a row holds no match.
+/// A necessary condition of a filter that can be tested against a [ZoneMap]. A zone that fails it
+/// contains no matching row.
 ///
 /// Immutable.
 public sealed interface ZonePredicate {
+  /// Returns the field whose zone map is tested.
   FieldId field();
 
-  /// Whether the zone may hold a match.
+  /// Returns whether the zone may contain a matching row.
   boolean mayMatch(ZoneMap zones, int zone);
 
+  /// Requires a null value.
   record IsNull(FieldId field) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
@@ -31,7 +33,7 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// A value as [ZoneMap] counts it.
+  /// Requires a value in `[low, high]`, in the `long` encoding of [ZoneMap].
   record LongRange(FieldId field, long low, long high) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
@@ -41,8 +43,8 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// One of several values, rising, as [ZoneMap] counts them.
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  /// Requires one of the ascending `values`, in the `long` encoding of [ZoneMap].
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record LongSet(FieldId field, long[] values) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
@@ -52,6 +54,7 @@ public sealed interface ZonePredicate {
     }
   }
 
+  /// Requires a floating-point value in `[low, high]`.
   record DoubleRange(FieldId field, double low, double high) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
@@ -61,8 +64,8 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// Texts, compared with those of the whole segment.
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  /// Requires a string in `[low, high]`. It is tested against the bounds of the whole segment.
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record StringRange(FieldId field, byte @Nullable [] low, byte @Nullable [] high)
       implements ZonePredicate {
     @Override
@@ -71,7 +74,7 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// The conditions that all rows of a match must meet.
+  /// Derives zone predicates from the top-level conjuncts of a filter.
   static List<ZonePredicate> of(Expr expr) {
     List<ZonePredicate> predicates = new ArrayList<>();
     for (Expr operand : expr instanceof Expr.And(List<Expr> operands) ? operands : List.of(expr)) {
@@ -136,14 +139,14 @@ public sealed interface ZonePredicate {
         : new LongRange(field.id(), Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
-  /// From the smallest of `lows` to the largest of `highs`; an empty list is no bound. Null when
-  /// the constants are of another kind than the field.
+  /// Returns the range from the minimum of `lows` to the maximum of `highs`; an empty list means
+  /// unbounded. Returns null if a constant has no representation in the field's zone map.
   private static @Nullable ZonePredicate between(
       FieldRef field, List<Value> lows, List<Value> highs) {
     if (field.type().isFloating()) {
       double low = lows.isEmpty() ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
       double high = highs.isEmpty() ? Double.POSITIVE_INFINITY : Double.NEGATIVE_INFINITY;
-      // A FLOAT column may compare with the constant rounded or not: both have to be inside.
+      // A FLOAT comparison may round the constant, so the range must include both forms.
       boolean narrow = field.type() == DataType.FLOAT;
       for (Value value : lows) {
         double bound = value.asDouble();

@@ -19,9 +19,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Rows `firstRow .. firstRow + capacity` of a growing segment; `firstRow` is a multiple of 64.
+/// The rows `[firstRow, firstRow + capacity)` of a growing segment. `firstRow` is a multiple of 64,
+/// so chunks align with the words of a row bit set.
 ///
-/// Thread-safe: as [GrowingColumn].
+/// Thread-safe under the same conditions as [GrowingColumn].
 final class GrowingChunk {
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
 
@@ -62,7 +63,7 @@ final class GrowingChunk {
     }
   }
 
-  /// Rows `from .. from + count` of a batch go to `offset` within the chunk.
+  /// The rows `[from, from + count)` of a batch, to be written at `offset` within the chunk.
   record Slice(int from, int count, int offset) {}
 
   long tsAt(int index) {
@@ -77,7 +78,7 @@ final class GrowingChunk {
     return columns[columnIndex];
   }
 
-  /// The first `rows` rows, in place.
+  /// Returns a zero-copy view of the first `rows` rows.
   ColumnBatch batch(int rows) {
     Map<FieldId, Column> all = new TreeMap<>();
     for (int i = 0; i < ids.length; i++) {
@@ -86,7 +87,7 @@ final class GrowingChunk {
     return new ColumnBatch(rows, all);
   }
 
-  /// A vector field of the chunk, which is full.
+  /// Returns the interim index slot of a vector field. The chunk must be full.
   InterimIndexSlot indexSlot(FieldId field) {
     return indexSlots.computeIfAbsent(
         field, id -> new InterimIndexSlot(firstRow, columns[columnIndexOf(id)].view(capacity)));
@@ -107,7 +108,7 @@ final class GrowingChunk {
     return total;
   }
 
-  /// The first `rows` rows as a source of columns.
+  /// Returns the first `rows` rows in the form that compiled predicates read.
   ColumnSource source(int rows) {
     return new ColumnSource() {
       @Override

@@ -36,18 +36,19 @@ import io.elanus.engine.segment.memory.SegmentRefCount;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Rows as they arrive, in off-heap chunks that double in size. Searches scan them, but for full
-/// chunks that have got an index ([InterimIndexSlot]).
+/// An appendable in-memory segment.
 ///
-/// Rows and deletes come in the order of their ticks: a delete hits rows that are here already and
-/// are older than it; a row that comes later is never older. So the rows visible at a timestamp are
-/// a prefix less the deleted ones, and readers only need the published number of rows.
+/// Inserts and deletes arrive in timestamp order, so a delete affects only rows that are already
+/// present. The rows visible at a timestamp are therefore a prefix minus the deleted rows, and
+/// readers synchronize with the writer only through the published row count.
 ///
-/// Thread-safe: one writer at a time; readers see the rows that were published before they asked.
+/// Thread-safe: there is one writer at a time, and readers see the rows published before their
+/// call.
 public final class GrowingSegment implements Segment {
 
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
@@ -69,7 +70,7 @@ public final class GrowingSegment implements Segment {
   private long lastTs;
   private long lastDeleteTs;
 
-  /// An empty segment with the fields of `schema`.
+  /// Creates an empty segment without a memory limit.
   public GrowingSegment(CollectionSchema schema) {
     this(schema, MemoryBudget.unlimited());
   }
@@ -94,22 +95,21 @@ public final class GrowingSegment implements Segment {
     arena.close();
   }
 
-  /// Opens the workspace of an interim index, which is closed with the segment at the latest. The
-  /// caller must hold the segment.
+  /// Opens the workspace for an interim index. It is closed with the segment at the latest. The
+  /// caller must have retained the segment.
   public Workspace openIndexWorkspace() {
     Workspace workspace = Workspace.open(budget, "an interim index", retired);
     indexMemory.add(workspace);
     return workspace;
   }
 
-  /// Releases the owner's hold, and cancels the builds of interim indexes so that they release
-  /// theirs.
+  /// Releases the owner's reference, and cancels interim index builds so that they release theirs.
   public void retire() {
     retired.cancel(DbException.described(ErrorCode.CANCELED, "the growing segment was released"));
     release();
   }
 
-  /// A change of the schema seals the segment: no rows come after it.
+  /// Registers new function outputs. A schema change seals the segment, so no rows follow it.
   @Override
   public void updateSchema(CollectionSchema newer) {
     backfill.register(newer, id -> schema.field(id) != null);
@@ -135,26 +135,32 @@ public final class GrowingSegment implements Segment {
     return chunks.sizeBytes() + keys.sizeBytes() + deletes.sizeBytes() + backfill.sizeBytes();
   }
 
-  /// Copies rows that become visible at `ts`, which is not below that of earlier rows and deletes.
-  /// Writer only.
+  /// Copies a batch into the segment and publishes it atomically. Only the writer may call this.
+  ///
+  /// @param input the rows; missing fields get their function output, their default or null
+  /// @param ts the rows' timestamp, which must not be below that of any earlier insert or delete
   public void append(ColumnBatch input, HybridTs ts) {
     ColumnBatch batch = FunctionBackfill.complete(input, schema);
     boolean inOrder =
         Long.compareUnsigned(ts.value(), lastTs) >= 0
             && Long.compareUnsigned(ts.value(), lastDeleteTs) >= 0;
-    Invariant.check(inOrder, "rows at %s behind rows at %s", ts, new HybridTs(lastTs));
+    Invariant.check(
+        inOrder,
+        "insert at %s precedes an earlier insert or delete (last insert at %s)",
+        ts,
+        new HybridTs(lastTs));
     lastTs = ts.value();
     int first = chunks.rows();
     chunks.write(batch, ts.value());
     Column keyColumn = batch.column(keyField.id());
     if (keyColumn == null) {
-      throw DbException.described(ErrorCode.SERVICE_INTERNAL, "rows without primary keys");
+      throw DbException.described(ErrorCode.SERVICE_INTERNAL, "batch has no primary key column");
     }
     keys.add(keyColumn, first);
     chunks.publish(first + batch.rows());
   }
 
-  /// Writer only, like [#append].
+  /// Applies deletes. Only the writer may call this.
   @Override
   public void applyDeletes(PrimaryKeys deleted, long[] ticks) {
     for (int i = 0; i < ticks.length; i++) {
@@ -166,7 +172,7 @@ public final class GrowingSegment implements Segment {
       for (int row = lookup.next(); row >= 0; row = lookup.next()) {
         long deletedAt = deletes.deleteTs(row);
         if (deletedAt != 0 && Long.compareUnsigned(deletedAt, tick) <= 0) {
-          break; // Older rows of the key were hit by that delete too.
+          break; // That earlier delete also covered all older rows of this key.
         }
         if (Long.compareUnsigned(rowTsAt(row), tick) < 0) {
           deletes.add(row, tick);
@@ -232,7 +238,7 @@ public final class GrowingSegment implements Segment {
   }
 
   private Selection selectKeys(long readTs, int first, int bound, SegmentFilter filter) {
-    PrimaryKeyLookup lookup = java.util.Objects.requireNonNull(filter.lookup());
+    PrimaryKeyLookup lookup = Objects.requireNonNull(filter.lookup());
     PrimaryKeys requested = lookup.keys();
     int[] found = new int[requested.size()];
     int n = 0;
@@ -292,7 +298,7 @@ public final class GrowingSegment implements Segment {
     }
   }
 
-  /// Rows whose vectors of the field have an index by now.
+  /// Returns the number of rows that are covered by an interim index on `field`.
   public int indexedRows(FieldId field) {
     if (schema.field(field) == null) {
       return 0;
@@ -306,8 +312,9 @@ public final class GrowingSegment implements Segment {
     return indexed;
   }
 
-  /// Parts of a vector field that have been scanned often enough for an index to be worth its
-  /// build. Each is answered once, to whoever builds it, holding the segment meanwhile.
+  /// Claims the chunks that have been scanned often enough to justify an interim index on `field`.
+  /// Each slot is returned only once. The caller must retain the segment while it builds the
+  /// indexes.
   public List<InterimIndexSlot> claimIndexBuilds(FieldId field) {
     if (schema.field(field) == null) {
       return List.of();

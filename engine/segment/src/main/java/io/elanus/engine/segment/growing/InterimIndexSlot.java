@@ -9,16 +9,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A vector field's rows in a full chunk of a growing segment. They never change, so an index can
-/// take the place of scanning them. One is worth its build once the scans have cost about as much,
-/// which they never do for rows that are written and sealed without being searched much.
+/// Holds the interim index of one vector field in a full, and therefore immutable, chunk of a
+/// growing segment.
+///
+/// An index is built only after scans of the chunk have cost about as much as the build. Rows that
+/// are sealed without being searched often never incur one.
 ///
 /// Thread-safe.
 public final class InterimIndexSlot {
-  /// Smaller chunks are scanned in less time than an index of theirs takes to search.
+  /// Smaller chunks are faster to scan than to search through an index.
   private static final int MIN_ROWS = 1 << 14;
 
-  /// A build scores each row against about this many others.
+  /// The approximate cost of a build, measured in scans of the chunk.
   private static final int SCANS_PER_BUILD = 2000;
 
   private final int firstRow;
@@ -32,12 +34,12 @@ public final class InterimIndexSlot {
     this.vectors = vectors;
   }
 
-  /// The vectors, readable while the segment is held.
+  /// Returns the vectors to index; valid while the segment is retained.
   public Column vectors() {
     return vectors;
   }
 
-  /// Searches use `built`, which is about [#vectors], from now on.
+  /// Makes subsequent searches use `built`, which must be an index over [#vectors].
   public void publish(VectorIndex built) {
     index = built;
   }
@@ -50,7 +52,7 @@ public final class InterimIndexSlot {
     scans.add(queries);
   }
 
-  /// True once, when an index is worth its build.
+  /// Returns true at most once, when building an index has become worthwhile.
   boolean tryClaimBuild() {
     return vectors.rows() >= MIN_ROWS
         && vectors.type() != DataType.SPARSE_FLOAT_VECTOR
@@ -59,7 +61,8 @@ public final class InterimIndexSlot {
         && claimed.compareAndSet(false, true);
   }
 
-  /// The part's own rows out of a set of the segment's; null for all.
+  /// Converts a filter over the segment to one over this chunk. Null, which accepts all rows, stays
+  /// null.
   @Nullable RowSet sliceFilter(@Nullable RowSet segmentFilter) {
     if (segmentFilter == null) {
       return null;

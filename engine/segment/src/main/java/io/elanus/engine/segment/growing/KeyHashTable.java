@@ -5,19 +5,18 @@ import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
 
-/// Hash of a key → the newest row that has it, with the older rows chained behind: INT64 keys are
-/// their own hash, texts use 64 bits of theirs, so a chain may hold rows of other keys and the
-/// caller compares.
+/// An off-heap open-addressing table from a 64-bit key hash to the newest row with that hash. Older
+/// rows are chained to it. String keys can collide, so the caller must compare the keys.
 ///
-/// Thread-safe: one writer; readers may run beside it and see every row that was published before
-/// they read.
+/// Thread-safe: there is one writer, and concurrent readers see every row that was published before
+/// their call.
 final class KeyHashTable {
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
   private static final VarHandle INTS = INT.varHandle();
   private static final int INITIAL_SLOTS = 64;
 
-  /// `heads[slot]` = row + 1, 0 = free.
+  /// The table's arrays. `heads` holds row + 1, or 0 for an empty slot.
   private record Slots(MemorySegment hashes, MemorySegment heads, int size) {
     int head(int slot) {
       return (int) INTS.getAcquire(heads, 4L * slot);
@@ -46,18 +45,18 @@ final class KeyHashTable {
     this.arena = arena;
   }
 
-  /// The newest row with this hash, -1 when there is none.
+  /// Returns the newest row with this hash, or -1 if there is none.
   int newest(long hash) {
     Slots table = slots;
     return table.size == 0 ? -1 : table.head(table.slotOf(hash)) - 1;
   }
 
-  /// The row before `row` with the same hash, -1 at the end.
+  /// Returns the next older row with the same hash, or -1 if there is none.
   int olderThan(int row) {
     return older.getAtIndex(INT, row) - 1;
   }
 
-  /// Adds the next row; rows come in order from 0.
+  /// Adds a row. Rows must be added consecutively, starting at 0.
   void add(long hash, int row) {
     MemorySegment chain = older;
     if (4L * row >= chain.byteSize()) {

@@ -1,3 +1,9 @@
+/// Growing segments, which accept rows while they are searched. [GrowingSegment] is the entry point
+/// and applies MVCC. It stores rows in [GrowingChunks], finds keys with [GrowingKeyIndex], and
+/// searches with [GrowingSearcher]. An [InterimIndexSlot] holds the index of a full chunk.
+///
+/// Invariants: there is one writer, row timestamps never decrease, and a batch becomes visible
+/// atomically when the row count is published.
 @NullMarked
 package io.elanus.engine.segment.growing;
 

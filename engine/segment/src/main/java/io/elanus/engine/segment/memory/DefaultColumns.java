@@ -2,6 +2,7 @@ package io.elanus.engine.segment.memory;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FieldSchema.DefaultValue;
 import java.nio.charset.StandardCharsets;
@@ -9,7 +10,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// What rows hold in a field that was added after they were written: the field's default, or null.
+/// Supplies the values of a field for rows that were written before the field was added: its
+/// default value, `{}` for the dynamic field, or null.
 ///
 /// Thread-safe: stateless.
 public final class DefaultColumns {
@@ -19,8 +21,8 @@ public final class DefaultColumns {
 
   private DefaultColumns() {}
 
-  /// Returns columns with `rows` such values in all. They share one small buffer, however long the
-  /// default is.
+  /// Returns columns with `rows` default values in total. They share one small buffer, so memory
+  /// use does not grow with the length of the default.
   public static List<Column> chunks(FieldSchema field, int rows) {
     if (rows == 0) {
       return List.of();
@@ -35,7 +37,7 @@ public final class DefaultColumns {
     return chunks;
   }
 
-  /// A column of `rows` such values, on the heap.
+  /// Returns a heap column of `rows` default values.
   public static Column column(FieldSchema field, int rows) {
     ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows);
     for (int i = 0; i < rows; i++) {
@@ -44,7 +46,7 @@ public final class DefaultColumns {
     return builder.build();
   }
 
-  /// Appends one such value.
+  /// Appends one default value.
   public static void append(FieldSchema field, ColumnBuilder to) {
     DefaultValue value = field.defaultValue();
     if (value == null) {
@@ -64,7 +66,7 @@ public final class DefaultColumns {
   }
 
   private static void addReal(FieldSchema field, double value, ColumnBuilder to) {
-    if (field.type() == io.elanus.base.schema.DataType.FLOAT) {
+    if (field.type() == DataType.FLOAT) {
       to.addFloat((float) value);
     } else {
       to.addDouble(value);

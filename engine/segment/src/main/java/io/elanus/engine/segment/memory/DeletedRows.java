@@ -7,13 +7,15 @@ import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
-/// For each deleted row the earliest tick of a delete behind its insert, which is all that
-/// visibility asks for. Entries are only ever appended: an earlier tick of a row that has one is a
-/// second entry, and a row is deleted at `readTs` when any of its entries is at or before it.
+/// Records for each deleted row the earliest delete timestamp after its insertion, which is all
+/// that MVCC needs.
 ///
-/// Thread-safe: one writer at a time under `lock`; readers see a prefix of the entries.
+/// The entries are append-only. If an earlier delete arrives for a row, it becomes a second entry,
+/// and a row is deleted at `readTs` if any of its entries is at or before `readTs`.
+///
+/// Thread-safe: writers hold `lock`, and readers see a prefix of the entries.
 public final class DeletedRows {
-  /// Entries up to a count: the arrays are shared with later states and only grow.
+  /// A snapshot of the first `count` entries. Later snapshots may share and extend its buffers.
   private record State(MemorySegment rows, MemorySegment timestamps, long maxTs, int count) {
     static final State EMPTY = new State(MemorySegment.NULL, MemorySegment.NULL, 0, 0);
 
@@ -39,7 +41,7 @@ public final class DeletedRows {
     this.earliest = new RowTimestampMap(arena);
   }
 
-  /// Rows with a delete.
+  /// Returns the number of deleted rows.
   public int count() {
     synchronized (lock) {
       return earliest.size();
@@ -50,7 +52,7 @@ public final class DeletedRows {
     return state.count == 0;
   }
 
-  /// The earliest tick of `row`, 0 when it has none.
+  /// Returns the earliest delete timestamp of `row`, or 0 if it is not deleted.
   public long deleteTs(int row) {
     synchronized (lock) {
       return earliest.get(row);
@@ -69,7 +71,7 @@ public final class DeletedRows {
     }
   }
 
-  /// Notes that `row` was deleted at `deleteTs`, which lies behind its timestamp.
+  /// Records a delete, which must be later than the row's own timestamp. Idempotent.
   public void add(int row, long deleteTs) {
     synchronized (lock) {
       long existing = earliest.get(row);
@@ -85,7 +87,7 @@ public final class DeletedRows {
         rows = arena.allocate(ValueLayout.JAVA_INT, capacity).copyFrom(rows);
         timestamps = arena.allocate(ValueLayout.JAVA_LONG, capacity).copyFrom(timestamps);
       }
-      // Last of the steps that can fail, so that a repeated delete is not taken for applied.
+      // This must be the last step that can fail, or a retry would be mistaken for a duplicate.
       earliest.put(row, deleteTs);
       rows.setAtIndex(ValueLayout.JAVA_INT, n, row);
       timestamps.setAtIndex(ValueLayout.JAVA_LONG, n, deleteTs);
@@ -98,8 +100,8 @@ public final class DeletedRows {
     }
   }
 
-  /// The rows of `[0, rows)` that are not deleted at `readTs`; null when none is deleted. `rows`
-  /// must be the same in every call.
+  /// Returns the rows in `[0, rows)` that are live at `readTs`, or null if all are. The result is
+  /// cached, so `rows` must be the same in every call.
   public @Nullable RowSet visible(int rows, long readTs) {
     State current = state;
     if (current.count == 0) {

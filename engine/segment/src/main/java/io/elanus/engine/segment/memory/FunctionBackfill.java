@@ -20,12 +20,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// What functions make of the rows of a segment that is older than the fields they fill. A field is
-/// computed when it is first read, and kept off-heap.
+/// Computes the outputs of BM25 and MinHash functions for a segment that predates them. Each output
+/// column is computed on first use and cached off-heap.
 ///
-/// Thread-safe: who needs a field that is being computed waits for it.
+/// Thread-safe: readers of a column that is being computed block until it is complete.
 public final class FunctionBackfill {
-  /// Rows whose output may lie on the heap.
+  /// Bounds the number of output rows that are on the heap at a time.
   private static final int BATCH_ROWS = 64;
 
   private final Function<TextFunction, List<ColumnBatch>> rows;
@@ -34,8 +34,10 @@ public final class FunctionBackfill {
   private final SegmentAllocator arena;
   private final Cancellation cancellation;
 
-  /// `rows` answers all rows with those inputs of a function that are stored. Once a function was
-  /// added there are no more rows.
+  /// Creates a backfill without functions.
+  ///
+  /// @param rows supplies all rows of the segment with the stored inputs of a function; no rows may
+  ///   be appended once a function is registered
   public FunctionBackfill(
       Function<TextFunction, List<ColumnBatch>> rows,
       SegmentAllocator arena,
@@ -45,7 +47,7 @@ public final class FunctionBackfill {
     this.rows = rows;
   }
 
-  /// Takes over the functions of `schema` that fill a field which the segment doesn't have.
+  /// Registers the functions of `schema` whose output is not stored in the segment. Idempotent.
   public void register(CollectionSchema schema, Predicate<FieldId> isStored) {
     for (TextFunction function :
         missing(schema, id -> functions.containsKey(id) || isStored.test(id))) {
@@ -68,7 +70,7 @@ public final class FunctionBackfill {
     return missing;
   }
 
-  /// Rows with the outputs of `schema` that they lack, on the heap.
+  /// Returns `rows` with any missing function outputs computed on the heap.
   public static ColumnBatch complete(ColumnBatch rows, CollectionSchema schema) {
     List<TextFunction> missing = missing(schema, id -> rows.column(id) != null);
     if (missing.isEmpty()) {
@@ -81,7 +83,7 @@ public final class FunctionBackfill {
     return new ColumnBatch(rows.rows(), columns);
   }
 
-  /// A function's input may be younger than the rows too.
+  /// Returns a function's inputs, with defaults for input fields that were also added later.
   private static ColumnBatch inputs(TextFunction function, ColumnBatch rows) {
     Map<FieldId, Column> inputs = new TreeMap<>();
     for (FieldSchema input : function.inputs()) {
@@ -91,18 +93,18 @@ public final class FunctionBackfill {
     return new ColumnBatch(rows.rows(), inputs);
   }
 
-  /// The fields that can be read here.
+  /// Returns the output fields of the registered functions.
   public Set<FieldId> fields() {
     return functions.keySet();
   }
 
-  /// The field that a function fills; null when none does.
+  /// Returns the schema of a registered output field, or null if there is none.
   public @Nullable FieldSchema field(FieldId id) {
     TextFunction function = functions.get(id);
     return function == null ? null : function.output();
   }
 
-  /// The field of all rows, computed now if need be; null when no function fills it.
+  /// Returns a registered output column, computing it if necessary, or null if there is none.
   public @Nullable GrowingColumn column(FieldId id) {
     TextFunction function = functions.get(id);
     if (function == null) {

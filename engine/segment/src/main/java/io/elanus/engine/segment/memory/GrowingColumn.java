@@ -13,11 +13,10 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// One field of one chunk, off-heap, in the layout of [io.elanus.base.column.Column] with room
-/// behind the last row.
+/// An appendable off-heap column with a fixed row capacity, in the layout of [Column].
 ///
-/// Thread-safe: one writer appends; readers use rows that were published after their append. Where
-/// a buffer is replaced by a larger one, the old one stays readable until the arena is closed.
+/// Thread-safe: one writer appends, and readers access only rows that were published afterwards. A
+/// buffer that is replaced by a larger one stays readable until the arena is closed.
 public final class GrowingColumn {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -41,7 +40,8 @@ public final class GrowingColumn {
 
   /// Creates an empty column.
   ///
-  /// @param expectFull whether to allocate all vectors at once, instead of as they arrive
+  /// @param capacity the maximum number of rows
+  /// @param expectFull whether to allocate all vectors up front rather than on demand
   public GrowingColumn(
       FieldSchema field, int capacity, boolean expectFull, SegmentAllocator arena) {
     this.arena = arena;
@@ -77,7 +77,9 @@ public final class GrowingColumn {
     return sizeBytes;
   }
 
-  /// Copies rows `from .. from + count` of `source` behind the `targetRow` rows that are here.
+  /// Appends the rows `[from, from + count)` of `source`.
+  ///
+  /// @param targetRow the current number of rows in this column
   public void append(Column source, int from, int count, int targetRow) {
     if (vectorsBefore != null) {
       int first = source.ordinalAt(from);
@@ -121,7 +123,7 @@ public final class GrowingColumn {
     }
   }
 
-  /// Keeps how many vectors lie before every 64th row, see [io.elanus.base.column.VectorOrdinals].
+  /// Records the number of non-null vectors before every 64th row; see [VectorOrdinals].
   private void updateRankTable(
       MemorySegment before, Column source, int from, int count, int targetRow) {
     int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));
@@ -138,7 +140,7 @@ public final class GrowingColumn {
     int base = ends.get(INT, 4L * targetRow);
     long requiredBytes = (long) base + bytes;
     if (requiredBytes > Integer.MAX_VALUE) {
-      throw new IllegalStateException("a chunk's column of 2 GiB or more");
+      throw new IllegalStateException("a chunk's column holds 2 GiB or more");
     }
     if (requiredBytes > data.byteSize()) {
       MemorySegment larger =
@@ -174,7 +176,7 @@ public final class GrowingColumn {
     bits.set(ValueLayout.JAVA_BYTE, targetRow, (byte) (old | 1 << (row & 7)));
   }
 
-  /// The first `rows` rows as a column, in place.
+  /// Returns a zero-copy view of the first `rows` rows.
   public Column view(int rows) {
     MemorySegment bits = validity;
     MemorySegment ends = offsets;
@@ -187,8 +189,8 @@ public final class GrowingColumn {
             type, dim, rows, data, bits, VectorOrdinals.of(bits, vectorsBefore, rows));
   }
 
-  /// The first `rows` rows of a vector column, for a scan; they are those from `firstRow` on of the
-  /// segment.
+  /// Returns the first `rows` vectors and their norms as a chunk that starts at segment row
+  /// `firstRow`.
   public ChunkScanner.Chunk forScan(int rows, int firstRow) {
     return new ChunkScanner.Chunk(view(rows), norms, firstRow);
   }

@@ -6,9 +6,9 @@ import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Maps rows to ticks, in off-heap pages that are allocated on first use. A tick is never 0.
+/// Maps rows to non-zero timestamps, in off-heap pages that are allocated lazily.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RowTimestampMap {
   private static final int PAGE_ROWS = 1024;
 
@@ -29,7 +29,7 @@ final class RowTimestampMap {
     return sizeBytes;
   }
 
-  /// The tick of `row`, 0 when there is none.
+  /// Returns the timestamp of `row`, or 0 if it has none.
   long get(int row) {
     MemorySegment page = row / PAGE_ROWS < pages.length ? pages[row / PAGE_ROWS] : null;
     return page == null ? 0 : page.getAtIndex(ValueLayout.JAVA_LONG, row % PAGE_ROWS);

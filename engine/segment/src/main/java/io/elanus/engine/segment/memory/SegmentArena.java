@@ -8,12 +8,13 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
 import org.jspecify.annotations.Nullable;
 
-/// The memory of one open segment other than its files: rows, keys, deletes, terms and computed
-/// fields. They belong to acknowledged writes, so they spill to disk instead of being rejected.
+/// Allocates the memory of an open segment other than its files: rows, keys, deletes, terms and
+/// computed fields. They belong to acknowledged writes, so allocations beyond the budget spill to
+/// disk instead of failing.
 ///
-/// Thread-safe. Closed when nobody reads the segment any more.
+/// Thread-safe. Closed when the segment's last reference is released.
 public final class SegmentArena implements SegmentAllocator, AutoCloseable {
-  /// Approximate heap size of the objects around one file, or one column of a chunk.
+  /// The approximate heap overhead of one file, or of one column of a chunk.
   private static final int COLUMN_HEAP_BYTES = 400;
 
   private static final int SEGMENT_HEAP_BYTES = 2048;
@@ -21,7 +22,8 @@ public final class SegmentArena implements SegmentAllocator, AutoCloseable {
   private final MemoryBudget budget;
   private final Reservation heap;
 
-  /// Opened on demand: most sealed segments need none, and closing one stops all threads briefly.
+  /// Opened lazily: most sealed segments need none, and closing a shared arena briefly stops all
+  /// threads.
   private @Nullable Arena arena;
 
   public SegmentArena(MemoryBudget budget) {
@@ -30,7 +32,7 @@ public final class SegmentArena implements SegmentAllocator, AutoCloseable {
     heap.force(SEGMENT_HEAP_BYTES);
   }
 
-  /// Accounts for the heap objects of more columns.
+  /// Accounts for the heap overhead of `count` additional columns.
   public void addColumns(int count) {
     heap.force((long) COLUMN_HEAP_BYTES * count);
   }

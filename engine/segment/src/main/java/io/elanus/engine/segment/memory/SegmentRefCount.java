@@ -1,10 +1,11 @@
 package io.elanus.engine.segment.memory;
 
+import io.elanus.base.error.Invariant;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A count of holders; the last one to let go runs the closer.
+/// A reference count that starts at 1 and frees a segment when it reaches zero.
 ///
-/// Thread-safe: by the atomic count.
+/// Thread-safe.
 public final class SegmentRefCount {
   private final AtomicInteger count = new AtomicInteger(1);
   private final Runnable closer;
@@ -13,6 +14,7 @@ public final class SegmentRefCount {
     this.closer = closer;
   }
 
+  /// Adds a reference, or returns false if the count has already reached zero.
   public boolean retain() {
     while (true) {
       int current = count.get();
@@ -25,9 +27,10 @@ public final class SegmentRefCount {
     }
   }
 
+  /// Drops a reference. The last release runs the closer on the calling thread.
   public void release() {
     int remaining = count.decrementAndGet();
-    io.elanus.base.error.Invariant.check(remaining >= 0, "segment released too often");
+    Invariant.check(remaining >= 0, "segment was released more often than retained");
     if (remaining == 0) {
       closer.run();
     }

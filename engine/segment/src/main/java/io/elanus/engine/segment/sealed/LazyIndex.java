@@ -6,10 +6,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// An index that is opened by its first use. One that can't be read counts as not there: reads then
-/// do without it.
+/// An index that is opened on first use. An index that fails to open is treated as absent, so reads
+/// fall back to a scan.
 ///
-/// Thread-safe: opened under `lock` once, then immutable.
+/// Thread-safe: opened once under `lock`, and immutable afterwards.
 public final class LazyIndex<T> {
   private final Object lock = new Object();
   private final Supplier<T> opener;
@@ -17,21 +17,21 @@ public final class LazyIndex<T> {
   private volatile boolean attempted;
   private volatile @Nullable T index;
 
-  /// `onFailure` hears why the index can't be read, once.
+  /// Creates an unopened index. `onFailure` is called at most once, with the error of `opener`.
   public LazyIndex(Supplier<T> opener, Consumer<DbException> onFailure) {
     this.opener = opener;
     this.onFailure = onFailure;
   }
 
-  /// One that is open.
+  /// Wraps an index that is already open.
   public static <T> LazyIndex<T> of(T index) {
     LazyIndex<T> open = new LazyIndex<>(() -> index, e -> {});
     open.get();
     return open;
   }
 
-  /// Opens the index if that hasn't been tried yet, which reads all of it. Null when it can't be
-  /// read.
+  /// Returns the index, or null if it is unreadable. The first call blocks while it reads the whole
+  /// index.
   public @Nullable T get() {
     if (!attempted) {
       synchronized (lock) {
@@ -48,7 +48,7 @@ public final class LazyIndex<T> {
     return index;
   }
 
-  /// The index if it is open; null else.
+  /// Returns the index if it is already open, otherwise null.
   @Nullable T getIfOpen() {
     return index;
   }

@@ -48,14 +48,13 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A segment read in place from its files, which are mapped or in memory
-/// ([io.elanus.engine.segment.format.SegmentMemory]).
+/// A segment that is read in place from its files, which [SegmentMemory] maps or loads.
 ///
-/// Opening checks the manifest, the sizes and the headers; blocks are verified before their first
-/// use, or at once by [#verify] and [#verifyAll]. Errors: SEGMENT_LOAD_FAILED for a missing object,
-/// DATA_INTEGRITY for a damaged one, both naming it.
+/// Opening checks the manifest, the file sizes and the headers. Block checksums are verified
+/// lazily, or eagerly by [#verify] and [#verifyAll], so any read may fail with DATA_INTEGRITY.
 ///
-/// Thread-safe: files are immutable; deletes have one writer at a time; indexes are swapped whole.
+/// Thread-safe: files are immutable, deletes have one writer at a time, and indexes are replaced
+/// atomically.
 public final class SealedSegment implements Segment {
   private final SegmentManifest manifest;
   private final SealedColumns columns;
@@ -73,13 +72,17 @@ public final class SealedSegment implements Segment {
     this.refCount = new SegmentRefCount(columns::close);
   }
 
-  /// Maps a segment's files. Blocks. The opener holds it once: [#release] when done.
+  /// Opens a segment with all files memory-mapped. Blocks on the object store. The caller owns one
+  /// reference and must [#release] it.
   public static SealedSegment open(ObjectStore store, String path) {
     return open(store, path, SegmentMemory.mapped(store, Workspace.UNTRACKED));
   }
 
-  /// The same with the files where `memory` opens them. It is closed with the segment, also when
-  /// this fails.
+  /// Opens a segment. Blocks on the object store. The caller owns one reference.
+  ///
+  /// @param memory opens the files; closed with the segment, or immediately if this method fails
+  /// @throws io.elanus.base.error.DbException SEGMENT_LOAD_FAILED if an object is missing,
+  ///   DATA_INTEGRITY if one is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
   public static SealedSegment open(ObjectStore store, String path, SegmentMemory memory) {
     try {
       String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
@@ -91,16 +94,17 @@ public final class SealedSegment implements Segment {
     }
   }
 
+  /// Returns the segment's files, excluding the manifest.
   public List<StoredFile> files() {
     return columns.allFiles().map(MappedFile::stored).toList();
   }
 
-  /// Verifies every block of a file now, so that no read has to; that reads all of it. Blocks.
+  /// Reads a whole file and verifies its checksums, so that later reads do not have to. Blocks.
   public void verify(StoredFile file) {
     columns.allFiles().filter(mapped -> mapped.stored().equals(file)).forEach(MappedFile::verify);
   }
 
-  /// The same for every file.
+  /// Verifies every file; see [#verify].
   public void verifyAll() {
     columns.allFiles().forEach(MappedFile::verify);
   }
@@ -151,8 +155,10 @@ public final class SealedSegment implements Segment {
     return columns.toBatch();
   }
 
-  /// Makes an index of a field, which [#attachIndex] may then swap in. `opener` gets
-  /// [io.elanus.base.column.Column#vectors], or the lists if it has these.
+  /// Opens a vector index without attaching it. Fails with DATA_INTEGRITY if its shape does not
+  /// match the column.
+  ///
+  /// @param opener receives the field's non-null vectors, or its embedding lists
   public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> opener) {
     Column vectors = columns.columnOrFail(field).vectors();
     VectorIndex index = opener.apply(vectors);
@@ -167,22 +173,22 @@ public final class SealedSegment implements Segment {
     return index;
   }
 
-  /// Swaps in an index that is open.
+  /// Opens a vector index eagerly and attaches it.
   public void attachIndex(FieldId field, Function<Column, VectorIndex> opener) {
     attachIndex(field, LazyIndex.of(openIndex(field, opener)));
   }
 
-  /// Swaps in an index of a field. Running searches keep the one that they have.
+  /// Attaches or replaces the vector index of a field. Searches in flight keep the previous one.
   public void attachIndex(FieldId field, LazyIndex<VectorIndex> index) {
     indexes.attachVector(field, index);
   }
 
-  /// Adds an index that filters may use from now on, under a name of its own.
+  /// Attaches or replaces the scalar index with this name. A field can have several.
   public void attachScalarIndex(String name, FieldId field, LazyIndex<ScalarIndex> index) {
     indexes.attachScalar(name, field, index);
   }
 
-  /// Lets go of the filters' indexes whose name isn't in `names`.
+  /// Detaches every scalar index whose name is not in `names`.
   public void retainScalarIndexes(Set<String> names) {
     indexes.retainScalar(names);
   }
@@ -192,18 +198,19 @@ public final class SealedSegment implements Segment {
     return filters.plan(filter);
   }
 
-  /// [#plan] in words; `keys` when the filter names primary keys, `scan` when it tests the rows.
+  /// Describes how a filter is evaluated: `keys` for a primary key lookup, `scan` for a scan, and
+  /// otherwise the index [#plan].
   public String describePlan(SegmentFilter filter) {
     IndexPlan plan = filter.lookup() == null ? plan(filter) : null;
     return filter.lookup() != null ? "keys" : plan == null ? "scan" : plan.toString();
   }
 
-  /// Whether searches of this field have an index, which may not be open yet.
+  /// Returns whether a vector index is attached to the field, without opening it.
   public boolean isIndexed(FieldId field) {
     return indexes.hasVectorIndex(field);
   }
 
-  /// The index that searches of this field use; null when they scan.
+  /// Opens and returns the field's vector index, or returns null if searches use brute force.
   public @Nullable VectorIndex index(FieldId field) {
     return indexes.vectorIndex(field);
   }
@@ -238,7 +245,7 @@ public final class SealedSegment implements Segment {
     return columns.timestamps().longAt(row);
   }
 
-  /// Whether the point covers the timestamps of all rows.
+  /// Returns whether every row's timestamp is within the snapshot.
   private boolean coversAll(ReadPoint point) {
     return point.readTs().isAtLeast(manifest.maxTs()) && manifest.minTs().isAfter(point.expired());
   }
@@ -323,7 +330,7 @@ public final class SealedSegment implements Segment {
   public void search(
       SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs) {
     Column column = column(spec.field());
-    if (selection.isEmpty() || column == null) { // Rows that are older than the field have none.
+    if (selection.isEmpty() || column == null) { // A segment that predates the field has no column.
       for (int q = fromQuery; q < toQuery; q++) {
         outs[q].reset(spec.k(), spec.metric());
         outs[q].finish();
@@ -351,7 +358,7 @@ public final class SealedSegment implements Segment {
     }
   }
 
-  /// By lists of vectors, or for single elements.
+  /// Runs a MAX_SIM or element-level search on a column of embedding lists.
   private void searchLists(
       SearchSpec spec, Column column, @Nullable RowSet set, int from, int to, TopK[] outs) {
     boolean isElementLevel = spec.isElementLevel(column.type());

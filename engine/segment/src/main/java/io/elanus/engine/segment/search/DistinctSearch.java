@@ -23,7 +23,7 @@ public final class DistinctSearch {
   private static final int MAX_DEPTH = 1 << 29;
   private static final int BLOCK_HITS = 1024;
 
-  /// A boxed key and its entry in a hash map.
+  /// The heap size of a boxed key and its hash map entry.
   private static final long ENTRY_BYTES = 96;
 
   private DistinctSearch() {}
@@ -59,7 +59,8 @@ public final class DistinctSearch {
     }
   }
 
-  /// A quick test by hashes, because every search pays for it.
+  /// Checks for duplicates by hash only, because this runs for every search. May return false
+  /// positives.
   private static boolean mayHaveDuplicateKeys(Segment segment, HitIdMapping mapping, TopK hits) {
     int size = hits.size();
     if (size < 2) {

@@ -17,18 +17,18 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the best hits of groups in a segment. Either the best hit of each of the best `k` groups;
-/// or, when the groups are known already, the best `size` hits of each.
+/// Runs one phase of a grouping search on a segment. [#topGroups] finds the best `k` groups; once
+/// those are known, [#topHitsPerGroup] fills them.
 ///
-/// A search gives the nearest rows, and those may all be of one group. So it is repeated: without
-/// the rows of groups that have their hits, and for twice as many rows. That ends when every group
-/// has its hits or no row is left, and finds what looking at every row finds.
+/// The nearest rows may all belong to one group. The search is therefore repeated with twice the
+/// limit and without the rows of full groups, until all groups are full or no rows remain. On an
+/// exact index, the result equals that of ranking every row.
 ///
 /// Immutable.
 public final class GroupSearch {
   private static final int MIN_DEPTH = 64;
 
-  /// A hit that was taken, with its entries in the sets of keys and groups.
+  /// The heap size of a collected hit, including its entries in the key and group sets.
   private static final long HIT_BYTES = 160;
 
   private final GroupKey key;
@@ -41,13 +41,14 @@ public final class GroupSearch {
     this.targetGroups = targetGroups;
   }
 
-  /// The best hit of each of the best groups, as many as the search's `k` says.
+  /// Returns a search for the best hit of each of the best `k` groups.
   public static GroupSearch topGroups(GroupKey key) {
     return new GroupSearch(key, 1, null);
   }
 
-  /// The best `size` hits of each group in `targetGroups`, which has a set for every query; groups
-  /// are as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
+  /// Returns a search for the best `size` hits of each target group.
+  ///
+  /// @param targetGroups one set per query, of values as returned by [GroupKey#valueAt]
   public static GroupSearch topHitsPerGroup(
       GroupKey key, int size, List<Set<Object>> targetGroups) {
     return new GroupSearch(key, size, List.copyOf(targetGroups));
@@ -57,17 +58,17 @@ public final class GroupSearch {
     return key;
   }
 
-  /// Most hits that a group may have.
+  /// Returns the maximum number of hits per group.
   public int size() {
     return size;
   }
 
-  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
+  /// Returns the group value of each row, as defined by [GroupKey#valueAt].
   public Object[] groupsOf(Segment segment, int[] rows) {
     return GroupOrdinals.valuesOf(segment, key, rows);
   }
 
-  /// As [io.elanus.engine.segment.Segment#search], but with the hits of groups.
+  /// Like [Segment#search], but collects hits by group.
   public void search(
       Segment segment,
       SearchSpec spec,
@@ -103,7 +104,7 @@ public final class GroupSearch {
 
   private record Hit(int row, float score) {}
 
-  /// The search for one query, from its first hits on.
+  /// Completes the search for one query, starting from its first round of hits.
   private final class Query {
     private final Segment segment;
     private final SearchSpec spec;
@@ -125,8 +126,8 @@ public final class GroupSearch {
       this.mapping = segment.hitMapping(spec);
     }
 
-    /// Whether a search for more hits may find some. A row may be several hits: of elements it is
-    /// only known when a search ends before its limit.
+    /// Returns whether a larger limit could yield more hits. In an element-level search a row can
+    /// yield several hits, so only a short result proves that none remain.
     private boolean mayFindMore(Selection remaining, int depth) {
       return mapping.areElements()
           ? outs[query].size() == depth && !remaining.isEmpty()

@@ -15,22 +15,26 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Changes the scores of hits that pass filters, after a segment was searched: which rows are hits
-/// stays as it was (search contract, section 8, `boost`).
-///
-/// `sumWithScore` and `sumWithOthers` say whether a boost is added to the score, and to other
-/// boosts of the row, instead of multiplied.
+/// Implements the boost ranker, which adjusts the scores of a segment's hits that match filters. It
+/// reorders hits but never adds or removes any.
 ///
 /// Immutable.
+///
+/// @param sumWithScore whether the combined boost is added to the score rather than multiplied
+/// @param sumWithOthers whether several boosts of one row are added rather than multiplied
 public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sumWithOthers) {
   public ScoreBooster {
     boosts = List.copyOf(boosts);
   }
 
-  /// `weight`, times a number from 0 to 1 with `random`, for the rows that pass; null = all.
+  /// One boost function.
+  ///
+  /// @param filter the rows to boost, or null for all
+  /// @param random an additional factor for `weight`, or null for none
   public record Boost(@Nullable SegmentFilter filter, float weight, @Nullable RandomScore random) {}
 
-  /// Numbers that depend on the seed and the value of an INT64 or VARCHAR field alone.
+  /// A pseudo-random factor in `[0, 1)` that depends only on the seed and the value of an INT64 or
+  /// VARCHAR field.
   public record RandomScore(long seed, FieldSchema field) {
     /// The increment that [SplittableRandom] adds to its state before mixing it.
     private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
@@ -46,7 +50,7 @@ public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sum
     }
   }
 
-  /// Gives the hits in `out` their new scores and order.
+  /// Rescores and reorders the finished hits in `out`, which are rows of `segment`.
   public void apply(Segment segment, MetricType metric, TopK out) {
     int[] rows = new int[out.size()];
     float[] scores = new float[rows.length];

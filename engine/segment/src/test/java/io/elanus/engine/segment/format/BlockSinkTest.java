@@ -10,6 +10,7 @@ import java.nio.channels.Channels;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
+/// Tests the output and the checksums of [BlockSink] at block boundaries.
 class BlockSinkTest {
   @Test
   void writesIntegersAcrossBlockBoundary() throws IOException {

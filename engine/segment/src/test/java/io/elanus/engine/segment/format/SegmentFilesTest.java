@@ -38,6 +38,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests round trips, corruption detection and versioning of segment files and delta logs.
 class SegmentFilesTest {
   private static final String PATH = "segments/1/2/3";
   private final Rng rng = new Rng(7);
@@ -251,7 +252,7 @@ class SegmentFilesTest {
             "start it with the newer version");
   }
 
-  /// Puts `version` into an object whose last four bytes are its checksum.
+  /// Overwrites the version of an object and recomputes its trailing checksum.
   private static void setVersion(ObjectStore store, String key, int version) {
     byte[] bytes = store.get(key);
     bytes[4] = (byte) version;
@@ -307,7 +308,7 @@ class SegmentFilesTest {
       byte[] bytes = store.get(key);
       bytes[4] = 2;
       store.put(key, bytes);
-      // With the manifest's checksum it was flipped; with a checksum that fits it was written so.
+      // With a stale checksum the new version is corruption; with a valid one it is a newer format.
       assertThatThrownBy(() -> SealedSegment.open(store, PATH).verifyAll())
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
@@ -347,13 +348,13 @@ class SegmentFilesTest {
     CollectionSchema before = SegmentFixtures.schema(false);
     FieldSchema withDefault =
         new FieldSchema(
-            new io.elanus.base.id.FieldId(200),
+            new FieldId(200),
             "later",
             "",
             DataType.INT32,
             null,
             new FieldSchema.Flags(false, false, false, false, false, true, false),
-            java.util.Map.of(),
+            Map.of(),
             new FieldSchema.DefaultValue.Integral(5));
     FieldSchema nullable =
         FieldSchema.of(201, "empty", DataType.VARCHAR)

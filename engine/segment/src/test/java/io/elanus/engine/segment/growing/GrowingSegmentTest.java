@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests write ordering, concurrent reads, interim indexes and memory release in [GrowingSegment].
 class GrowingSegmentTest {
   private final CollectionSchema schema = SegmentFixtures.schema(true);
   private final Rng rng = new Rng(3);
@@ -112,7 +113,7 @@ class GrowingSegmentTest {
   @Test
   void frequentlyScannedChunkGetsInterimIndex() {
     GrowingSegment segment = new GrowingSegment(schema);
-    int count = 40_000; // The last full chunk has 16,384 rows from row 16,384 on.
+    int count = 40_000; // The last full chunk holds the rows [16384, 32768).
     for (int first = 0; first < count; first += 1000) {
       List<SegmentFixtures.Row> rows = new ArrayList<>();
       for (int i = 0; i < 1000; i++) {
@@ -151,7 +152,7 @@ class GrowingSegmentTest {
     assertThat(found).doesNotContain(20_000, 20_001);
     found.retainAll(scanned);
     assertThat(found).hasSizeGreaterThan(97);
-    // A read of an earlier moment sees only a part of the chunk.
+    // A read at an earlier timestamp sees only part of the indexed chunk.
     assertThat(hits(segment, spec, segment.select(ts(10 + 20_000), null)))
         .allMatch(row -> row < 21_000);
   }

@@ -30,9 +30,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/// Segments of rows that are older than a function.
+/// Tests reading function outputs from segments that predate the function.
 class FunctionBackfillTest {
-  private static final int ROWS = 5000; // Several chunks, and more than are computed at once.
+  private static final int ROWS = 5000; // Spans several chunks and backfill batches.
   private static final int WITH_TERM = ROWS / 10;
   private static final HybridTs TICK = new HybridTs(10);
 

@@ -23,6 +23,8 @@ import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.testkit.Seeds;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -30,16 +32,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 
-/// Grouped searches of a segment against looking at every row.
+/// Compares grouping search with ranking and grouping every row.
 class GroupSearchProperties {
   private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
   private static final HybridTs TS = new HybridTs(7);
 
   private record Hit(int row, double distance) {}
 
-  /// Rows whose groups are of very different sizes, the largest around the origin.
+  /// Returns rows with skewed group sizes; the largest group is centred on the origin.
   private static List<SegmentFixtures.Row> rows(Rng rng, int firstKey, int count, int groups) {
     List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -57,7 +60,7 @@ class GroupSearchProperties {
     return rows;
   }
 
-  /// What rows are grouped by.
+  /// The fields to group by.
   private enum GroupBy {
     NUMBER,
     TEXT,
@@ -84,7 +87,7 @@ class GroupSearchProperties {
       }
       hits.add(new Hit(row, sum));
     }
-    hits.sort(java.util.Comparator.comparingDouble(Hit::distance));
+    hits.sort(Comparator.comparingDouble(Hit::distance));
     Map<Object, List<Hit>> groups = new LinkedHashMap<>();
     for (Hit hit : hits) {
       groups.computeIfAbsent(groupOf(rows.get(hit.row), by), g -> new ArrayList<>()).add(hit);
@@ -131,14 +134,13 @@ class GroupSearchProperties {
     List<Map<Object, List<Hit>>> models = new ArrayList<>();
     for (int q = 0; q < nq; q++) {
       float[] query =
-          java.util.Arrays.copyOfRange(
-              queries, q * SegmentFixtures.DIM, (q + 1) * SegmentFixtures.DIM);
+          Arrays.copyOfRange(queries, q * SegmentFixtures.DIM, (q + 1) * SegmentFixtures.DIM);
       Map<Object, List<Hit>> model = model(rows, query, by, selection);
       models.add(model);
       double[] best =
           model.values().stream().limit(k).mapToDouble(hits -> hits.getFirst().distance).toArray();
       assertScores(leaders[q], best);
-      Set<Object> groups = new HashSet<>(Set.of("nobody has this"));
+      Set<Object> groups = new HashSet<>(Set.of("absent group"));
       for (Object group : model.keySet()) {
         if (rng.nextInt(3) == 0) {
           groups.add(group);
@@ -167,8 +169,7 @@ class GroupSearchProperties {
   private static void assertScores(TopK found, double[] expected) {
     assertThat(found.size()).isEqualTo(expected.length);
     for (int i = 0; i < expected.length; i++) {
-      assertThat((double) found.scoreAt(i))
-          .isCloseTo(expected[i], org.assertj.core.data.Offset.offset(1e-3));
+      assertThat((double) found.scoreAt(i)).isCloseTo(expected[i], Offset.offset(1e-3));
     }
   }
 
@@ -203,7 +204,7 @@ class GroupSearchProperties {
         });
   }
 
-  /// 99 % of the rows are one group and nearer than all others, in front of a graph index.
+  /// Uses an HNSW index in which 99% of the rows form one group that is nearer than all others.
   @Test
   void dominantGroupDoesNotHideOthers() {
     Rng rng = new Rng(5);

@@ -15,12 +15,13 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests how [ScoreBooster] combines boosts with scores.
 class ScoreBoosterTest {
   private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
 
   private final GrowingSegment segment = new GrowingSegment(SCHEMA);
 
-  /// Rows 0 to 9 with `num` like the row.
+  /// Inserts rows 0 to 9, with `num` equal to the row number.
   ScoreBoosterTest() {
     List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
@@ -30,7 +31,7 @@ class ScoreBoosterTest {
     segment.append(SegmentFixtures.batch(rows, false), new HybridTs(5));
   }
 
-  /// Hits 2, 5 and 8 with scores 3, 2 and 1.
+  /// Returns the rows 2, 5 and 8 with the scores 3, 2 and 1.
   private static TopK hits() {
     TopK hits = new TopK();
     hits.reset(3, MetricType.IP);

@@ -9,17 +9,17 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.util.ScoredId;
 import org.jspecify.annotations.Nullable;
 
-/// Scores rows one after another, in tiles that stay in the second-level cache while several
-/// queries pass over them.
+/// Brute-force search. Rows are scored in tiles that stay in the L2 cache while every query of a
+/// batch is compared with them.
 ///
-/// Confined to the caller.
+/// Not thread-safe: each scan uses its own instance.
 public final class ExactScan {
-  /// Bytes of rows in one tile.
+  /// The target size of one tile of rows.
   private static final int TILE_BYTES = 128 << 10;
 
   private static final int MAX_TILE_ROWS = 1024;
 
-  /// No more than a [SearchScratch] always has room for.
+  /// Must not exceed the initial batch capacity of [SearchScratch].
   private static final int RESCORE_BATCH_SIZE = 64;
 
   private final VectorRows rows;
@@ -46,14 +46,17 @@ public final class ExactScan {
     return Math.clamp((TILE_BYTES / rowBytes) & ~3L, 16, MAX_TILE_ROWS);
   }
 
-  /// Offers every row of `filter` (null: every row) to the result of each query of the scratch.
+  /// Offers every accepted row to the collector of each query in `scratch`.
+  ///
+  /// @param filter the accepted rows, or null for all
   public static void scan(
       VectorRows rows, SearchParams params, @Nullable RowSet filter, SearchScratch scratch) {
     scan(rows, 0, params, filter, scratch);
   }
 
-  /// The same where `rows` are those from `firstRow` on, a multiple of 64, of what the filter is
-  /// about; hits are numbered as there.
+  /// Scans one chunk of a segment. The filter and the hits use the segment's row numbers.
+  ///
+  /// @param firstRow the segment row number of the chunk's first row; a multiple of 64
   public static void scan(
       VectorRows rows,
       int firstRow,
@@ -128,7 +131,8 @@ public final class ExactScan {
     }
   }
 
-  /// Offers `firstRow + ids[i]` with `similarities[i]`, for `i < n`.
+  /// Offers row `firstRow + ids[i]` with `similarities[i]` for each `i < n`, unless its score is
+  /// outside the search range.
   public static void offerGathered(
       VectorRows rows,
       int firstRow,
@@ -149,8 +153,8 @@ public final class ExactScan {
     }
   }
 
-  /// Offers the first `count` rows of the scratch's pool, those of `filter` (null: all), with the
-  /// scores of their vectors.
+  /// Scores the first `count` candidates of the scratch's pool with the original vectors and offers
+  /// those that `filter` accepts. A null filter accepts all.
   public static void rescore(
       VectorRows rows, SearchScratch scratch, int count, @Nullable RowSet filter, TopK out) {
     QueryBatch queries = scratch.queries;
@@ -169,7 +173,7 @@ public final class ExactScan {
     }
   }
 
-  /// The similarity below which nothing enters.
+  /// Returns the lowest similarity that can still enter the result.
   private static float minCompetitiveSimilarity(VectorRows rows, TopK out) {
     if (!out.isFull()) {
       return Float.NEGATIVE_INFINITY;

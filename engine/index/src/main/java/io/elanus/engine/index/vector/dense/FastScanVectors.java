@@ -10,17 +10,18 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
-/// Codes made of independent halves of bytes, 16 positions a group, so that one instruction looks
-/// up a half of all 16 (André, Kermarrec and Le Scouarnec, 2015). For lists, which are read in a
-/// stream.
+/// Stores 4-bit codes interleaved in groups of 16 vectors, so that one SIMD shuffle performs 16
+/// table lookups. This layout suits IVF lists, which are scanned sequentially. See André, Kermarrec
+/// and Le Scouarnec, "Cache Locality Is Not Enough: High-Performance Nearest Neighbor Search with
+/// Product Quantization Fast Scan" (2015).
 ///
-/// | part | content |
+/// | region | content |
 /// | --- | --- |
-/// | codes | a group of [io.elanus.engine.index.vector.kernel.FastScanKernels] per 16 positions |
-/// | factors | float32 per position, rounded up to groups; RaBitQ only |
-/// | parts of distances | the same; L2 only |
+/// | codes | one [FastScanKernels] group per 16 positions |
+/// | factors | RaBitQ only: one float32 per position, padded to whole groups |
+/// | corrections | L2 only: one float32 per position, padded to whole groups |
 ///
-/// Immutable.
+/// Immutable once built.
 public final class FastScanVectors extends QuantizedVectors {
   private static final int LANES = 16;
 
@@ -39,9 +40,8 @@ public final class FastScanVectors extends QuantizedVectors {
     corrections = factors + (isScaled ? 4 * padded : 0);
   }
 
-  /// Whether each half of a byte adds to a product by itself, and is so coarse that rounding what
-  /// it adds ([io.elanus.engine.index.vector.quantize.QuantizedQuery#prepareFastScan]) costs no
-  /// recall.
+  /// Returns whether each nibble contributes to the dot product independently, and is coarse enough
+  /// that the rounding in [QuantizedQuery#prepareFastScan] costs no recall.
   static boolean supports(Quantization quantization) {
     return quantization.kind() == Quantization.Kind.RABITQ
         || (quantization.kind() == Quantization.Kind.PQ

@@ -6,28 +6,30 @@ import io.elanus.engine.index.vector.RowSet;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/// Where the vectors of a column of lists lie. They are numbered through all rows: those of the
-/// first row, then those of the second.
+/// Maps between the rows of an ARRAY_OF_VECTOR column and the ordinals of their vectors, which are
+/// consecutive across rows.
 ///
 /// Immutable.
+///
+/// @param widthBytes the size of one vector
 public record ListOffsets(Column lists, int widthBytes) {
-  /// Of lists of vectors of this type.
+  /// Returns the offsets of a column whose vectors are of type `element`.
   public static ListOffsets of(Column lists, DataType element) {
     return new ListOffsets(lists, element.widthBytes(lists.dim()));
   }
 
-  /// Vectors of all rows.
+  /// Returns the total number of vectors.
   public int count() {
     return start(lists.rows());
   }
 
-  /// The first vector of a row, which may be the number of rows.
+  /// Returns the ordinal of a row's first vector, or [#count] if `row` equals the number of rows.
   public int start(int row) {
     return lists.offsetAt(row) / widthBytes;
   }
 
-  /// The row that has a vector: the last one that starts there or before, as rows without any share
-  /// their start with the next one.
+  /// Returns the row that contains a vector. This is the last row that starts at or before it,
+  /// because an empty row shares its start with the next row.
   public int rowOf(int vector) {
     int low = 0;
     int high = lists.rows() - 1;
@@ -42,7 +44,9 @@ public record ListOffsets(Column lists, int widthBytes) {
     return low;
   }
 
-  /// The vectors of the rows in a set, in which this column's first row is `firstRow`.
+  /// Converts a set of segment rows to the set of their vector ordinals.
+  ///
+  /// @param firstRow the segment row number of this column's first row
   public RowSet vectorsOf(RowSet rows, int firstRow) {
     BitSet vectors = new BitSet(count());
     for (int row = 0; row < lists.rows(); row++) {

@@ -12,30 +12,31 @@ import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of an ARRAY_OF_VECTOR column, searched by lists of vectors. A row's score is the sum,
-/// over the vectors of the query, of the best score that one of the row's vectors has with it (the
-/// MAX_SIM metrics). One with an empty list, or none, is no hit.
+/// Searches embedding lists (ARRAY_OF_VECTOR) with the MAX_SIM metrics. A row's score is the sum,
+/// over the query's vectors, of the best score with any of the row's vectors. Null and empty lists
+/// never match. See Khattab and Zaharia, "ColBERT: Efficient and Effective Passage Search via
+/// Contextualized Late Interaction over BERT" (2020).
 ///
-/// With an index over the vectors, only rows are scored that have one of the nearest to a vector of
-/// the query. More of these are taken until the hits are good enough, or until scoring every row is
-/// cheaper. They are when no other row can be better: none beats the sum of the scores at which the
-/// nearest ones end. Or when hardly another one is: a row was found by each vector of the query
-/// with some chance, which the hits tell, and missed if by none.
+/// With an approximate index, the searcher retrieves the nearest neighbours of each query vector
+/// and scores only the rows that contain them. It retrieves more neighbours in each round until one
+/// of these conditions holds:
 ///
-/// The column's memory must stay open until the last search has returned.
+/// - The worst hit reaches the sum of the last neighbours' scores, which bounds every unseen row.
+/// - The estimated probability of missing a row as good as the hits is small.
+/// - Scoring every row is cheaper, in which case it does that.
 ///
-/// Immutable.
+/// Immutable. The column's memory must stay open until the last search has returned.
 public final class MaxSimSearcher {
-  /// How many vectors are taken first, and how many times more in each further round.
+  /// The minimum number of neighbours per query vector in the first round.
   private static final int MIN_NEAREST = 30;
 
   private static final int NEAREST_PER_HIT = 3;
   private static final int GROWTH_FACTOR = 4;
 
-  /// The chance at which a row as good as the hits may be missed.
+  /// The accepted probability of missing a row that is as good as the hits.
   private static final double MAX_MISS_PROBABILITY = 0.02;
 
-  /// Vectors that a scan scores in the time in which an index finds one of the nearest.
+  /// The cost of retrieving one neighbour from an index, measured in vectors scanned.
   private static final int INDEX_HIT_COST = 300;
 
   private final ListOffsets offsets;
@@ -48,7 +49,7 @@ public final class MaxSimSearcher {
     this.vectors = vectors;
   }
 
-  /// Lists whose vectors, those of all rows one after another, `index` is about.
+  /// Creates a searcher from a column of lists and a dense index over their concatenated vectors.
   public static MaxSimSearcher of(Column lists, VectorIndex index) {
     if (!(index instanceof DenseIndex dense)) {
       throw new IllegalStateException(index.type() + " cannot index embedding lists");
@@ -57,15 +58,18 @@ public final class MaxSimSearcher {
     ListOffsets offsets = ListOffsets.of(lists, vectors.column().type());
     Invariant.check(
         offsets.count() == vectors.count(),
-        "an index of %d vectors for lists of %d",
+        "index has %d vectors, but the lists have %d",
         vectors.count(),
         offsets.count());
     return new MaxSimSearcher(offsets, index, vectors);
   }
 
-  /// Offers the best rows of `filter` (null: every row) for each list `from .. to` of `queries`.
-  /// `firstRow` is the number of the column's first row, which `filter` and the hits count from.
-  /// With an index that isn't FLAT, `outs` must have no hits yet.
+  /// Offers the best rows for each embedding list `q` in `[from, to)` of `queries` to `outs[q]`.
+  ///
+  /// @param firstRow the segment row number of the column's first row
+  /// @param filter the accepted rows of the segment, or null for all
+  /// @param outs collectors that the caller resets and finishes; they must be empty unless the
+  ///   index is FLAT
   public void search(
       Column queries,
       int from,
@@ -93,9 +97,9 @@ public final class MaxSimSearcher {
     }
   }
 
-  /// One list that is searched for.
+  /// The search for one embedding list.
   ///
-  /// Confined to the caller.
+  /// Not thread-safe.
   private final class Query {
     private final Column queryVectors;
     private final int firstRow;
@@ -143,7 +147,8 @@ public final class MaxSimSearcher {
       out.offer(firstRow + row, (float) sum);
     }
 
-    /// Whether the rows of the nearest vectors were enough; if not, nothing is found.
+    /// Searches through the index. Returns false, leaving the collector empty, if a scan is
+    /// cheaper.
     boolean searchNearest(SearchParams params, @Nullable RowSet accepted) {
       long matching = accepted == null ? vectors.count() : accepted.cardinality();
       int k = out.k();
@@ -177,7 +182,7 @@ public final class MaxSimSearcher {
       }
     }
 
-    /// Whether no row without a vector in `found` can be better than the worst hit.
+    /// Returns whether the worst hit is at least as good as any row without a vector in `found`.
     private boolean exceedsUpperBound(TopK[] found) {
       double best = 0;
       for (TopK hits : found) {
@@ -187,7 +192,8 @@ public final class MaxSimSearcher {
       return vectors.metric().isLargerBetter() ? worst >= best : worst <= best;
     }
 
-    /// The chance that none of the vectors finds a row which is like the hits.
+    /// Estimates the probability that no query vector retrieves a row as good as the hits, from how
+    /// often the hits themselves were retrieved.
     private double missProbability(int[][] rows) {
       int retrievals = 0;
       for (int i = 0; i < out.size(); i++) {
@@ -198,7 +204,7 @@ public final class MaxSimSearcher {
       return Math.pow(1 - (double) retrievals / out.size() / rows.length, rows.length);
     }
 
-    /// The rows of vectors, each once, ascending.
+    /// Returns the distinct rows of the retrieved vectors in ascending order.
     private int[] rowsOf(TopK found) {
       int[] rows = new int[found.size()];
       for (int i = 0; i < rows.length; i++) {
@@ -208,7 +214,7 @@ public final class MaxSimSearcher {
     }
   }
 
-  /// Each number once, ascending.
+  /// Returns the sorted union of the arrays.
   private static int[] distinct(int[]... arrays) {
     return Arrays.stream(arrays).flatMapToInt(Arrays::stream).sorted().distinct().toArray();
   }

@@ -7,24 +7,27 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import org.jspecify.annotations.Nullable;
 
-/// Computes the inverse norms that a search by cosine needs.
+/// Computes the inverse norms that COSINE scoring needs.
 ///
-/// Confined to the caller, who keeps `wideRow` open: `dim` floats of native memory.
+/// Not thread-safe.
 public final class NormWriter {
   private final @Nullable NarrowKernels narrow;
   private final long wideRow;
 
+  /// Creates a writer for vectors of `type`.
+  ///
+  /// @param wideRow the address of a scratch buffer of `dim` floats, which the caller keeps alive
   public NormWriter(DataType type, long wideRow) {
     this.narrow = NarrowKernels.of(type);
     this.wideRow = wideRow;
   }
 
-  /// Whether vectors of a type are ever compared by cosine.
+  /// Returns whether vectors of `type` support COSINE.
   public static boolean isNeeded(DataType type) {
     return type == DataType.FLOAT_VECTOR || NarrowKernels.of(type) != null;
   }
 
-  /// Writes the inverse norms of the rows `from .. from + count`, a float each; 0 for a zero row.
+  /// Writes one float32 inverse norm for each row in `[from, from + count)`; 0 for a zero vector.
   public void write(RowMatrix rows, int from, int count, long outAddress) {
     if (narrow == null) {
       VectorKernels.inverseNorms(rows, from, count, outAddress);

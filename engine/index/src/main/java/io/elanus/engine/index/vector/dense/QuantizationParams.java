@@ -5,13 +5,12 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.spi.IndexParamParser;
 import io.elanus.engine.index.vector.spi.InvalidParamException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// Users' parameters of codes (index contract, section 2), with the contract's texts.
-///
-/// `refine_type` is checked and means nothing more: what refines is the stored vector itself, which
-/// is as exact as any of them.
+/// Parses the quantization parameters that HNSW and IVF share. Invalid build parameters fail with
+/// PARAMETER_INVALID and the message that Milvus uses.
 ///
 /// Thread-safe: stateless.
 public final class QuantizationParams {
@@ -19,6 +18,7 @@ public final class QuantizationParams {
 
   private QuantizationParams() {}
 
+  /// Parses `m` and `nbits`, the parameters of a product quantizer.
   public static Quantization parseProduct(
       Map<String, String> params, int defaultSubspaces, int stages, boolean isRefined) {
     int subspaces = IndexParamParser.buildInt(params, "m", defaultSubspaces, 1, MAX_SUBSPACES);
@@ -26,6 +26,7 @@ public final class QuantizationParams {
     return Quantization.product(subspaces, bits, stages, isRefined);
   }
 
+  /// Parses `sq_type`, which is case-insensitive and defaults to SQ8.
   public static Quantization.Kind parseScalarKind(Map<String, String> params) {
     String name = params.getOrDefault("sq_type", "SQ8");
     return switch (name.toUpperCase(Locale.ROOT)) {
@@ -38,21 +39,24 @@ public final class QuantizationParams {
     };
   }
 
+  /// Parses `refine`. `refine_type` is only validated, because refinement always uses the original
+  /// vectors.
+  ///
+  /// @param allowSq4 whether `sq4u` is a valid `refine_type`
   public static boolean parseRefine(Map<String, String> params, boolean allowSq4) {
     boolean isRefined = IndexParamParser.buildFlag(params, "refine", false);
     String name = params.get("refine_type");
 
     String common = "sq6, sq8, fp16, bf16, fp32, flat";
     String names = allowSq4 ? "sq4u, " + common : common;
-    if (name != null
-        && !java.util.List.of(names.split(", ", -1)).contains(name.toLowerCase(Locale.ROOT))) {
+    if (name != null && !List.of(names.split(", ", -1)).contains(name.toLowerCase(Locale.ROOT))) {
       throw DbException.invalid(
           "invalid refine type : " + name + ", optional types are [" + names + "]");
     }
     return isRefined;
   }
 
-  /// The coding for vectors of `dim` dimensions; code 1100 when they can't be cut so.
+  /// Determines the number of subspaces for `dim` dimensions and checks that it divides `dim`.
   static Quantization resolve(IndexType type, Quantization quantization, int dim) {
     if (quantization.kind() != Quantization.Kind.PQ) {
       return quantization;

@@ -10,14 +10,15 @@ import io.elanus.engine.index.vector.quantize.Quantizer;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Short codes of rows, by which a search ranks them; the stored vectors then score its hits. In
-/// inverted lists what is coded is a row's difference from its centroid, and codes lie in list
-/// order.
+/// The quantized form of a vector column. A search ranks candidates by these codes and then
+/// rescores the best ones with the original vectors. HNSW encodes vectors in row order; IVF encodes
+/// their residuals in list order.
 ///
-/// Beside the code of [Quantizer], a row has a float32 factor (RaBitQ), and for L2 a float32 of
-/// what a distance has on top.
+/// In addition to its [Quantizer] code, a vector has a float32 scale factor for RaBitQ, and for L2
+/// a float32 *correction*: the part of the negated squared distance that is independent of the
+/// query.
 ///
-/// Immutable.
+/// Immutable once built.
 public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanVectors {
   public final IndexType type;
   final Quantization quantization;
@@ -44,7 +45,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     this.codeBytes = Quantizer.codeBytes(quantization, rows.dim());
   }
 
-  /// With room for the codes of all rows, to be written.
+  /// Allocates zeroed storage in the layout that suits the quantization and the index family.
   static QuantizedVectors allocate(
       IndexType type,
       Quantization quantization,
@@ -71,33 +72,38 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     return codes.byteSize() + quantizer.parameters().byteSize();
   }
 
-  /// Rows to score by their vectors for `k` hits. A graph on the disk scores all that a walk of
-  /// width `ef` keeps.
+  /// Returns the number of candidates to rescore with the original vectors for `k` hits.
   public int rerankCount(int k, SearchParams params) {
     double count = quantization.isRefined() ? Math.ceil((double) k * params.refineK()) : k;
     return (int) Math.min(count, Math.max(k, rows));
   }
 
-  /// Prepares estimates for a query of float32 numbers.
+  /// Prepares `out` for scoring against the float32 vector at address `query`.
   public void prepareQuery(long query, QuantizedQuery out) {
     quantizer.prepareQuery(query, out);
   }
 
-  /// Similarities of codes `ids[i]`, or `from + i` without ids, as far as they tell rows apart. In
-  /// lists ids ascend from `from` on, over at most
-  /// [io.elanus.engine.index.vector.ivf.IvfIndex#BATCH_SIZE] positions. `base` is that of the query
-  /// with what was taken off before coding. `out` has room for a multiple of 4.
+  /// Estimates `count` similarities. The estimates are meaningful only for ranking within one
+  /// query.
+  ///
+  /// @param base the similarity between the query and the list's centroid, or 0 without lists
+  /// @param ids the positions to score, or null for consecutive positions starting at `from`; in
+  ///   IVF lists they must ascend from `from` and span at most one batch
+  /// @param out receives the estimates; its length is at least `count` rounded up to a multiple of
+  ///   4
   public abstract void estimate(
       QuantizedQuery query, float base, int @Nullable [] ids, int from, int count, float[] out);
 
-  /// Writes one row: its code of `codeBytes` bytes and its factor.
+  /// Stores the code, of `codeBytes` bytes, and the scale factor of one vector.
   abstract void write(int position, MemorySegment code, float factor);
 
-  /// Where the row's part of distances is.
+  /// Returns the address of a vector's L2 correction.
   abstract long correctionAddress(int position);
 
-  /// Codes and writes one row; `vector` holds [Quantizer#paddedDim] numbers and is scratch space
-  /// after, as are the `codeBytes` bytes of `code`.
+  /// Encodes and stores one vector.
+  ///
+  /// @param vector [Quantizer#paddedDim] values; overwritten
+  /// @param code a scratch buffer of `codeBytes` bytes
   void encode(int position, float[] vector, MemorySegment code) {
     code.fill((byte) 0);
     float squaredNorm = quantizer.encode(vector, code.address());
@@ -107,8 +113,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     }
   }
 
-  /// Takes twice the products with `centre`, which `centroid` is aimed at, off the distances of the
-  /// positions `from .. to`.
+  /// Subtracts `2 × centroid · residual` from the corrections at positions `[from, to)`.
   void subtractCentroidTerm(QuantizedQuery centroid, int from, int to, float[] products) {
     for (int position = from; position < to; position += products.length) {
       int count = Math.min(products.length, to - position);

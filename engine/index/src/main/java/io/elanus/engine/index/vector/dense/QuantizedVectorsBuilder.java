@@ -11,17 +11,19 @@ import io.elanus.engine.index.vector.quantize.QuantizedQuery;
 import io.elanus.engine.index.vector.quantize.Quantizer;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Trains a quantiser on a sample and codes all rows. The same seed gives the same codes whatever
-/// the parallelism.
+/// Trains a quantizer on a sample and encodes all rows. The result does not depend on the
+/// parallelism.
 ///
 /// Thread-safe: workers write disjoint ranges.
 public final class QuantizedVectorsBuilder {
   private static final int SAMPLE_ROWS = 8192;
 
-  /// At high dimensions the sample shrinks to this size, but not below [#MIN_SAMPLE_ROWS].
+  /// Caps the sample at high dimensions, but never below [#MIN_SAMPLE_ROWS] rows.
   private static final long SAMPLE_BYTES = 64 << 20;
 
   private static final int MIN_SAMPLE_ROWS = 2048;
@@ -43,7 +45,11 @@ public final class QuantizedVectorsBuilder {
     }
   }
 
-  /// Codes of the rows in their order, or with `lists` in theirs.
+  /// Quantizes `rows`.
+  ///
+  /// @param params parameters whose quantization is resolved for the dimension
+  /// @param lists the clustering whose residuals are encoded in list order, or null to encode the
+  ///   vectors in row order
   public static QuantizedVectors build(
       VectorRows rows, BuildParams params, @Nullable CoarseClustering lists, BuildContext context) {
     return new QuantizedVectorsBuilder(rows, lists, context.workspace()).build(params, context);
@@ -95,11 +101,11 @@ public final class QuantizedVectorsBuilder {
     return sample;
   }
 
-  /// The vector at a position less its centroid, of unit length before that for COSINE.
+  /// Reads the vector at a position, normalizes it for COSINE, and subtracts its centroid, if any.
   private void readResidual(int position, MemorySegment buffer, float[] vector) {
     int row = lists == null ? position : lists.rowIdAt(position);
     float factor = rows.rowFactor(row);
-    java.util.Arrays.fill(vector, 0);
+    Arrays.fill(vector, 0);
     try {
       long address = rows.asQuery(row, buffer.address());
       long centroid = lists == null ? 0 : lists.centroidAddress(listOfPosition.get(position));
@@ -108,11 +114,12 @@ public final class QuantizedVectorsBuilder {
         vector[i] = factor * NativeMemory.floatAt(address + 4L * i) - origin;
       }
     } finally {
-      java.lang.ref.Reference.reachabilityFence(buffer);
+      Reference.reachabilityFence(buffer);
     }
   }
 
-  /// The square of `query - centre - code` has `2 × centre × code`, which is no query's business.
+  /// Precomputes the term `2 × centroid · residual` of `|query - centroid - residual|²`, which is
+  /// independent of the query.
   private void subtractCentroidTerms(
       QuantizedVectors quantized, CoarseClustering clustering, BuildContext context) {
     QuantizedQuery centroid = new QuantizedQuery();

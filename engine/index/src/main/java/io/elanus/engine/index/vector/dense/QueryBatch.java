@@ -5,10 +5,12 @@ import io.elanus.base.error.Invariant;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
+import java.util.Arrays;
 
-/// Queries copied to native memory, each with its score factor and its result.
+/// A reusable batch of queries in native memory, each with its score factor and its collector.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class QueryBatch {
   private MemorySegment memory = MemorySegment.NULL;
   private MemorySegment staging = MemorySegment.NULL;
@@ -17,13 +19,13 @@ public final class QueryBatch {
   private int count;
   private int queryBytes;
 
-  /// One query.
+  /// Loads a single query, which must have the type and dimension of `rows`.
   public void set(VectorRows rows, Column queries, int query, TopK out) {
     prepare(rows, queries, 1);
     put(0, rows, queries, query, out);
   }
 
-  /// Queries `from .. from + n`, each with the result of its number.
+  /// Loads the queries `[from, from + n)`. Query `q` collects its hits in `results[q]`.
   public void set(VectorRows rows, Column queries, int from, int n, TopK[] results) {
     prepare(rows, queries, n);
     for (int i = 0; i < n; i++) {
@@ -35,7 +37,7 @@ public final class QueryBatch {
     Column column = rows.column();
     Invariant.check(
         queries.type() == column.type() && queries.dim() == column.dim(),
-        "queries of %s and dimension %d",
+        "queries of type %s and dimension %d do not match the index",
         queries.type(),
         queries.dim());
     queryBytes = rows.queryBytes();
@@ -50,12 +52,13 @@ public final class QueryBatch {
     if (factors.length < n) {
       factors = new float[n];
       outs = new TopK[n];
-      java.util.Arrays.fill(outs, TopK.NONE);
+      Arrays.fill(outs, TopK.NONE);
     }
   }
 
   private void put(int i, VectorRows rows, Column queries, int query, TopK out) {
-    Invariant.check(query < queries.rows(), "query %d of %d", query, queries.rows());
+    Invariant.check(
+        query < queries.rows(), "query %d is out of bounds for %d queries", query, queries.rows());
     rows.putQuery(queries, query, staging, address(i));
     factors[i] = rows.queryFactor(address(i));
     outs[i] = out;
@@ -65,24 +68,28 @@ public final class QueryBatch {
     return count;
   }
 
+  /// Returns the native address of query `i` of the batch.
   public long address(int i) {
     return memory.address() + (long) queryBytes * i;
   }
 
+  /// Returns the inverse norm of query `i` for COSINE, otherwise 1.
   public float factor(int i) {
     return factors[i];
   }
 
+  /// Returns the collector of query `i`.
   public TopK out(int i) {
     return outs[i];
   }
 
-  /// Lets go of the results. Queries are valid up to this call, which keeps their memory reachable.
+  /// Drops the references to the collectors. Query addresses stay valid until this call, which acts
+  /// as a reachability fence.
   public void clear() {
     try {
-      java.util.Arrays.fill(outs, 0, count, TopK.NONE);
+      Arrays.fill(outs, 0, count, TopK.NONE);
     } finally {
-      java.lang.ref.Reference.reachabilityFence(memory);
+      Reference.reachabilityFence(memory);
     }
   }
 }

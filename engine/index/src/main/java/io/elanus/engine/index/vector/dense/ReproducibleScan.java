@@ -12,14 +12,14 @@ import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.Arena;
 import org.jspecify.annotations.Nullable;
 
-/// An exact scan whose scores are a function of the two vectors alone.
+/// An exact scan whose scores depend only on the two vectors.
 ///
-/// The SIMD kernels add their lanes in an order that depends on the processor and on whether the
-/// JIT has compiled them yet, so the last bits of a score vary. An iterator that resumes behind a
-/// score would then skip or repeat rows. Here the kernels only rule out rows, with a margin for
-/// their rounding error, and the remaining rows are summed in order in float64.
+/// The SIMD kernels add their lanes in an order that depends on the processor and on JIT
+/// compilation, so the last bits of a score vary. An iterator that resumes after a score would then
+/// skip or repeat rows. This scan uses the kernels only to rule out rows, with a margin for their
+/// rounding error, and scores the remaining rows sequentially in float64.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ReproducibleScan {
   private static final VectorKernels KERNELS = VectorKernels.BEST;
 
@@ -36,7 +36,7 @@ final class ReproducibleScan {
   /// Four times the worst relative error of a float32 sum of `dim` products in any order.
   private final double error;
 
-  /// `query` is the address of float32 numbers.
+  /// Creates a scan for the float32 vector at address `query`.
   ReproducibleScan(VectorRows rows, SearchParams params, long query) {
     this.rows = rows;
     this.params = params;

@@ -9,9 +9,10 @@ import io.elanus.engine.index.vector.quantize.Quantizer;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Each row's code, factor and part of distances side by side: a walk reads rows from all over.
+/// Stores the code, scale factor and correction of each vector contiguously, which suits the random
+/// access of a graph search.
 ///
-/// Immutable.
+/// Immutable once built.
 public final class RowMajorVectors extends QuantizedVectors {
   private final RowMatrix matrix;
 

@@ -8,16 +8,20 @@ import io.elanus.engine.index.vector.util.ReservoirTopK;
 import io.elanus.engine.index.vector.util.ScratchPool;
 import java.util.Arrays;
 
-/// What a search needs beside its result; grows to the largest search it has served.
+/// The reusable buffers of a dense search. They grow on demand and are exposed as fields, because
+/// the searchers' inner loops access them directly.
 ///
-/// Confined to the caller, from a [io.elanus.engine.index.vector.util.ScratchPool].
+/// Not thread-safe: acquire an instance from [#POOL] for each search.
 public final class SearchScratch {
   public static final ScratchPool<SearchScratch> POOL =
       new ScratchPool<>(SearchScratch::new, SearchScratch::sizeBytes);
 
   public final QueryBatch queries = new QueryBatch();
   public int[] ids = new int[64];
+
+  /// The graph slots or list positions that correspond to `ids`.
   public int[] auxIds = new int[64];
+
   public float[] similarities = new float[64];
   public long[] visited = new long[16];
   public final CandidatePool pool = new CandidatePool();
@@ -28,14 +32,14 @@ public final class SearchScratch {
 
   public final QuantizedQuery quantizedQuery = new QuantizedQuery();
 
-  /// Only there so that reads made for their side effect on the cache have a use.
+  /// Consumes prefetching loads, so that the JIT compiler does not eliminate them.
   public long prefetchSink;
 
   public final LongHeap candidates = new LongHeap();
   public final TopK results = new TopK();
   public final ReservoirTopK reservoir = new ReservoirTopK();
 
-  /// Room for `n` rows scored at once.
+  /// Ensures that `ids`, `auxIds` and `similarities` can hold `n` entries.
   public void ensureBatch(int n) {
     if (ids.length < n) {
       ids = new int[n];
@@ -44,9 +48,9 @@ public final class SearchScratch {
     }
   }
 
-  /// Room for a table and a block's scores.
+  /// Sizes the buffers for a 4-bit lookup table and the scores of one neighbour list.
   public void ensureCodes(int subspaces, int subDim, int neighbours) {
-    // The kernels take the shape from the arrays, and the previous search may have had another.
+    // The kernels derive the shape from the array lengths, so the lengths must match exactly.
     if (codeTable.length != 16 * subspaces || codeQuery.length != subspaces * subDim) {
       codeTable = new byte[16 * subspaces];
       partialScores = new float[16 * subspaces];
@@ -57,7 +61,7 @@ public final class SearchScratch {
     }
   }
 
-  /// An empty visited set over `n` nodes.
+  /// Clears the visited set and sizes it for `n` nodes.
   public void resetVisited(int n) {
     int words = (n + 63) >> 6;
     if (visited.length < words) {

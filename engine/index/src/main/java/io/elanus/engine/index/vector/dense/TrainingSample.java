@@ -6,10 +6,13 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
 import java.util.SplittableRandom;
 
-/// Rows drawn without repetition, in ascending order, copied; scaled to unit length for COSINE.
+/// A uniform sample of rows without replacement, copied as float32 in row order and normalized for
+/// COSINE.
 ///
 /// Immutable.
 public record TrainingSample(MemorySegment memory, RowMatrix matrix) {
+  /// Draws up to `limit` rows by selection sampling (Knuth, TAOCP volume 2, algorithm 3.4.2 S). An
+  /// empty column yields one zero vector.
   public static TrainingSample draw(VectorRows rows, int limit, long seed, Workspace workspace) {
     int count = rows.count();
     int n = Math.clamp(limit, 1, Math.max(1, count));
@@ -26,7 +29,7 @@ public record TrainingSample(MemorySegment memory, RowMatrix matrix) {
     return new TrainingSample(memory, new RowMatrix(memory.address(), stride, rows.dim(), n));
   }
 
-  /// Copies a row, scaled to unit length for COSINE.
+  /// Copies a row as float32 to address `to`, normalized for COSINE.
   public static void copyRow(VectorRows rows, int row, long to) {
     float factor = rows.rowFactor(row);
     long from = rows.asQuery(row, to);

@@ -15,16 +15,18 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of a dense vector column as the kernels want them, scored so that larger is better: the
-/// inner product, the cosine, or a *negated* distance.
+/// Scores queries against a dense vector column in native memory. It computes *similarities*, for
+/// which larger is always better: the inner product, the cosine, or a negated distance.
 ///
-/// Rows stay as they are stored. A *query*, whether a caller's or a row that is compared with
-/// others, is float32 for all types of numbers, and bits for BINARY_VECTOR.
+/// Rows keep their stored type. A query is the address of float32 values for every numeric type,
+/// and of bits for BINARY_VECTOR.
 ///
-/// Type and metric are branches per batch of rows, not subclasses: several indexes in one process
-/// then share compiled code without virtual calls, and the way of float32 rows stays the shortest.
+/// Type and metric are dispatched with one branch per batch rather than with subclasses. This
+/// avoids virtual calls in a process that serves several kinds of index, and keeps the float32 path
+/// short.
 ///
 /// Immutable.
 public final class VectorRows {
@@ -57,8 +59,8 @@ public final class VectorRows {
     this.narrow = NarrowKernels.of(column.type());
   }
 
-  /// Reads the column in place when it is native, copies it to native memory when it is on the
-  /// heap. For COSINE the inverse norms are computed.
+  /// Wraps a column without nulls, copying it if it is on the heap. Computes the inverse norms for
+  /// COSINE.
   public static VectorRows of(Column column, MetricType metric) {
     return forBuild(column, metric, Workspace.UNTRACKED);
   }
@@ -75,31 +77,36 @@ public final class VectorRows {
       NormWriter writer = new NormWriter(column.type(), wide.address());
       writer.write(rows.matrix, 0, column.rows(), norms.address());
     } finally {
-      java.lang.ref.Reference.reachabilityFence(wide);
+      Reference.reachabilityFence(wide);
     }
     return new VectorRows(column, metric, rows.matrix, rows.memory, norms);
   }
 
-  /// As above with inverse norms that are known already (null unless COSINE).
+  /// Wraps a column with precomputed inverse norms, which are null unless the metric is COSINE.
   public static VectorRows of(Column column, MetricType metric, @Nullable MemorySegment norms) {
     boolean isDense = column.type().isVector() && !column.type().isVariableWidth();
     if (!isDense) {
       throw DbException.described(
           ErrorCode.UNIMPLEMENTED, "vector index over " + column.type().wireName());
     }
-    Invariant.check(!column.hasNulls(), "vector column with nulls");
+    Invariant.check(!column.hasNulls(), "vector column contains nulls");
     Invariant.check(
-        VectorMetrics.supports(column.type(), metric), "metric %s over %s", metric, column.type());
+        VectorMetrics.supports(column.type(), metric),
+        "metric %s does not apply to %s",
+        metric,
+        column.type());
     long stride = column.type().widthBytes(column.dim());
     MemorySegment data = NativeMemory.toNative(column.data());
     Invariant.check(
-        data.byteSize() >= stride * column.rows(), "column of %d bytes", data.byteSize());
+        data.byteSize() >= stride * column.rows(),
+        "column data is too short: %d bytes",
+        data.byteSize());
     RowMatrix matrix = new RowMatrix(data.address(), stride, column.dim(), column.rows());
     return new VectorRows(column, metric, matrix, data, norms);
   }
 
-  /// The same rows, read from another copy: row `i` at `offset + i × strideBytes`. It gathers
-  /// similarities only; queries are made by the rows of the column.
+  /// Returns a view that reads row `i` at `offset + i × strideBytes` of `copy`. Use it only for
+  /// scoring; queries must be prepared with the original instance.
   public VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
     RowMatrix relocated = new RowMatrix(copy.address() + offset, strideBytes, dim(), count());
     return new VectorRows(column, metric, relocated, copy, norms);
@@ -137,34 +144,36 @@ public final class VectorRows {
     return matrix;
   }
 
-  /// Inverse norms, one float a row; null unless COSINE.
+  /// Returns one float32 inverse norm per row, or null unless the metric is COSINE.
   public @Nullable MemorySegment norms() {
     return norms;
   }
 
-  /// Keeps the memory behind the addresses alive up to this call; call it in a `finally`.
+  /// Keeps the underlying memory reachable until this call. Call it in a `finally` block.
   @SuppressWarnings("ReachabilityFenceUsage")
-  public // The callers have the block.
+  public // The finally block is in the caller.
   void keepAlive() {
-    java.lang.ref.Reference.reachabilityFence(memory);
-    java.lang.ref.Reference.reachabilityFence(norms);
-    java.lang.ref.Reference.reachabilityFence(column);
+    Reference.reachabilityFence(memory);
+    Reference.reachabilityFence(norms);
+    Reference.reachabilityFence(column);
   }
 
-  /// A set over another number of rows would have a search read past the vectors.
+  /// Checks the length of a filter, because a longer one would cause reads past the end of the
+  /// vectors.
   public void checkFilter(@Nullable RowSet filter) {
     Invariant.check(
         filter == null || filter.rows() == matrix.rows(),
-        "filter over another segment than that of %d rows",
+        "filter does not match the index's row count %d",
         matrix.rows());
   }
 
-  /// Bytes of a query.
+  /// Returns the size of a prepared query.
   public int queryBytes() {
     return narrow == null ? (int) matrix.strideBytes() : 4 * matrix.dim();
   }
 
-  /// A row as a query: where it lies, or a wider copy at `buffer`, which holds [#queryBytes].
+  /// Returns the address of a row in query form. Narrow types are widened into `buffer`, which must
+  /// hold [#queryBytes] bytes.
   public long asQuery(int row, long buffer) {
     if (narrow == null) {
       return matrix.addressOf(row);
@@ -173,8 +182,8 @@ public final class VectorRows {
     return buffer;
   }
 
-  /// Writes row `row` of `queries`, a column of this type and dimension, as a query. `buffer` holds
-  /// a row as it is stored.
+  /// Writes one row of `queries` in query form to address `to`. `buffer` must be large enough for
+  /// one stored row.
   void putQuery(Column queries, int row, MemorySegment buffer, long to) {
     long rowBytes = matrix.strideBytes();
     if (narrow == null) {
@@ -185,17 +194,20 @@ public final class VectorRows {
     }
   }
 
-  /// What every score of this query is multiplied with: its inverse norm for COSINE, else 1.
+  /// Returns the factor for all scores of a query: its inverse norm for COSINE, otherwise 1.
   float queryFactor(long query) {
     return norms == null ? 1 : VectorKernels.inverseNorm(KERNELS.dot(query, query, matrix.dim()));
   }
 
-  /// [#queryFactor] of a row used as query.
+  /// Returns the inverse norm of a row for COSINE, otherwise 1.
   public float rowFactor(int row) {
     return normsAddress == 0 ? 1 : NativeMemory.floatAt(normsAddress + 4L * row);
   }
 
-  /// Similarities of the rows `ids[0 .. count)`. `out` has room for a multiple of 4.
+  /// Computes the similarities of the first `count` rows in `ids`.
+  ///
+  /// @param factor the query's inverse norm for COSINE, otherwise 1
+  /// @param out receives the results; its length is at least `count` rounded up to a multiple of 4
   public void scoreRows(long query, float factor, int[] ids, int count, float[] out) {
     if (!isFloat32) {
       scoreNonFloat32(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
@@ -212,7 +224,7 @@ public final class VectorRows {
     }
   }
 
-  /// Similarities of the rows `from .. from + count`. `out` has room for a multiple of 4.
+  /// Like [#scoreRows], for the rows `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
     if (!isFloat32) {
       scoreNonFloat32(query, new NarrowKernels.Rows(matrix, null, from, count), out);
@@ -235,8 +247,8 @@ public final class VectorRows {
     }
   }
 
-  /// Similarities of rows that are not float32, lying anywhere in the form of this column; norms
-  /// are left out.
+  /// Computes the similarities of narrow or binary rows of this column's type in any matrix. Norms
+  /// are not applied.
   public void scoreNonFloat32(long query, NarrowKernels.Rows rows, float[] out) {
     if (narrow == null) {
       scoreBinary(query, rows, out);
@@ -262,12 +274,12 @@ public final class VectorRows {
     }
   }
 
-  /// Distance 0, or NaN, which no result takes in: only rows that match are hits.
+  /// Returns 0 for a match, and otherwise NaN, which fails every threshold comparison.
   private static float matchScore(boolean matches) {
     return matches ? 0 : Float.NaN;
   }
 
-  /// The wire's score of a similarity.
+  /// Converts a similarity to the score that is reported to clients.
   public float toScore(float similarity) {
     if (isDistance) {
       return -similarity;

@@ -14,22 +14,22 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Exact search: scores every row of the filter. Several queries share one pass over the rows.
+/// An exact index that scores every accepted row. A batch of queries shares one pass over the rows.
 ///
-/// A column on the heap is copied to native memory when the index is made.
-///
-/// Thread-safe: immutable.
+/// Immutable.
 public final class FlatIndex implements DenseIndex {
-  /// Queries that pass over a tile of rows together.
+  /// The number of queries that share one pass.
   private static final int QUERY_BATCH_SIZE = 64;
 
   private final VectorRows rows;
 
+  /// Creates an index that shares the vectors and norms of `rows`.
   public FlatIndex(VectorRows rows) {
     this.rows = rows;
   }
 
-  /// An exact index over the column; for COSINE this computes the norms once.
+  /// Creates an index over a dense column without nulls. Copies a heap column to native memory, and
+  /// computes the norms for COSINE.
   public static FlatIndex of(Column vectors, MetricType metric) {
     return new FlatIndex(VectorRows.of(vectors, metric));
   }

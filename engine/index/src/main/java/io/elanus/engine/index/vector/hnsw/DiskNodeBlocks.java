@@ -5,15 +5,16 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// The part of a graph that stays on the disk: for each row its links at level 0 and, behind them,
-/// its vector as the column has it, padded to a multiple of 64 bytes. A search that walks by codes
-/// in memory reads one place for each row that it steps to, and finds the vector there.
+/// The disk-resident part of a DISKANN index. Each row has one block with its level 0 neighbour
+/// list followed by its original vector, padded to a multiple of 64 bytes. Expanding a node thus
+/// also pages in the vector that rescores it. The layout follows Subramanya et al., "DiskANN: Fast
+/// Accurate Billion-point Nearest Neighbor Search on a Single Node" (2019).
 ///
 /// Immutable.
 record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
   private static final int ALIGNMENT = 64;
 
-  /// Over blocks that were written already.
+  /// Wraps existing blocks.
   static DiskNodeBlocks of(VectorRows rows, int m, MemorySegment memory) {
     return new DiskNodeBlocks(memory, 8 * m, strideBytes(rows, m));
   }
@@ -23,7 +24,7 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
     return (needed + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
 
-  /// Copies links and vectors.
+  /// Copies the neighbour lists and vectors into new blocks.
   static DiskNodeBlocks write(VectorRows rows, HnswGraph graph, Workspace workspace) {
     int stride = strideBytes(rows, graph.m);
     DiskNodeBlocks blocks = of(rows, graph.m, workspace.allocate((long) stride * rows.count()));
@@ -44,12 +45,12 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
     MemorySegment.copy(NativeMemory.ALL, from, NativeMemory.ALL, to, bytes);
   }
 
-  /// The graph with its links in the blocks.
+  /// Returns a view of `graph` that reads level 0 from these blocks.
   HnswGraph graphView(HnswGraph graph) {
     return graph.withLinks(memory, strideBytes);
   }
 
-  /// The rows with their vectors in the blocks.
+  /// Returns a view of `rows` that reads the vectors from these blocks.
   VectorRows vectorView(VectorRows rows) {
     return rows.withStorage(memory, linkBytes, strideBytes);
   }

@@ -5,56 +5,57 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses how a graph search treats a row filter, by estimated cost. The unit is one row scored in
-/// the order of memory; the factors were fitted to 100,000 word vectors of 100 dimensions, filters
-/// independent of the vectors, M=16.
+/// Chooses the cheapest strategy for a filtered graph search.
+///
+/// The unit of cost is one row scored in a sequential scan. The constants were fitted on 100,000
+/// word vectors of 100 dimensions, with M=16 and filters uncorrelated with the vectors.
 ///
 /// Thread-safe: stateless.
 final class FilterPlanner {
   private FilterPlanner() {}
 
-  /// What to do with a filter.
+  /// A way to find the nearest rows that a filter accepts.
   enum Strategy {
-    /// Score every row of the set.
+    /// Scores every accepted row.
     EXACT,
-    /// Walk through passing rows, stepping over failing neighbours.
+    /// Visits accepted nodes only, and reaches past each rejected neighbour to its neighbours.
     TWO_HOP,
-    /// Walk through all rows, keep those that pass.
+    /// Visits all nodes and collects the accepted ones.
     TRAVERSE
   }
 
-  /// Up to this many rows of a filter an exact scan is always taken: it costs well under a
-  /// millisecond at 100 dimensions and its recall is 1.
+  /// A top-k search whose filter accepts at most this many rows is always a scan. That takes well
+  /// under a millisecond at 100 dimensions and has perfect recall.
   private static final int ALWAYS_EXACT_ROWS = 12_000;
 
-  /// Cost of one step of a plain walk in multiples of M: rows at random places cost more than twice
-  /// what they cost in order.
+  /// The cost of expanding one node, in multiples of M. Random access to a row costs more than
+  /// twice as much as sequential access.
   private static final double UNFILTERED_STEP_COST = 3;
 
-  /// The same when the walk must collect passing rows in a heap of its own.
+  /// The step cost if accepted rows must be collected in a separate heap.
   private static final double FILTERED_STEP_COST = 5;
 
-  /// The same when it goes by [NeighbourCodes].
+  /// The filtered step cost with [NeighbourCodes].
   private static final double QUANTIZED_FILTERED_STEP_COST = 2.4;
 
-  /// The same for a two-hop walk, which reads the lists of many neighbours a step.
+  /// The step cost of a two-hop search, which reads many neighbour lists per step.
   private static final double TWO_HOP_STEP_COST = 20;
 
-  /// The two-hop walk loses recall where passing rows are badly linked; this much more `ef` makes
-  /// up.
+  /// Compensates for the recall that a two-hop search loses if the accepted rows are poorly
+  /// connected.
   private static final double TWO_HOP_EF_FACTOR = 1.5;
 
-  /// A filter is taken to go against the query when near it this part of the usual share passes, or
-  /// less.
+  /// A filter is negatively correlated with the query if its selectivity near the query is below
+  /// this fraction of its overall selectivity.
   static final double NEGATIVE_CORRELATION_THRESHOLD = 0.5;
 
-  /// An exact scan may cost this much more than a walk, for its recall.
+  /// A scan is preferred, for its recall, at up to this multiple of the cost of a graph search.
   private static final double EXACT_BONUS = 1.2;
 
-  /// Cost of a row of a set that leaves gaps, in which memory is not read in a stream.
+  /// The cost of one row in a filtered scan, whose memory access is not sequential.
   private static final double EXACT_ROW_COST = 2.2;
 
-  /// Width of the two-hop walk for a caller's `ef`.
+  /// Returns the candidate list size of a two-hop search for the requested `ef`.
   static int twoHopEf(int ef) {
     return (int) Math.min(Integer.MAX_VALUE / 2.0, Math.ceil(ef * TWO_HOP_EF_FACTOR));
   }
@@ -72,7 +73,7 @@ final class FilterPlanner {
       return Strategy.EXACT;
     }
     if (params.isRange()) {
-      // Rows of middling inner product lie behind longer ones that no link leads away from.
+      // Under IP, edges point toward long vectors, so the graph may not reach mid-range rows.
       return metric == MetricType.IP ? Strategy.EXACT : Strategy.TRAVERSE;
     }
     double step = (double) ef * graph.m;
@@ -93,8 +94,8 @@ final class FilterPlanner {
     return twoHopCost < traversalCost ? Strategy.TWO_HOP : Strategy.TRAVERSE;
   }
 
-  /// Rows that a walk may score before an exact scan of the set is the better way out: filters and
-  /// ranges that go against the vectors make walks long.
+  /// Returns the number of rows that a traversal may score before it falls back to a scan.
+  /// Negatively correlated filters and distant ranges cause such long traversals.
   static int visitLimit(HnswGraph graph, @Nullable RowSet filter) {
     int matching = filter == null ? graph.rows : filter.cardinality();
     return matching / 2;

@@ -8,16 +8,17 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 import java.util.SplittableRandom;
 
-/// Builds the graph of an [HnswIndex].
+/// Builds the graph of an [HnswIndex] (Malkov and Yashunin, algorithm 1).
 ///
-/// The level of each row is drawn from the seed and the row alone, before anything is inserted. So
-/// the row that reaches highest is known: it goes in first and stays the entry point, and no thread
-/// ever has to change that. The rest follows in row order, the first thousand on one thread, so
-/// that later ones find a graph to walk.
+/// A node's level depends only on the seed and its row number, so all levels are known in advance.
+/// The highest node is the entry point from the start, and concurrent inserts never have to replace
+/// it. The other nodes are inserted in row order. The first 1,000 are inserted on one thread, so
+/// that the parallel inserts start from a connected graph.
 ///
-/// Thread-safe: inserts run on several threads; each link list is written under its stripe.
+/// Thread-safe: each neighbour list is written under its lock stripe.
 final class HnswBuilder {
   private static final int SERIAL_ROWS = 1000;
   private static final int MAX_LEVEL = 24;
@@ -77,7 +78,7 @@ final class HnswBuilder {
             new MemorySegment[] {table0.links, upperRows, upperStarts, upperTable.links});
   }
 
-  /// The graph over all rows.
+  /// Builds the graph over all rows, in the context's workspace.
   static HnswGraph build(VectorRows rows, int m, int efConstruction, BuildContext context) {
     int serial = Math.min(rows.count(), SERIAL_ROWS);
     BuildContext serialContext =
@@ -107,9 +108,9 @@ final class HnswBuilder {
     };
   }
 
-  /// One thread's tools.
+  /// The per-thread state for inserting nodes.
   ///
-  /// Confined to the caller.
+  /// Not thread-safe.
   private final class Inserter {
     private final SearchScratch scratch = new SearchScratch();
     private final MemorySegment query = temporary.allocate(rows.queryBytes());
@@ -124,7 +125,7 @@ final class HnswBuilder {
       try {
         connectAll(row);
       } finally {
-        java.lang.ref.Reference.reachabilityFence(this);
+        Reference.reachabilityFence(this);
       }
     }
 
@@ -151,7 +152,7 @@ final class HnswBuilder {
       }
     }
 
-    /// The best `m` diverse nodes of the walk's pool, without `self`.
+    /// Selects up to `m` diverse neighbours from the candidate pool, excluding `self`.
     private void selectNeighbours(int self, boolean isUpper) {
       selected.clear(ef + 1);
       for (int i = 0; i < scratch.pool.size; i++) {
@@ -165,8 +166,8 @@ final class HnswBuilder {
       selected.select(graph.m);
     }
 
-    /// Writes the new node's own list. Another thread may have linked to the node already: what it
-    /// wrote moves behind the chosen ones.
+    /// Writes the new node's own neighbour list. Links that other threads have already added to it
+    /// move after the selected ones.
     private void connect(NeighbourTable table, int list) {
       synchronized (table.lockOf(list)) {
         int existing = table.count(list);
@@ -207,7 +208,8 @@ final class HnswBuilder {
       return false;
     }
 
-    /// Adds a link from list `list` to `id` (whose row is `row`); a full list is selected anew.
+    /// Adds node `id`, whose vector is `row`, to a neighbour list, and prunes the list if it is
+    /// full.
     private void link(NeighbourTable table, int list, int id, int row, float similarity) {
       synchronized (table.lockOf(list)) {
         int n = table.count(list);

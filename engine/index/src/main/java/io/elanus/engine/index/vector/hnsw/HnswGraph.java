@@ -3,19 +3,22 @@ package io.elanus.engine.index.vector.hnsw;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// The links of a layered graph, in native or mapped memory, searchable in place.
+/// The neighbour lists of an HNSW graph, searchable in place in native or mapped memory.
 ///
-/// | part | content, int32 |
-/// | --- | --- |
-/// | `links0` | `rows × 2M`: neighbours of each row at level 0, best known first or not; -1 ends the list |
-/// | `upperRows` | `U`: rows that reach above level 0, ascending. Their positions are *slots* |
-/// | `upperStarts` | `U + 1`: a slot's first list in `upperLinks`; it has one list a level from 1 up |
-/// | `upperLinks` | `lists × M`: neighbours as slots; -1 ends the list |
+/// Level 0 identifies nodes by row. The `U` nodes of the upper levels are identified by *slot*,
+/// their index in `upperRows`. A list that is not full ends with -1.
 ///
-/// The search enters at `entrySlot`, which reaches `maxLevel`; without upper rows at row 0.
+/// | section | int32 values | content |
+/// | --- | --- | --- |
+/// | `links0` | `rows × 2M` | neighbours of each row at level 0, in no guaranteed order |
+/// | `upperRows` | `U` | rows present above level 0, ascending |
+/// | `upperStarts` | `U + 1` | each slot's first list in `upperLinks` |
+/// | `upperLinks` | `lists × M` | neighbour slots; one list per slot and level, from level 1 |
 ///
-/// Immutable once built; while [HnswBuilder] works, lists change under searches of its own threads,
-/// which then see some mix of an old and a new list: every id in it is valid.
+/// A search enters at `entrySlot` on `maxLevel`, or at row 0 if there are no upper levels.
+///
+/// Immutable once built. During the build, a thread may read a list while another rewrites it. It
+/// then sees a mix of old and new entries, all of which are valid ids.
 final class HnswGraph {
   final int m;
   final int efConstruction;
@@ -34,12 +37,12 @@ final class HnswGraph {
   private final long upperStartsAddress;
   private final long upperLinksAddress;
 
-  /// `sections` are the four parts in the order of the table.
+  /// Creates a graph from the four sections, in the order of the table above.
   HnswGraph(Shape shape, MemorySegment[] sections) {
     this(shape, sections, 8L * shape.m());
   }
 
-  /// As above, where the lists of level 0 begin every `linkStrideBytes` of the first part.
+  /// Creates a graph whose level 0 lists are `linkStrideBytes` apart.
   HnswGraph(Shape shape, MemorySegment[] sections, long linkStrideBytes) {
     this.linkStrideBytes = linkStrideBytes;
     m = shape.m();
@@ -59,7 +62,7 @@ final class HnswGraph {
     upperLinksAddress = upperLinks.address();
   }
 
-  /// Everything about a graph but its links.
+  /// The parameters and sizes of a graph, as stored in the file header.
   ///
   /// Immutable.
   record Shape(int m, int efConstruction, int rows, int upperCount, int maxLevel, int entrySlot) {}
@@ -68,18 +71,18 @@ final class HnswGraph {
     return new Shape(m, efConstruction, rows, upperCount, maxLevel, entrySlot);
   }
 
-  /// The same graph with the lists of level 0 at another place.
+  /// Returns a view of this graph that reads its level 0 lists from `links`.
   HnswGraph withLinks(MemorySegment links, long strideBytes) {
     MemorySegment[] sections = {links, upperRows, upperStarts, upperLinks};
     return new HnswGraph(shape(), sections, strideBytes);
   }
 
-  /// Address of a row's list at level 0.
+  /// Returns the address of a row's neighbour list at level 0.
   long list0(int row) {
     return links0Address + linkStrideBytes * row;
   }
 
-  /// Address of a slot's list at `level >= 1`.
+  /// Returns the address of a slot's neighbour list at `level`, which is at least 1.
   long upperList(int slot, int level) {
     return upperLinksAddress + 4L * m * upperListIndex(slot, level);
   }
@@ -92,7 +95,7 @@ final class HnswGraph {
     return NativeMemory.intAt(upperRowsAddress + 4L * slot);
   }
 
-  /// The slot of a row that reaches above level 0, or -1.
+  /// Returns the slot of a row, or -1 if the row is present at level 0 only.
   int slotOfRow(int row) {
     int low = 0;
     int high = upperCount - 1;
@@ -111,7 +114,7 @@ final class HnswGraph {
     return -1;
   }
 
-  /// The highest level of a slot.
+  /// Returns the highest level that contains a slot.
   int levelOfSlot(int slot) {
     long address = upperStartsAddress + 4L * slot;
     return NativeMemory.intAt(address + 4) - NativeMemory.intAt(address);

@@ -14,22 +14,25 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Layered proximity graph (Malkov and Yashunin, 2016) over dense vectors, searched in place.
+/// A graph index over dense vectors. See Malkov and Yashunin, "Efficient and Robust Approximate
+/// Nearest Neighbor Search Using Hierarchical Navigable Small World Graphs" (2016).
 ///
-/// Without a filter a search is a best-first walk of width `ef`, by vectors; when the graph carries
-/// [NeighbourCodes] by codes, with the vectors deciding among the `ef` best; or by
-/// [io.elanus.engine.index.vector.dense.QuantizedVectors], with the vectors scoring as many as the
-/// search refines. With a filter, [FilterPlanner] picks an exact scan of the set, a walk through
-/// passing rows only, or a walk through all that keeps passing rows, by neighbours' codes where
-/// there are some. A range search walks until it has left the range; by inner product it scans,
-/// because short rows can't be reached through the graph. A walk that runs away ends in a scan too.
+/// An unfiltered search is a best-first traversal with `ef` candidates. It ranks them by the
+/// original vectors, by [NeighbourCodes] or by [QuantizedVectors]. Candidates ranked by codes are
+/// rescored, so the returned scores are always exact.
 ///
-/// Thread-safe: immutable.
+/// For a filtered search, [FilterPlanner] chooses a scan, a two-hop search or a traversal that
+/// collects the accepted rows. A range search traverses until it leaves the range; under IP it
+/// scans, because the graph does not reach short vectors. A traversal that exceeds its visit limit
+/// or finds too few hits falls back to a scan.
+///
+/// Immutable.
 public final class HnswIndex implements DenseIndex {
-  /// `ef` when the caller gives none, unless `k` is larger.
+  /// The default `ef`, unless `k` is larger.
   static final int MIN_DEFAULT_EF = 16;
 
   private final VectorRows rows;
@@ -37,25 +40,25 @@ public final class HnswIndex implements DenseIndex {
   private final @Nullable NeighbourCodes neighbourCodes;
   private final @Nullable QuantizedVectors quantized;
 
-  /// Where the vectors of a walk by [io.elanus.engine.index.vector.dense.QuantizedVectors] are
-  /// read.
+  /// The vectors that rescore quantized candidates. For DISKANN, they are the copies in the node
+  /// blocks.
   private final VectorRows rerankRows;
 
   HnswIndex(VectorRows rows, HnswGraph graph) {
     this(rows, graph, null, null, rows);
   }
 
-  /// The graph's links of level 0 must be those of the blocks.
+  /// Creates an AUTOINDEX graph. `graph` must read its level 0 lists from the blocks of `codes`.
   HnswIndex(VectorRows rows, HnswGraph graph, NeighbourCodes neighbourCodes) {
     this(rows, graph, neighbourCodes, null, rows);
   }
 
-  /// With codes in the order of the rows.
+  /// Creates a quantized index whose codes are in row order.
   HnswIndex(VectorRows rows, HnswGraph graph, QuantizedVectors quantized) {
     this(rows, graph, null, quantized, rows);
   }
 
-  /// The same with links and vectors in blocks.
+  /// Creates a DISKANN index, which reads neighbour lists and vectors from `blocks`.
   HnswIndex(VectorRows rows, HnswGraph graph, QuantizedVectors quantized, DiskNodeBlocks blocks) {
     this(rows, blocks.graphView(graph), null, quantized, blocks.vectorView(rows));
   }
@@ -73,7 +76,8 @@ public final class HnswIndex implements DenseIndex {
     this.rerankRows = rerankRows;
   }
 
-  /// HNSW, AUTOINDEX when the graph carries codes, or a kind that is walked by codes.
+  /// Returns the quantized type if there is one, AUTOINDEX with neighbour codes, and otherwise
+  /// HNSW.
   @Override
   public IndexType type() {
     if (quantized != null) {
@@ -125,14 +129,14 @@ public final class HnswIndex implements DenseIndex {
     try {
       runStrategy(scratch, params, accepted, Math.max(ef, reranked), out);
       if (hasTooFewHits(k, params, accepted, out)) {
-        // The passing rows don't hang together in the graph.
+        // Too few accepted rows are reachable in the graph.
         out.reset(k, rows.metric());
         ExactScan.scan(rows, params, accepted, scratch);
       }
     } finally {
       rows.keepAlive();
-      java.lang.ref.Reference.reachabilityFence(graph);
-      java.lang.ref.Reference.reachabilityFence(quantized);
+      Reference.reachabilityFence(graph);
+      Reference.reachabilityFence(quantized);
     }
     out.finish();
     scratch.queries.clear();
@@ -154,8 +158,8 @@ public final class HnswIndex implements DenseIndex {
     }
   }
 
-  /// At the entry to level 0; by `approximation` all the way when there are some, so that no vector
-  /// is read on it.
+  /// Returns a searcher that has descended to level 0. With `approximation`, it reads no original
+  /// vectors.
   private HnswSearcher enterLevel0(
       SearchScratch scratch, @Nullable QuantizedVectors approximation) {
     HnswSearcher searcher = new HnswSearcher(graph, rows, scratch);
@@ -207,8 +211,8 @@ public final class HnswIndex implements DenseIndex {
     }
   }
 
-  /// Whether the rows near the query pass much less often than others: a walk through all rows
-  /// would go a long way before it has enough of those that do.
+  /// Returns whether the filter accepts far fewer rows near the query than overall. A plain
+  /// traversal would then visit many nodes before it had enough hits.
   private static boolean isNegativelyCorrelated(HnswSearcher searcher, RowSet accepted) {
     return searcher.selectivityNearEntry(accepted)
         < FilterPlanner.NEGATIVE_CORRELATION_THRESHOLD * accepted.cardinality() / accepted.rows();

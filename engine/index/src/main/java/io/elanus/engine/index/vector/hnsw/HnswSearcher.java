@@ -14,16 +14,16 @@ import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
 import org.jspecify.annotations.Nullable;
 
-/// Best-first walks over a graph by its vectors, shared by search and build;
-/// [QuantizedHnswSearcher] is the one by codes.
+/// Best-first search of an [HnswGraph], used by queries and by the builder (Malkov and Yashunin,
+/// algorithm 2). Call [#setQuery], then [#descend], then one of the search methods.
 ///
-/// The walk keeps its nodes in `scratch.pool` as keys: similarity bits (best smallest) above
-/// [#EXPANDED] and the node. One pool serves as candidate queue and as result, because a candidate
-/// that has fallen out of the best `ef` would never be expanded anyway.
+/// Candidates are [ScoredId] keys in `scratch.pool`, with [#EXPANDED] as the flag bit. The pool is
+/// both the candidate queue and the result list, because a candidate that drops out of the best
+/// `ef` would never be expanded.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class HnswSearcher {
-  /// Set in a key once the node's neighbours were looked at.
+  /// Marks a candidate whose neighbours have been visited.
   static final long EXPANDED = 1L << 31;
 
   private final HnswGraph graph;
@@ -34,7 +34,7 @@ final class HnswSearcher {
   private float factor;
   private @Nullable QuantizedVectors codes;
 
-  /// Set by [#descend].
+  /// The current entry point; set by [#descend].
   private int entryRow;
 
   private int entrySlot;
@@ -52,13 +52,14 @@ final class HnswSearcher {
     scratch.ensureBatch(Math.max(64, 4 * graph.maxDegree0));
   }
 
-  /// The query all following calls are about.
+  /// Sets the query of all subsequent calls.
   void setQuery(long queryAddress, float queryFactor) {
     query = queryAddress;
     factor = queryFactor;
   }
 
-  /// From now on [#descend] and [#searchLevel0] go by codes: keys then hold estimates.
+  /// Makes [#descend] and [#searchLevel0] use quantized vectors. Keys then hold estimated
+  /// similarities.
   void useQuantized(QuantizedVectors quantized) {
     codes = quantized;
     quantized.prepareQuery(query, scratch.quantizedQuery);
@@ -77,7 +78,7 @@ final class HnswSearcher {
     return entryRow;
   }
 
-  /// Steepest ascent from the entry point down to `toLevel`, not searching that level itself.
+  /// Searches the levels above `toLevel` greedily to find the entry point for `toLevel`.
   void descend(int toLevel) {
     entrySlot = graph.entrySlot;
     entryRow = entrySlot < 0 ? 0 : graph.rowOfSlot(entrySlot);
@@ -125,7 +126,7 @@ final class HnswSearcher {
     scratch.pool.start(ScoredId.pack(similarity, node), ef);
   }
 
-  /// Walks level 0 from the entry that [#descend] found. The pool then holds up to `ef` rows.
+  /// Searches level 0 from the entry point and leaves up to `ef` rows in the pool.
   void searchLevel0(int ef) {
     start(entryRow, entrySimilarity, graph.rows, ef);
     int[] ids = scratch.ids;
@@ -164,7 +165,7 @@ final class HnswSearcher {
       if (neighbour < 0) {
         break;
       }
-      // Whether a neighbour was seen is a coin toss, so this is arithmetic instead of a branch.
+      // Branchless, because the CPU cannot predict whether a neighbour was visited.
       int wordIndex = neighbour >> 6;
       long word = visited[wordIndex];
       ids[n] = neighbour;
@@ -174,7 +175,8 @@ final class HnswSearcher {
     return n;
   }
 
-  /// Walks an upper level from the entry slot. The pool then holds slots.
+  /// Searches an upper level, leaves up to `ef` slots in the pool, and makes the best one the entry
+  /// point.
   void searchUpperLevel(int level, int ef) {
     start(entrySlot, entrySimilarity, graph.upperCount, ef);
     int[] slots = scratch.auxIds;
@@ -222,7 +224,7 @@ final class HnswSearcher {
     return n;
   }
 
-  /// The share of passing rows among those within two links of the entry row.
+  /// Returns the fraction of the entry point's second-degree neighbours that `filter` accepts.
   double selectivityNearEntry(RowSet filter) {
     int passing = 0;
     int seen = 0;
@@ -245,8 +247,9 @@ final class HnswSearcher {
     return seen == 0 ? 1 : (double) passing / seen;
   }
 
-  /// Walks level 0 through passing rows only, reaching over failing neighbours to theirs. The pool
-  /// then holds passing rows and perhaps the entry row, which need not pass.
+  /// Searches level 0 through accepted nodes only, replacing each rejected neighbour with its
+  /// accepted neighbours, similar to ACORN-1 (Patel et al., 2024). The pool then holds accepted
+  /// rows, and possibly the entry point even if it is rejected.
   void searchTwoHop(RowSet filter, int ef) {
     start(entryRow, entrySimilarity, graph.rows, ef);
     int[] ids = scratch.ids;
@@ -319,10 +322,11 @@ final class HnswSearcher {
     return n;
   }
 
-  /// Walks level 0 through all rows and keeps the best `ef` that pass filter and range in
-  /// `scratch.found`. The walk goes on while it can still improve those, or, in a range search,
-  /// while it is inside the range or among the best `ef` rows of any kind. False when it gave up
-  /// after scoring more than `visitLimit` rows.
+  /// Searches level 0 through all nodes and collects in `scratch.results` the best `ef` rows that
+  /// satisfy the filter and the range. The search continues while it can improve the results. A
+  /// range search also stops once it is outside both the range and the `ef` nearest rows.
+  ///
+  /// @return false if the search was abandoned after scoring more than `visitLimit` rows
   boolean searchFiltered(@Nullable RowSet filter, SearchParams params, int ef, int visitLimit) {
     TopK found = scratch.results;
     found.reset(ef, rows.metric());
@@ -369,7 +373,7 @@ final class HnswSearcher {
     }
   }
 
-  /// Whether neither a row of this similarity nor what lies behind it can improve the result.
+  /// Returns whether a candidate with this similarity is too far away to be worth expanding.
   private boolean canPrune(float similarity, SearchParams params) {
     TopK found = scratch.results;
     if (found.isFull()) {

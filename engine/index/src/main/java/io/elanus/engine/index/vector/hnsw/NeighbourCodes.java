@@ -7,20 +7,22 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
-/// One block a row: its links at level 0, followed by 4-bit codes of the rows they lead to. A step
-/// of a walk reads one block in a stream instead of one vector a neighbour from all over memory.
+/// Stores each node's level 0 neighbour list together with 4-bit product quantization codes of
+/// those neighbours. Expanding a node then reads one contiguous block instead of one vector per
+/// neighbour at a random address.
 ///
-/// A vector is cut into sub-spaces of `subDim` dimensions (the last ones padded with zeros); its
-/// code in a sub-space is the nearest of 16 centroids.
+/// A vector is split into subspaces of `subDim` dimensions, padded with zeros. Its code in each
+/// subspace is the nearest of 16 centroids.
 ///
-/// | part | content |
-/// | --- | --- |
-/// | `blocks` | `rows × blockBytes`: `16 × groups` int32 links, -1 where there is none; then `groups` groups of codes, see [io.elanus.engine.index.vector.kernel.FastScanKernels]; zeros up to a multiple of 64 |
-/// | `codebooks` | `subspaces × subDim × 16` float32: coordinate `j` of centroid `k` of sub-space `s` at `(s × subDim + j) × 16 + k` |
+/// `blocks` has `blockBytes` per row: `16 × groups` int32 neighbours (-1 if unused), then `groups`
+/// code groups in the layout of [FastScanKernels], then zeros up to a multiple of 64.
+///
+/// `codebooks` has `subspaces × subDim × 16` float32 values. Coordinate `j` of centroid `k` in
+/// subspace `s` is at index `(s × subDim + j) × 16 + k`.
 ///
 /// Immutable.
 final class NeighbourCodes {
-  /// Dimensions below and above which codes are not worth it, or too coarse.
+  /// Codes save too little below this dimension, and are too coarse above [#MAX_DIM].
   static final int MIN_DIM = 32;
 
   static final int MAX_DIM = 2048;
@@ -28,14 +30,13 @@ final class NeighbourCodes {
 
   private static final int GROUP = 16;
 
-  /// Centroids at either end of a coordinate that may be outliers.
+  /// The number of centroids at each end of a coordinate's range that may be outliers.
   private static final int TRIMMED_CENTROIDS = 3;
 
-  /// How far apart the outermost of 16 centroids are, in multiples of the distance between those
-  /// within the [#TRIMMED_CENTROIDS], where values are spread as usual.
+  /// The typical ratio between the range of all 16 centroids and their trimmed range.
   private static final float FULL_TO_TRIMMED_RANGE = 2.2f;
 
-  /// Sub-spaces that are wider than that, in squared distance, hold outliers.
+  /// A subspace contains outliers if its squared range exceeds the typical one by this factor.
   private static final float OUTLIER_RANGE_FACTOR = 4;
 
   final int dim;
@@ -48,8 +49,8 @@ final class NeighbourCodes {
   private final float[] centroids;
   private final long blocksAddress;
 
-  /// The squared distance that the table resolves, where outliers would make it too coarse for all
-  /// other values; 0 where there are none.
+  /// The squared distance at which table entries are clipped, so that outliers do not consume the
+  /// table's resolution; 0 if there are no outliers.
   private final float clipRange;
 
   NeighbourCodes(int dim, int subDim, int m, MemorySegment blocks, MemorySegment codebooks) {
@@ -90,13 +91,14 @@ final class NeighbourCodes {
     return dim >= MIN_DIM && dim <= MAX_DIM;
   }
 
-  /// Dimensions a sub-space. One each loses no recall at equal `ef`, but takes 17 bytes a dimension
-  /// and row; where that is too much, codes are coarser and a search needs some more `ef`.
+  /// Returns the number of dimensions per subspace. One dimension per subspace loses no recall at
+  /// equal `ef`, but takes 17 bytes per dimension and row. Larger vectors get coarser codes and
+  /// need a somewhat larger `ef`.
   static int subDimOf(int dim) {
     return dim <= 128 ? 1 : dim <= 512 ? 2 : 4;
   }
 
-  /// Sub-spaces, padded to a multiple of 4.
+  /// Returns the number of subspaces, rounded up to a multiple of 4.
   static int subspaces(int dim, int subDim) {
     int needed = (dim + subDim - 1) / subDim;
     return (needed + 3) / 4 * 4;
@@ -115,7 +117,7 @@ final class NeighbourCodes {
     return 64L * subspaces(dim, subDim) * subDim;
   }
 
-  /// Links a block has room for.
+  /// Returns the number of neighbours that a block can hold.
   int width() {
     return GROUP * groups;
   }
@@ -128,14 +130,14 @@ final class NeighbourCodes {
     return NativeMemory.intAt(block + 4L * i);
   }
 
-  /// Address of a group's codes.
+  /// Returns the address of a code group within a block.
   long codes(long block, int group) {
     return block + 4L * GROUP * groups + 8L * subspaces * group;
   }
 
-  /// Fills the scratch's table with what each code of each sub-space adds to the similarity with
-  /// the query, scaled so that the widest sub-space spans `0 .. MAX_ENTRY`. By distance, outliers
-  /// don't widen it: whatever is farther away than usual is equally bad.
+  /// Fills `scratch.codeTable` with each code's contribution to the similarity with the query,
+  /// scaled so that the widest subspace spans `[0, MAX_ENTRY]`. For L2, outlying distances are
+  /// clipped instead of widening the scale.
   void fillTable(long query, boolean isL2, SearchScratch scratch) {
     float[] padded = scratch.codeQuery;
     NativeMemory.copyOut(query, padded, dim);
@@ -168,7 +170,7 @@ final class NeighbourCodes {
     }
   }
 
-  /// The code of a vector in a sub-space; `vector` is padded with zeros to `subspaces × subDim`.
+  /// Returns a vector's code in one subspace. `vector` must be zero-padded to `subspaces × subDim`.
   static int nearest(float[] centroids, float[] vector, int subspace, int subDim) {
     int best = 0;
     float min = Float.POSITIVE_INFINITY;

@@ -9,10 +9,11 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.ref.Reference;
 import java.util.SplittableRandom;
 
-/// Trains the codebooks of [NeighbourCodes] on a sample and writes the blocks of a finished graph.
-/// The same seed and graph give the same blocks whatever the parallelism.
+/// Trains the codebooks of [NeighbourCodes] on a sample and writes the blocks for a finished graph.
+/// For a given seed and graph, the result does not depend on the parallelism.
 ///
 /// Thread-safe: workers write disjoint ranges.
 final class NeighbourCodesBuilder {
@@ -129,7 +130,7 @@ final class NeighbourCodesBuilder {
         vector[i] = factor * NativeMemory.floatAt(address + 4L * i);
       }
     } finally {
-      java.lang.ref.Reference.reachabilityFence(buffer);
+      Reference.reachabilityFence(buffer);
     }
   }
 

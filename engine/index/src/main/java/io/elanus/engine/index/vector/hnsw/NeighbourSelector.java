@@ -4,15 +4,14 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import java.lang.foreign.MemorySegment;
 
-/// Chooses which candidates a node keeps as neighbours: from best to worst, a candidate stays when
-/// no kept one is nearer to it than the node is (Malkov and Yashunin, algorithm 4, nothing kept
-/// back).
+/// Selects a node's neighbours with the diversity heuristic (Malkov and Yashunin, algorithm 4,
+/// without keeping pruned connections). From best to worst, a candidate is kept unless it is closer
+/// to a kept neighbour than to the node.
 ///
-/// Whether of two candidates the nearer one shadows the other does not change over time. So links
-/// that came out of one selection together ("diverse") are never compared with one another again,
-/// which saves most of the work when a full list takes one more link.
+/// Neighbours that survived one selection together are marked *diverse* and are never compared with
+/// each other again. This saves most of the work when a full list is pruned.
 ///
-/// Confined to the caller, which keeps it reachable while it selects.
+/// Not thread-safe. The caller must keep the instance reachable during [#select].
 final class NeighbourSelector {
   private static final int BATCH = 4;
 
@@ -50,7 +49,7 @@ final class NeighbourSelector {
     }
   }
 
-  /// Appends a candidate; the caller appends in falling order of similarity.
+  /// Appends a candidate. Candidates must be appended in order of descending similarity.
   void add(int id, int row, float similarity, boolean isDiverse) {
     ids[count] = id;
     rowIds[count] = row;
@@ -58,7 +57,7 @@ final class NeighbourSelector {
     diverse[count++] = isDiverse;
   }
 
-  /// Inserts a candidate behind those that are as good or better.
+  /// Inserts a candidate after all candidates that are at least as similar.
   void addSorted(int id, int row, float similarity) {
     int position = count++;
     while (position > 0 && scores[position - 1] < similarity) {
@@ -74,7 +73,7 @@ final class NeighbourSelector {
     diverse[position] = false;
   }
 
-  /// Moves up to `limit` chosen candidates to the front, in order, and sets `count`.
+  /// Moves up to `limit` selected candidates to the front, in order, and updates `count`.
   void select(int limit) {
     int n = 0;
     for (int i = 0; i < count && n < limit; i++) {

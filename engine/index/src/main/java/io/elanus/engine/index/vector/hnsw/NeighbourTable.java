@@ -5,12 +5,11 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// Link lists under construction: `lists × width` ids, -1 = free, with the similarity of each link
-/// beside it and how many leading links are known to be diverse among themselves (see
-/// [NeighbourSelector]).
+/// Neighbour lists under construction: `lists × width` ids, with -1 for an unused entry. The table
+/// also records the similarity of each link, and how many leading links of each list are known to
+/// be diverse (see [NeighbourSelector]).
 ///
-/// Thread-safe: the writer of a list holds its stripe ([#lockOf]); readers of ids take what they
-/// see.
+/// Thread-safe: a writer holds the list's lock stripe ([#lockOf]); ids may be read without a lock.
 final class NeighbourTable {
   private static final int STRIPES = 1024;
 
@@ -61,7 +60,7 @@ final class NeighbourTable {
     NativeMemory.putInt(links.address() + pos, id);
   }
 
-  /// Links in a list.
+  /// Returns the number of neighbours in a list.
   int count(int list) {
     int n = 0;
     while (n < width && idAt(list, n) >= 0) {
@@ -70,7 +69,7 @@ final class NeighbourTable {
     return n;
   }
 
-  /// Frees the places from `from` on.
+  /// Clears the entries of a list from index `from` on.
   void truncate(int list, int from) {
     for (int i = from; i < width && idAt(list, i) >= 0; i++) {
       NativeMemory.putInt(links.address() + 4L * ((long) list * width + i), -1);

@@ -14,24 +14,25 @@ import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
 
-/// A best-first walk over [NeighbourCodes]: neighbours are ranked by their codes, and only the rows
-/// that end in the pool are scored by their vectors.
+/// Best-first search of level 0 with [NeighbourCodes]. Neighbours are ranked by their codes, and
+/// only the final candidates are scored with the original vectors.
 ///
-/// Keys of the pool hold `0x7FFF - code score` above the row, [HnswSearcher#EXPANDED] as there.
+/// A key holds `0x7FFF - code score` in its high half and the row in its low half, with
+/// [HnswSearcher#EXPANDED] as the flag bit.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class QuantizedHnswSearcher {
   private static final FastScanKernels KERNELS = FastScanKernels.BEST;
   private static final int BEST_SCORE = 0x7FFF;
 
-  /// Rows of a filter that are looked at to see how it lies in the graph.
+  /// The number of accepted rows that are sampled to detect a clustered filter.
   private static final int SAMPLE_ROWS = 32;
 
-  /// A filter's rows hang together when their links lead out of it this much less often than they
-  /// would by chance.
+  /// A filter is clustered if its rows link to rejected rows at less than this fraction of the rate
+  /// expected of a random filter.
   private static final double CLUSTERED_THRESHOLD = 0.5;
 
-  /// Some of them are linked through others only; this much more `ef` makes up.
+  /// Compensates for accepted rows that are reachable only through rejected ones.
   private static final double CLUSTERED_EF_FACTOR = 1.5;
 
   private final NeighbourCodes codes;
@@ -46,18 +47,18 @@ final class QuantizedHnswSearcher {
     scratch.ensureCodes(codes.subspaces, codes.subDim, codes.width());
   }
 
-  /// Walks from `entryRow` and offers the best `ef` rows by code, and the entry, with their true
-  /// scores.
+  /// Searches from `entryRow`, then offers it and the best `ef` candidates with exact scores.
   void search(int entryRow, int ef, TopK out) {
     codes.fillTable(scratch.queries.address(0), rows.isL2(), scratch);
     traverse(entryRow, ef);
     ExactScan.rescore(rows, scratch, scratch.pool.size, null, out);
   }
 
-  /// The same for rows of `filter` alone: through all rows, until none is left that is better than
-  /// the worst of `ef` passing ones. Where the filter's rows hang together, few rows outside are
-  /// gone through, for a query that lies far from the filter would lead through all between. False,
-  /// and then nothing was offered, when the walk gave up after meeting more than `visitLimit` rows.
+  /// Searches through all nodes until no candidate beats the worst of `ef` accepted rows. For a
+  /// clustered filter, only a few rejected nodes are expanded, because a distant query would
+  /// otherwise visit every node between itself and the cluster.
+  ///
+  /// @return false, with nothing offered, if more than `visitLimit` rows were visited
   boolean search(int entryRow, int ef, RowSet filter, int visitLimit, TopK out) {
     codes.fillTable(scratch.queries.address(0), rows.isL2(), scratch);
     int sampled = sample(filter);
@@ -76,12 +77,15 @@ final class QuantizedHnswSearcher {
     return true;
   }
 
-  /// A walk that keeps `width` rows of `filter`, starts from `seedRow` too, goes on from at most
-  /// `detours` rows that don't pass, and meets no more than `visitLimit` rows.
+  /// The settings of a filtered traversal.
+  ///
+  /// @param width the number of accepted rows to keep
+  /// @param detours the maximum number of rejected nodes to expand
+  /// @param seedRow an accepted row that serves as a second entry point
   private record FilteredSearch(
       RowSet filter, int width, int detours, int visitLimit, int seedRow) {}
 
-  /// Puts rows of the filter, spread over the segment, into `scratch.ids`; answers how many.
+  /// Collects evenly spaced accepted rows in `scratch.ids` and returns their number.
   private int sample(RowSet filter) {
     long[] words = filter.words();
     int n = 0;
@@ -133,8 +137,7 @@ final class QuantizedHnswSearcher {
     long[] visited = scratch.visited;
     visited[entryRow >> 6] |= 1L << entryRow;
     CandidatePool passing = scratch.pool;
-    passing.start(
-        entryRow, search.width + 2); // As in an unfiltered walk, whether it passes or not.
+    passing.start(entryRow, search.width + 2); // Both entry points take an extra slot.
     LongHeap candidates = scratch.candidates;
     candidates.clear();
     candidates.push(entryRow);
@@ -193,7 +196,7 @@ final class QuantizedHnswSearcher {
     scratch.resetVisited(rows.count());
     long[] visited = scratch.visited;
     visited[entryRow >> 6] |= 1L << entryRow;
-    // The entry's own code is in none of its lists: it takes a place of its own, ahead of all.
+    // The entry point's own code is not in its block, so it takes an extra slot at the front.
     CandidatePool pool = scratch.pool;
     pool.start(entryRow, ef + 1);
     byte[] table = scratch.codeTable;
@@ -232,8 +235,8 @@ final class QuantizedHnswSearcher {
     }
   }
 
-  /// Reads a word of each line of a block, so that their cache misses overlap: the kernel's own
-  /// loads wait for one another's sums.
+  /// Reads one word per cache line of a block, so that the cache misses overlap. In the kernel,
+  /// they would be serialized by the running sums.
   private void prefetch(long block) {
     long sum = 0;
     for (int offset = 0; offset < codes.blockBytes; offset += 64) {

@@ -9,11 +9,12 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.Arrays;
 
-/// [KMeans] for rows of bits: the nearest centroid is the one with the fewest differing bits, a
-/// centroid has the bits that more than half of its rows have.
+/// The variant of [KMeans] for binary vectors. It uses the Hamming distance, and each centroid bit
+/// is the majority vote of the cluster's rows.
 ///
-/// Confined to the caller; assignment of rows is spread over threads.
+/// Not thread-safe. The assignment step runs on the threads of the build context.
 final class BinaryKMeans {
   private static final int ITERATIONS = 6;
 
@@ -35,7 +36,7 @@ final class BinaryKMeans {
     return memory.address() + (long) bytes * c;
   }
 
-  /// The centroids, `k` rows of bits, trained on every `step`th row.
+  /// Trains on every `step`-th row and returns `k` binary centroids.
   MemorySegment train(int step) {
     int sampled = (rows.rows() + step - 1) / step;
     for (int c = 0; c < k && sampled > 0; c++) {
@@ -56,9 +57,9 @@ final class BinaryKMeans {
     int[] counts = new int[8 * bytes];
     for (int c = 0; c < k; c++) {
       if (members[c].length == 0) {
-        continue; // It keeps its place: rows may come to it when the others have moved.
+        continue; // Keep the centroid: it may attract rows once the others have moved.
       }
-      java.util.Arrays.fill(counts, 0);
+      Arrays.fill(counts, 0);
       for (int member : members[c]) {
         context.checkCancelled();
         count(rows.addressOf(member * step), counts);
@@ -97,7 +98,7 @@ final class BinaryKMeans {
     return members;
   }
 
-  /// The nearest centroid of every `step`th row.
+  /// Returns the nearest centroid of every `step`-th row.
   IntArray assign(int step, Workspace workspace) {
     IntArray nearest = IntArray.allocate(workspace, (rows.rows() + step - 1) / step);
     ParallelRows.run(

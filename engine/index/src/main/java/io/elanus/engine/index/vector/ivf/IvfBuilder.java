@@ -10,16 +10,16 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// Trains centroids on a sample and assigns every row to its nearest one. The same seed gives the
-/// same lists whatever the parallelism.
+/// Trains centroids on a sample and assigns every row to the nearest one. The result does not
+/// depend on the parallelism.
 ///
-/// Confined to the caller.
+/// Thread-safe: stateless.
 final class IvfBuilder {
   private static final int SAMPLE_ROWS_PER_LIST = 128;
 
   private IvfBuilder() {}
 
-  /// Lists without vectors when `params` asks for codes.
+  /// Builds the lists. They hold copies of the vectors unless `params` specifies a quantization.
   static IvfLists build(VectorRows rows, BuildParams params, BuildContext context) {
     int nlist = IvfLists.effectiveNlist(params.nlist(), rows.count());
     int sampled = nlist * SAMPLE_ROWS_PER_LIST;

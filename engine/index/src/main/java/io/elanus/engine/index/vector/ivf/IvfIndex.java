@@ -18,32 +18,31 @@ import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ReservoirTopK;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Inverted lists: a search scores the rows of the `nprobe` lists whose centroids are nearest.
+/// An inverted file index: a search scores the rows of the `nprobe` lists whose centroids are
+/// nearest to the query. See Jégou, Douze and Schmid, "Product Quantization for Nearest Neighbor
+/// Search" (2011).
 ///
-/// It goes on to further lists when those gave fewer than `k` hits, so a selective filter still
-/// gets its rows; when the filter leaves fewer rows than `nprobe` lists hold, it is scanned
-/// exactly. A range search goes on until two lists in a row gave nothing.
+/// Further lists are probed until there are `k` hits, so a selective filter does not shorten the
+/// result. A filter that accepts no more rows than `nprobe` average lists hold is scanned instead.
+/// A range search continues until two consecutive lists have no row within the radius.
 ///
-/// Lists may hold codes instead of vectors
-/// ([io.elanus.engine.index.vector.dense.QuantizedVectors]). Those rank the rows, and the stored
-/// vectors score as many as the search refines; a range search reads the vectors.
+/// With [QuantizedVectors], the codes rank the rows and the best candidates are rescored with the
+/// original vectors. A range search always reads the original vectors.
 ///
-/// Several queries at once read a list of vectors once for all that probe it.
-///
-/// Thread-safe: immutable.
+/// Immutable.
 public final class IvfIndex implements DenseIndex {
-  /// `nprobe` when the caller gives none.
   static final int DEFAULT_NPROBE = 8;
 
   private static final int MAX_LISTS_OUT_OF_RANGE = 2;
 
-  /// Positions of a list that are scored at once.
+  /// The number of list positions that are scored per kernel call.
   static final int BATCH_SIZE = 256;
 
-  /// Queries that pass through the lists together, and lists that they may want altogether.
+  /// The maximum number of queries that share one pass over the lists.
   private static final int QUERY_BATCH_SIZE = 64;
 
   private static final int MAX_PROBES_PER_BATCH = 1 << 16;
@@ -107,8 +106,8 @@ public final class IvfIndex implements DenseIndex {
       }
     } finally {
       rows.keepAlive();
-      java.lang.ref.Reference.reachabilityFence(lists);
-      java.lang.ref.Reference.reachabilityFence(codes);
+      Reference.reachabilityFence(lists);
+      Reference.reachabilityFence(codes);
     }
     out.finish();
     scratch.queries.clear();
@@ -124,7 +123,7 @@ public final class IvfIndex implements DenseIndex {
     return matching <= Math.max((long) rows.count() * nprobe / lists.nlist, k);
   }
 
-  /// A list is read once for all queries that probe it.
+  /// Reads each list of an unquantized index once for all queries that probe it.
   @Override
   public void searchAll(
       Column queries,
@@ -153,7 +152,7 @@ public final class IvfIndex implements DenseIndex {
         probeBatch(scratch, params, accepted, nprobe);
       } finally {
         rows.keepAlive();
-        java.lang.ref.Reference.reachabilityFence(lists);
+        Reference.reachabilityFence(lists);
       }
       scratch.queries.clear();
     }
@@ -170,7 +169,7 @@ public final class IvfIndex implements DenseIndex {
   private void probeBatch(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe) {
     QueryBatch queries = scratch.queries;
-    long[] probes = new long[queries.count() * nprobe]; // The list above the query.
+    long[] probes = new long[queries.count() * nprobe]; // List id << 32 | query.
     for (int q = 0; q < queries.count(); q++) {
       LongHeap order = rankLists(scratch, q);
       for (int i = 0; i < nprobe; i++) {
@@ -201,7 +200,8 @@ public final class IvfIndex implements DenseIndex {
   private void probe(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe, TopK out) {
     LongHeap order = rankLists(scratch, 0);
-    // What is nearer than a range, as all that earlier pages of an iterator gave, ends no search.
+    // Ignore range_filter here: lists that are too near, such as those that earlier pages of an
+    // iterator consumed, must not end the search.
     SearchParams radius = params.withRange(params.radius(), Float.NaN);
     int consecutiveMisses = 0;
     for (int probed = 0; !order.isEmpty(); probed++) {
@@ -255,14 +255,15 @@ public final class IvfIndex implements DenseIndex {
     ReservoirTopK best = scratch.reservoir;
     float floor = ScoredId.similarity(best.worst());
     for (int i = 0; i < n; i++) {
-      // Also true without a floor, which is no number then.
+      // The negation also admits every row while there is no threshold and floor is NaN.
       if (!(scratch.similarities[i] < floor)) {
         best.offer(ScoredId.pack(scratch.similarities[i], scratch.ids[i]));
       }
     }
   }
 
-  /// The rows of the set at the positions `from .. to`, and where those are.
+  /// Collects the accepted rows at positions `[from, to)` in `scratch.ids` and their positions in
+  /// `scratch.auxIds`, and returns their number.
   private int collectPositions(SearchScratch scratch, @Nullable RowSet accepted, int from, int to) {
     WorkScope.checkCancelled();
     int n = 0;
@@ -281,7 +282,7 @@ public final class IvfIndex implements DenseIndex {
     rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
   }
 
-  /// The lists, those nearest to a query first.
+  /// Returns a heap of all lists, with the one nearest to the query on top.
   private LongHeap rankLists(SearchScratch scratch, int query) {
     WorkScope.checkCancelled();
     scratch.ensureBatch(Math.max(BATCH_SIZE, lists.nlist));
@@ -294,7 +295,8 @@ public final class IvfIndex implements DenseIndex {
     return order;
   }
 
-  /// Scores one list; the greatest similarity of its rows, negative infinity when it has none.
+  /// Offers the accepted rows of a list and returns their highest similarity, or negative infinity
+  /// if there are none.
   private float scanList(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int list, TopK out) {
     int end = lists.start(list + 1);
@@ -310,7 +312,7 @@ public final class IvfIndex implements DenseIndex {
     return nearest;
   }
 
-  /// Scores the `n` rows that [#collectPositions] found from `from` on.
+  /// Scores the `n` rows that [#collectPositions] collected.
   private void score(SearchScratch scratch, int query, @Nullable RowSet accepted, int from, int n) {
     long address = scratch.queries.address(query);
     float factor = scratch.queries.factor(query);

@@ -8,22 +8,22 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
 
-/// Rows grouped by their nearest centroid, in native or mapped memory.
+/// The inverted lists of an IVF index, in native or mapped memory.
 ///
-/// | part | content |
+/// | section | content |
 /// | --- | --- |
-/// | `centroids` | `nlist × dim` float32, of unit length for COSINE; bits for BINARY_VECTOR |
-/// | `starts` | `nlist + 1` int32: list `i` is `rowIds[starts[i] .. starts[i + 1])` |
-/// | `rowIds` | `rows` int32, ascending within a list |
-/// | `vectors` | the row at each position of `rowIds`, as in the column; FLOAT_VECTOR for COSINE: of unit length |
+/// | `centroids` | `nlist × dim` float32, normalized for COSINE; bits for BINARY_VECTOR |
+/// | `starts` | `nlist + 1` int32; list `i` covers the positions `[starts[i], starts[i + 1])` |
+/// | `rowIds` | one int32 per position, ascending within a list |
+/// | `vectors` | one vector per position, as in the column; FLOAT_VECTOR is normalized for COSINE |
 ///
-/// The vectors are stored once more because a list has to be read in one stream: gathering its rows
-/// from the column, which keeps them in insertion order, took twice the time. Scans of the lists
-/// leave the column's memory untouched, so of a mapped segment only one copy becomes resident.
+/// The vectors are duplicated so that a list can be read sequentially; gathering them from the
+/// column took twice as long. List scans do not touch the column, so only one copy becomes resident
+/// in a mapped segment.
 ///
 /// Immutable.
 final class IvfLists implements CoarseClustering {
-  /// The engine whose contract is followed asks for as many rows a list at least.
+  /// The minimum average list size. Milvus uses the same value.
   private static final int MIN_ROWS_PER_LIST = 39;
 
   final int nlist;
@@ -38,7 +38,7 @@ final class IvfLists implements CoarseClustering {
   private final long startsAddress;
   private final long rowIdsAddress;
 
-  /// `sections` are the four parts in the order of the table.
+  /// Creates the lists from the four sections, in the order of the table above.
   IvfLists(VectorRows rows, int nlist, MemorySegment[] sections) {
     this.rows = rows;
     this.nlist = nlist;
@@ -54,7 +54,7 @@ final class IvfLists implements CoarseClustering {
     rowIdsAddress = rowIds.address();
   }
 
-  /// Lists really made when a user asks for `nlist` over so few rows.
+  /// Returns `nlist`, reduced if there are too few rows to train that many centroids.
   static int effectiveNlist(int nlist, int rows) {
     return Math.clamp(rows / MIN_ROWS_PER_LIST, 1, nlist);
   }
@@ -83,7 +83,7 @@ final class IvfLists implements CoarseClustering {
     return centroids.byteSize() + starts.byteSize() + rowIds.byteSize() + vectors.byteSize();
   }
 
-  /// How near each centroid is to the query, larger is nearer, for the order of probing.
+  /// Computes the similarity between the query and each centroid.
   void scoreCentroids(long query, float[] out) {
     if (rows.isBinary()) {
       rows.scoreNonFloat32(query, new NarrowKernels.Rows(centroidMatrix, null, 0, nlist), out);
@@ -97,7 +97,7 @@ final class IvfLists implements CoarseClustering {
     }
   }
 
-  /// Similarities (see [VectorRows]) of the positions `from .. from + count`.
+  /// Computes the similarities (see [VectorRows]) at the positions `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
     if (!rows.isFloat32()) {
       scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, null, from, count), out);
@@ -111,7 +111,7 @@ final class IvfLists implements CoarseClustering {
     scale(factor, count, out);
   }
 
-  /// Similarities of the positions `positions[0 .. count)`.
+  /// Computes the similarities at the first `count` entries of `positions`.
   void scorePositions(long query, float factor, int[] positions, int count, float[] out) {
     if (!rows.isFloat32()) {
       scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, positions, 0, count), out);
@@ -125,7 +125,7 @@ final class IvfLists implements CoarseClustering {
     scale(factor, count, out);
   }
 
-  /// Numbers that are not float32 can't be stored at unit length: norms are counted here.
+  /// Applies the norms here, because only float32 vectors are stored normalized.
   private void scoreNonFloat32(
       long query, float factor, NarrowKernels.Rows positions, float[] out) {
     rows.scoreNonFloat32(query, positions, out);

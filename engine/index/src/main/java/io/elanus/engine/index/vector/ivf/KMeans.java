@@ -10,11 +10,14 @@ import io.elanus.engine.index.vector.kernel.VectorKernels;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.ref.Reference;
 
-/// Lloyd's iterations over a sample. The nearest centroid is the one with the largest `x·c -
-/// |c|²/2`, which needs one inner product a pair; with unit centroids that is the largest cosine.
+/// Clusters a sample with Lloyd's algorithm ("Least Squares Quantization in PCM", 1982).
 ///
-/// Confined to the caller; assignment of rows is spread over threads.
+/// The nearest centroid maximizes `x·c - |c|²/2`, which takes one dot product per pair. Spherical
+/// k-means normalizes the centroids, so the nearest one has the largest cosine.
+///
+/// Not thread-safe. The assignment step runs on the threads of the build context.
 final class KMeans {
   private static final int ITERATIONS = 10;
   private static final VectorKernels KERNELS = VectorKernels.BEST;
@@ -38,10 +41,10 @@ final class KMeans {
     halfNorms = new float[k];
   }
 
-  /// The trained centroids, `k × dim`.
+  /// Trains and returns the centroids as `k × dim` float32 values.
   MemorySegment train(Workspace training) {
     for (int c = 0; c < k; c++) {
-      // The sample is in row order and its rows were drawn evenly, so equal steps are a fair start.
+      // The sample is uniform, so evenly spaced rows are an unbiased initialization.
       int row = (int) ((long) c * sample.rows() / k);
       MemorySegment.copy(
           NativeMemory.ALL,
@@ -80,7 +83,7 @@ final class KMeans {
     for (int c = 0; c < k; c++) {
       context.checkCancelled();
       int from = counts[c] > 0 ? c : halveLargest(weights);
-      // An empty cluster takes half of the largest one, a hair's breadth beside it.
+      // An empty cluster splits the largest one by taking a perturbed copy of its centroid.
       float shift = from == c ? 0 : 1e-3f;
       for (int i = 0; i < dim; i++) {
         float mean =
@@ -120,12 +123,12 @@ final class KMeans {
     }
   }
 
-  /// The nearest centroid of each row.
+  /// Returns the nearest centroid of each row.
   IntArray assign(VectorRows rows, Workspace workspace) {
     return assign(IntArray.allocate(workspace, rows.count()), rows.queryBytes(), rows::asQuery);
   }
 
-  /// Where a row lies as float32 numbers: in place or copied to the buffer.
+  /// Supplies the address of a row as float32 values, converted into `buffer` if necessary.
   private interface WideRow {
     long at(int row, long buffer);
   }
@@ -142,7 +145,7 @@ final class KMeans {
             try {
               nearest.set(row, nearest(wide.at(row, buffer.address()), dots));
             } finally {
-              java.lang.ref.Reference.reachabilityFence(buffer);
+              Reference.reachabilityFence(buffer);
             }
           };
         });

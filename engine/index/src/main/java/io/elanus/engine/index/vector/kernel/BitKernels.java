@@ -3,7 +3,7 @@ package io.elanus.engine.index.vector.kernel;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// Distances between rows of bits, eight bytes at a time. Both sides are as they are stored.
+/// Distances between binary vectors at native addresses, computed 64 bits at a time.
 ///
 /// Thread-safe: stateless.
 public final class BitKernels {
@@ -16,7 +16,7 @@ public final class BitKernels {
     return NativeMemory.ALL.get(LONG, address);
   }
 
-  /// The last `bytes < 8` bytes as a long, read one by one: there may be nothing behind them.
+  /// Reads fewer than 8 trailing bytes individually, because the memory after them may be unmapped.
   private static long tailAt(long address, int bytes) {
     long value = 0;
     for (int i = 0; i < bytes; i++) {
@@ -25,7 +25,7 @@ public final class BitKernels {
     return value;
   }
 
-  /// Bits that differ.
+  /// Returns the Hamming distance: the number of differing bits.
   public static int hamming(long a, long b, int bytes) {
     int wordBytes = bytes & ~7;
     int differing = 0;
@@ -40,7 +40,7 @@ public final class BitKernels {
                     ^ tailAt(b + wordBytes, bytes - wordBytes));
   }
 
-  /// The share of the bits set on either side that is not set on both; 1 when none is set.
+  /// Returns the Jaccard distance `1 - |a ∩ b| / |a ∪ b|`, or 1 if no bit is set.
   public static float jaccard(long a, long b, int bytes) {
     int wordBytes = bytes & ~7;
     int both = 0;
@@ -60,7 +60,7 @@ public final class BitKernels {
     return either == 0 ? 1 : (float) (either - both) / either;
   }
 
-  /// Whether every bit of `subset` is set in `superset` too.
+  /// Returns whether every bit that is set in `subset` is also set in `superset`.
   public static boolean isSubset(long subset, long superset, int bytes) {
     int words = bytes & ~7;
     for (int i = 0; i < words; i += 8) {

@@ -1,39 +1,42 @@
 package io.elanus.engine.index.vector.kernel;
 
-/// Scores 16 coded vectors at a time by table look-up.
+/// Scores 16 quantized vectors at a time with in-register table lookups (PQ Fast Scan; André,
+/// Kermarrec and Le Scouarnec, 2015).
 ///
-/// A *group* is 16 vectors of `subspaces` 4-bit codes each. Its bytes come in rows of 16: row `p`
-/// holds for lane `i` the code of sub-space `2p` in the low and of sub-space `2p + 1` in the high
-/// four bits. Lane order: vector `v < 8` is in byte `2v`, vector `v >= 8` in byte `2(v - 8) + 1`,
-/// because the SIMD form ends with even and odd bytes apart.
+/// A *group* holds 16 vectors of `subspaces` 4-bit codes each, in rows of 16 bytes. Row `p` has one
+/// byte per vector, with the code of subspace `2p` in the low nibble and that of `2p + 1` in the
+/// high nibble. Vector `v < 8` is in byte `2v` and vector `v >= 8` in byte `2(v - 8) + 1`, because
+/// the SIMD kernel accumulates even and odd bytes separately.
 ///
-/// The table has 16 bytes a sub-space, entries of at most 63: four of them add up within a byte.
-/// `subspaces` is a multiple of 4 and at most 512, so sums fit a `short`.
+/// The lookup table has 16 bytes per subspace. Entries are at most 63, so the sum of four fits in a
+/// byte. `subspaces` is a multiple of 4 and at most 512, so the total fits in a `short`.
 ///
 /// Thread-safe: stateless.
 public sealed interface FastScanKernels permits SimdFastScanKernels, ScalarFastScanKernels {
-  /// The fastest form of this process, chosen like [VectorKernels#BEST].
+  /// The fastest implementation available to this process.
   FastScanKernels BEST = KernelProvider.bestFastScan();
 
-  /// Sum of the table entries of each of the 16 vectors of the group at `codes`, into `out[at .. at
-  /// + 16)`, in the order of the vectors. Bit `v` of the answer says whether vector `v` scored more
-  ///   than `floor`.
+  /// Sums the table entries of each vector `v` of a group into `out[pos + v]`.
+  ///
+  /// @return a mask whose bit `v` is set if vector `v` scored more than `floor`
   int scoreGroup(Group group, byte[] table, int floor, short[] out, int pos);
 
-  /// What each of 16 centroids of a sub-space adds to the similarity with a query, less the
-  /// smallest of them, into `terms[16 s .. 16 s + 16)` for every sub-space `s`; answers the largest
-  /// entry.
+  /// Computes each centroid's contribution to the similarity with a query, shifted so that the
+  /// minimum of every subspace is 0.
   ///
-  /// `query` holds `subspaces × subDim` floats, zeros behind the last dimension; coordinate `j` of
-  /// centroid `k` of `s` is `centroids[(s × subDim + j) × 16 + k]`. With `isL2` a coordinate adds
-  /// `-(q - c)²`, else `q × c`.
+  /// @param query `subspaces × subDim` values, padded with zeros
+  /// @param centroids coordinate `j` of centroid `k` in subspace `s` is at `(s × subDim + j) × 16 +
+  ///   k`
+  /// @param isL2 whether a coordinate contributes `-(q - c)²` rather than `q × c`
+  /// @param partialScores receives 16 values per subspace
+  /// @return the largest value written
   float computePartialScores(
       float[] query, float[] centroids, int subDim, boolean isL2, float[] partialScores);
 
-  /// Where a group lies and how many sub-spaces it has. Made for one call; does not outlive it.
+  /// The address and subspace count of a group. Instances are created per call and not retained.
   record Group(long codes, int subspaces) {}
 
-  /// Where in a row of 16 bytes the code of vector `v` of a group lies.
+  /// Returns the offset of vector `v` within a 16-byte row.
   static int laneOf(int v) {
     return v < 8 ? 2 * v : 2 * (v - 8) + 1;
   }

@@ -2,23 +2,21 @@ package io.elanus.engine.index.vector.kernel;
 
 import io.elanus.base.schema.DataType;
 
-/// Picks the kernels once per process. The SIMD classes are only touched when their module is
-/// there: they can't be linked otherwise.
+/// Selects the SIMD or scalar kernels once per process. The SIMD classes cannot be linked without
+/// the `jdk.incubator.vector` module, so they are loaded only if it is present.
 ///
 /// Thread-safe: stateless.
 final class KernelProvider {
   private KernelProvider() {}
 
-  /// Read once by the Vector API when its classes are initialised; 0 = no bounds checks of its own.
+  /// The Vector API reads this property once, on initialization; 0 disables its bounds checks.
   private static final String BOUNDS_CHECKS = "jdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK";
 
   private static final boolean USES_SIMD = usesSimd();
 
   private static boolean usesSimd() {
-    // The kernels address native memory through one segment that spans everything, so the checks
-    // can't
-    // fail, yet they double the time of a distance (100 dimensions in cache: 14 against 7 ns a
-    // row).
+    // The kernels use one segment that spans the address space, so the checks cannot fail. They
+    // would double the cost of a distance (14 instead of 7 ns for 100 cached dimensions).
     if (System.getProperty(BOUNDS_CHECKS) == null) {
       System.setProperty(BOUNDS_CHECKS, "0");
     }
@@ -40,7 +38,7 @@ final class KernelProvider {
         : new ScalarNarrowKernels(type);
   }
 
-  /// Keeps every reference to the SIMD classes behind a class of its own, loaded on first use.
+  /// Isolates all references to the SIMD classes, so that they are loaded lazily.
   private static final class Simd {
     private Simd() {}
 
@@ -48,7 +46,7 @@ final class KernelProvider {
       return SimdKernels.lanes() >= 4;
     }
 
-    /// Whether as many bytes as there are lanes fill a register of some kind.
+    /// Returns whether one byte per float lane fills the smallest vector shape, which has 64 bits.
     static boolean supportsNarrowLoads() {
       return SimdKernels.lanes() >= 8;
     }

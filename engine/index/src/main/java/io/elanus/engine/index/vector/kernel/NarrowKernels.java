@@ -3,12 +3,12 @@ package io.elanus.engine.index.vector.kernel;
 import io.elanus.base.schema.DataType;
 import org.jspecify.annotations.Nullable;
 
-/// Distances between a float32 query and rows of narrower numbers (FLOAT16, BFLOAT16, INT8), which
-/// are widened as they are read: no float32 copy of the rows exists.
+/// Distances between a float32 query and float16, bfloat16 or int8 rows. Rows are widened as they
+/// are read, so no float32 copy exists.
 ///
-/// Each number type has a class of its own, so that the loops over a row's numbers are compiled for
-/// that type; a virtual call is made once every four rows. Results beyond the `count` asked for are
-/// undefined: `out` has room for `count` rounded up to a multiple of 4.
+/// Each element type has its own SIMD subclass, so that the inner loops are specialized at the cost
+/// of one virtual call per four rows. Output arrays must hold `count` rounded up to a multiple of
+/// 4; the extra entries are undefined.
 ///
 /// Thread-safe: stateless.
 public abstract class NarrowKernels {
@@ -16,8 +16,7 @@ public abstract class NarrowKernels {
   private static final NarrowKernels BFLOAT16 = KernelProvider.narrow(DataType.BFLOAT16_VECTOR);
   private static final NarrowKernels INT8 = KernelProvider.narrow(DataType.INT8_VECTOR);
 
-  /// The fastest kernels of this process for rows of a type; null for one that has no narrow
-  /// numbers.
+  /// Returns the fastest kernels for `type`, or null if it is not a narrow vector type.
   public static @Nullable NarrowKernels of(DataType type) {
     return switch (type) {
       case FLOAT16_VECTOR -> FLOAT16;
@@ -27,29 +26,29 @@ public abstract class NarrowKernels {
     };
   }
 
-  /// Some rows of a matrix: row `i` is `ids[i]`, or `from + i` without ids; those beyond the last
-  /// one are the last one again.
+  /// A batch of `count` matrix rows. Entry `i` is row `ids[i]`, or row `from + i` if `ids` is null.
   ///
   /// Immutable.
   public record Rows(RowMatrix matrix, int @Nullable [] ids, int from, int count) {
+    /// Returns the address of entry `i`. Indexes past the end repeat the last entry.
     public long addressOf(int i) {
       return matrix.addressOf(indexOf(Math.min(i, count - 1)));
     }
 
-    /// Where in the matrix row `i < count` is.
+    /// Returns the matrix row of entry `i`, which must be less than `count`.
     public int indexOf(int i) {
       return ids == null ? from + i : ids[i];
     }
   }
 
-  /// `out[i] = query · row i`.
+  /// Stores the dot product of the query and entry `i` in `out[i]`.
   public final void dots(long query, Rows rows, float[] out) {
     for (int i = 0; i < rows.count(); i += 4) {
       dot4(query, rows, i, out);
     }
   }
 
-  /// `out[i] = |query - row i|²`.
+  /// Stores the squared Euclidean distance between the query and entry `i` in `out[i]`.
   public final void squaredL2s(long query, Rows rows, float[] out) {
     for (int i = 0; i < rows.count(); i += 4) {
       squaredL2x4(query, rows, i, out);
@@ -60,6 +59,6 @@ public abstract class NarrowKernels {
 
   abstract void squaredL2x4(long query, Rows rows, int pos, float[] out);
 
-  /// Writes the `dim` numbers at `from` as float32 to `to`.
+  /// Converts the `dim` elements at address `from` to float32 values at address `to`.
   public abstract void widen(long from, int dim, long to);
 }

@@ -5,15 +5,15 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// The whole address space as one segment, so that compiled kernels see a single constant segment
-/// whatever mix of native and mapped memory a process has open. Kernels that took the real segments
-/// would see several segment classes and lose inlining as soon as two kinds are loaded.
+/// Unchecked little-endian access to native memory by address.
 ///
-/// The price is that nothing checks lifetimes here: see [RowMatrix].
+/// All accesses use one constant segment that spans the address space. If the kernels took the real
+/// segments, a mix of native and mapped memory would make their call sites polymorphic and prevent
+/// inlining. In exchange, bounds and lifetimes are the caller's responsibility; see [RowMatrix].
 ///
 /// Thread-safe: stateless.
 public final class NativeMemory {
-  /// Covers every address; offset = address.
+  /// A segment whose offsets are absolute addresses.
   public static final MemorySegment ALL = all();
 
   private static final ValueLayout.OfFloat FLOAT =
@@ -54,22 +54,22 @@ public final class NativeMemory {
     ALL.set(INT, address, value);
   }
 
-  /// Copies little-endian floats of native memory to the start of `to`.
+  /// Copies `count` floats from native memory to the start of `to`.
   public static void copyOut(long fromAddress, float[] to, int count) {
     MemorySegment.copy(ALL, FLOAT, fromAddress, to, 0, count);
   }
 
-  /// Copies little-endian integers of native memory to `to[toIndex ..]`.
+  /// Copies `count` ints from native memory into `to`, starting at `toIndex`.
   public static void copyOut(long fromAddress, int[] to, int toIndex, int count) {
     MemorySegment.copy(ALL, INT, fromAddress, to, toIndex, count);
   }
 
-  /// Copies floats of the heap to native memory as little-endian.
+  /// Copies `count` floats to native memory.
   public static void copy(float[] from, int fromIndex, long toAddress, int count) {
     MemorySegment.copy(from, fromIndex, ALL, FLOAT, toAddress, count);
   }
 
-  /// Copies integers of the heap to native memory as little-endian.
+  /// Copies an int array to native memory.
   public static void copy(int[] from, long toAddress) {
     MemorySegment.copy(from, 0, ALL, INT, toAddress, from.length);
   }

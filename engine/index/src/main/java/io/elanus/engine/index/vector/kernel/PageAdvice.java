@@ -7,7 +7,7 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the system how mapped files are read, where it takes such advice (POSIX `madvise`).
+/// Passes access pattern hints for mapped files to `madvise`, on systems that provide it.
 ///
 /// Thread-safe: stateless.
 public final class PageAdvice {
@@ -33,8 +33,8 @@ public final class PageAdvice {
         .orElse(null);
   }
 
-  /// `memory` will be read in single places all over it: a page that is missing is then read alone,
-  /// without the 100 KB around it that the system would expect to be next.
+  /// Disables read-ahead for `memory`, so that a page fault reads one page rather than the
+  /// surrounding 100 KB or so.
   public static void adviseRandom(MemorySegment memory) {
     if (MADVISE == null || memory.byteSize() == 0) {
       return;
@@ -42,7 +42,7 @@ public final class PageAdvice {
     long from = memory.address() & -PAGE_BYTES;
     long bytes = memory.address() + memory.byteSize() - from;
     try {
-      // Refused advice changes nothing but speed.
+      // The result is ignored, because a rejected hint affects only performance.
       int _ = (int) MADVISE.invokeExact(from, bytes, MADV_RANDOM);
     } catch (Throwable e) {
       throw new IllegalStateException("madvise", e);

@@ -1,14 +1,14 @@
 package io.elanus.engine.index.vector.kernel;
 
-/// Where float32 rows lie in native or mapped memory: row `i` is `dim` little-endian floats at
-/// `address + i × strideBytes`; the stride may be padded.
+/// Describes fixed-width rows in native or mapped memory. Row `i` has `dim` little-endian elements
+/// at `address + i × strideBytes`; the stride may include padding.
 ///
-/// An address carries no lifetime: whoever uses the matrix keeps the memory's owner reachable and
-/// open for as long as a kernel runs.
+/// An address does not keep its memory alive. The caller must keep the owner reachable and open
+/// while a kernel runs.
 ///
 /// Immutable.
 public record RowMatrix(long address, long strideBytes, int dim, int rows) {
-  /// Address of row `row`.
+  /// Returns the address of a row, without a bounds check.
   public long addressOf(int row) {
     return address + row * strideBytes;
   }

@@ -1,8 +1,9 @@
 package io.elanus.engine.index.vector.kernel;
 
 import java.lang.foreign.ValueLayout;
+import java.util.Arrays;
 
-/// The twin of [SimdFastScanKernels] without the incubator module.
+/// The fallback for [SimdFastScanKernels] when the Vector API is unavailable.
 ///
 /// Thread-safe: stateless.
 public final class ScalarFastScanKernels implements FastScanKernels {
@@ -32,7 +33,7 @@ public final class ScalarFastScanKernels implements FastScanKernels {
     float widest = 0;
     for (int s = 0; s * subDim < query.length; s++) {
       int pos = 16 * s;
-      java.util.Arrays.fill(partialScores, pos, pos + 16, 0);
+      Arrays.fill(partialScores, pos, pos + 16, 0);
       for (int x = s * subDim; x < (s + 1) * subDim; x++) {
         for (int k = 0; k < 16; k++) {
           float c = centroids[16 * x + k];

@@ -2,8 +2,8 @@ package io.elanus.engine.index.vector.kernel;
 
 import static io.elanus.engine.index.vector.kernel.NativeMemory.floatAt;
 
-/// The twin of [SimdKernels] without the incubator module: four sums side by side, because a single
-/// chain of additions would wait for each one.
+/// The fallback for [SimdKernels] when the Vector API is unavailable. Four independent accumulators
+/// hide the latency of the additions.
 ///
 /// Thread-safe: stateless.
 public final class ScalarKernels implements VectorKernels {

@@ -4,8 +4,8 @@ import io.elanus.base.schema.DataType;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// The twin of the SIMD forms without the incubator module, and for vectors shorter than one of
-/// their registers.
+/// The fallback for the SIMD [NarrowKernels] when the Vector API is unavailable, or a vector is
+/// shorter than one register.
 ///
 /// Thread-safe: stateless.
 final class ScalarNarrowKernels extends NarrowKernels {

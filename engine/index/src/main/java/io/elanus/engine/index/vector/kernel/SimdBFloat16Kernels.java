@@ -9,10 +9,8 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;
 
-/// Rows of bfloat16 numbers. They are the upper halves of float32 numbers.
-///
-/// As in [SimdKernels], a dimension that is no multiple of the lane count ends with one load of the
-/// last full vector of the row, of which the lanes that were counted already are masked away.
+/// SIMD kernels for bfloat16 rows. A bfloat16 value is the upper half of a float32, so widening is
+/// a shift. The tail of a row is handled as in [SimdKernels].
 ///
 /// Thread-safe: stateless.
 final class SimdBFloat16Kernels extends NarrowKernels {

@@ -7,8 +7,8 @@ import jdk.incubator.vector.ShortVector;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
-/// One byte shuffle looks up 16 codes. Four looked-up bytes are added before anything is widened;
-/// even and odd bytes are then summed apart in 16-bit lanes.
+/// Implements [FastScanKernels] with the Vector API. One byte shuffle looks up 16 codes. Four
+/// lookups are added as bytes; even and odd bytes are then accumulated separately in 16-bit lanes.
 ///
 /// Thread-safe: stateless.
 public final class SimdFastScanKernels implements FastScanKernels {
@@ -45,7 +45,7 @@ public final class SimdFastScanKernels implements FastScanKernels {
               .add(high(a, table, s + 1))
               .add(low(b, table, s + 2).add(high(b, table, s + 3)));
       ShortVector pairs = sum.reinterpretAsShorts();
-      // `all` counts the odd byte 256-fold beside the even one; that part is taken out at the end.
+      // `all` accumulates even + 256 × odd; the odd part is subtracted after the loop.
       all = all.add(pairs);
       odd = odd.add(pairs.lanewise(VectorOperators.LSHR, 8));
     }

@@ -10,12 +10,11 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;
 
-/// Rows of half-precision numbers. There is no instruction for them in the Vector API, so the bits
-/// are moved into place: a subnormal number gets an exponent whose worth is taken off again, which
-/// is exact and never touches a subnormal float32 (slow on some CPUs).
+/// SIMD kernels for float16 rows. The tail of a row is handled as in [SimdKernels].
 ///
-/// As in [SimdKernels], a dimension that is no multiple of the lane count ends with one load of the
-/// last full vector of the row, of which the lanes that were counted already are masked away.
+/// The Vector API has no float16 conversion, so values are widened with bit operations. A subnormal
+/// value is given the smallest normal exponent, whose implicit leading one is then subtracted. This
+/// is exact and avoids subnormal float32 operands, which are slow on some CPUs.
 ///
 /// Thread-safe: stateless.
 final class SimdFloat16Kernels extends NarrowKernels {
@@ -23,7 +22,8 @@ final class SimdFloat16Kernels extends NarrowKernels {
   private static final VectorSpecies<Short> HALF =
       VectorSpecies.of(short.class, VectorShape.forBitSize(S.vectorBitSize() / 2));
 
-  /// The difference between the exponents of 1 in float32 and in half precision, in place.
+  /// The difference between the float32 and float16 exponent biases, shifted into the exponent
+  /// field.
   private static final int REBIAS = (127 - 15) << 23;
 
   private static final int ONE_EXPONENT = 1 << 23;

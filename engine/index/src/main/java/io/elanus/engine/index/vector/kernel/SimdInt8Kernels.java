@@ -8,10 +8,8 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;
 
-/// Rows of INT8 numbers. Sums are float32, exact up to 2²⁴.
-///
-/// As in [SimdKernels], a dimension that is no multiple of the lane count ends with one load of the
-/// last full vector of the row, of which the lanes that were counted already are masked away.
+/// SIMD kernels for int8 rows. Sums are accumulated in float32 and are exact up to 2²⁴. The tail of
+/// a row is handled as in [SimdKernels].
 ///
 /// Thread-safe: stateless.
 final class SimdInt8Kernels extends NarrowKernels {

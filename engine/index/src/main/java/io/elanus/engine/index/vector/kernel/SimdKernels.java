@@ -8,13 +8,13 @@ import jdk.incubator.vector.IntVector;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
-/// Kernels on the Vector API. Four rows share each load of the query, which also keeps four cache
-/// misses in flight.
+/// Implements [VectorKernels] with the Vector API. Four or eight rows share each load of the query,
+/// which also keeps several cache misses in flight.
 ///
-/// A dimension that is no multiple of the lane count ends with one load of the *last* full vector
-/// of the row; the lanes that were counted already are masked away. Vectors shorter than one
-/// register are summed one by one. A row's terms are added in one order in every method, so equal
-/// rows get equal scores wherever they lie.
+/// If the dimension is not a multiple of the lane count, the tail is one overlapping load of the
+/// row's last lanes, with the lanes already counted masked out. Vectors shorter than one register
+/// use a scalar loop. All methods add a row's terms in the same order, so equal rows get equal
+/// scores regardless of their position in a batch.
 ///
 /// Thread-safe: stateless.
 public final class SimdKernels implements VectorKernels {
@@ -23,7 +23,7 @@ public final class SimdKernels implements VectorKernels {
   private static final int LANES = S.length();
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
-  /// At `r × LANES`: a mask whose last `r` lanes are set.
+  /// The mask at index `r × LANES` selects the last `r` lanes.
   private static final int[] TAIL_MASKS = tailMasks();
 
   private static int[] tailMasks() {
@@ -118,7 +118,7 @@ public final class SimdKernels implements VectorKernels {
     return total;
   }
 
-  /// Four inner products into `out[at .. at + 4)`; the addresses `r0` to `r3` may repeat.
+  /// Stores four dot products in `out`, starting at `pos`. The row addresses need not be distinct.
   private static void dot4(
       long q, long r0, long r1, long r2, long r3, int dim, float[] out, int pos) {
     FloatVector s0 = FloatVector.zero(S);
@@ -148,8 +148,8 @@ public final class SimdKernels implements VectorKernels {
     out[pos + 3] = sum(s3);
   }
 
-  /// Eight inner products, of the rows `ids[at .. at + 8)`: enough independent sums to hide the
-  /// latency of multiply-add when the rows are in cache.
+  /// Computes the dot products of eight rows, starting at `ids[pos]`. Eight accumulators hide the
+  /// latency of fused multiply-add when the rows are cached.
   private static void dot8(
       long q, long base, long stride, int dim, int[] ids, float[] out, int pos) {
     long r0 = base + ids[pos] * stride;
@@ -203,8 +203,8 @@ public final class SimdKernels implements VectorKernels {
     out[pos + 7] = sum(s7);
   }
 
-  /// As [#dot4] for squared distances.
-  private static void l24(
+  /// Like [#dot4], for squared Euclidean distances.
+  private static void squaredL2x4(
       long q, long r0, long r1, long r2, long r3, int dim, float[] out, int pos) {
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
@@ -261,7 +261,7 @@ public final class SimdKernels implements VectorKernels {
         i += 4;
       }
       if (i + 2 <= count && i + 4 <= out.length) {
-        // Two or three rows cost no more than four, of which the last repeats.
+        // Pad two or three rows to a batch of four by repeating the last one.
         long r0 = base + ids[i] * stride;
         long r1 = base + ids[i + 1] * stride;
         long r2 = base + ids[count - 1] * stride;
@@ -281,20 +281,20 @@ public final class SimdKernels implements VectorKernels {
     int dim = rows.dim();
     int i = 0;
     if (dim >= LANES) {
-      // Not eight at once as for inner products: the differences would not fit the registers.
+      // Four rows rather than eight, because the differences would not fit in the registers.
       for (; i + 4 <= count; i += 4) {
         long r0 = base + ids[i] * stride;
         long r1 = base + ids[i + 1] * stride;
         long r2 = base + ids[i + 2] * stride;
         long r3 = base + ids[i + 3] * stride;
-        l24(query, r0, r1, r2, r3, dim, out, i);
+        squaredL2x4(query, r0, r1, r2, r3, dim, out, i);
       }
       if (i + 2 <= count && i + 4 <= out.length) {
-        // Two or three rows cost no more than four, of which the last repeats.
+        // Pad two or three rows to a batch of four by repeating the last one.
         long r0 = base + ids[i] * stride;
         long r1 = base + ids[i + 1] * stride;
         long r2 = base + ids[count - 1] * stride;
-        l24(query, r0, r1, r2, r2, dim, out, i);
+        squaredL2x4(query, r0, r1, r2, r2, dim, out, i);
         return;
       }
     }
@@ -327,7 +327,7 @@ public final class SimdKernels implements VectorKernels {
     int i = 0;
     if (dim >= LANES) {
       for (; i + 4 <= count; i += 4, row += 4 * stride) {
-        l24(query, row, row + stride, row + 2 * stride, row + 3 * stride, dim, out, i);
+        squaredL2x4(query, row, row + stride, row + 2 * stride, row + 3 * stride, dim, out, i);
       }
     }
     for (; i < count; i++, row += stride) {

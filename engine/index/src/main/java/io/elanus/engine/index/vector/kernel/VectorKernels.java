@@ -2,37 +2,37 @@ package io.elanus.engine.index.vector.kernel;
 
 /// Distances between float32 vectors in native memory.
 ///
-/// Addresses point at `dim` little-endian floats with any alignment; any `dim >= 1` is right.
-/// Nothing is allocated. Results are sums in an order of the implementation's choice, so two
-/// implementations agree to rounding only.
+/// An address points to `dim >= 1` little-endian floats with any alignment. The methods do not
+/// allocate. The summation order is unspecified, so implementations agree only up to rounding.
 ///
 /// Thread-safe: stateless.
 public sealed interface VectorKernels permits SimdKernels, ScalarKernels {
-  /// The fastest kernels of this process, chosen once; a constant, so calls through it inline.
+  /// The fastest implementation available to this process. It is a constant, so calls are inlined.
   VectorKernels BEST = KernelProvider.best();
 
-  /// `simd-<lanes>` or `plain`, for logs.
+  /// Returns `simd-<lanes>` or `plain`, for diagnostics.
   String name();
 
-  /// Inner product.
+  /// Returns the dot product of two vectors.
   float dot(long a, long b, int dim);
 
-  /// Squared Euclidean distance.
+  /// Returns the squared Euclidean distance between two vectors.
   float squaredL2(long a, long b, int dim);
 
-  /// `out[i] = dot(query, row ids[i])` for `i < count`.
+  /// Stores the dot product with row `ids[i]` in `out[i]`, for `i < count`.
   void dotGather(long query, RowMatrix rows, int[] ids, int count, float[] out);
 
-  /// `out[i] = squaredL2(query, row ids[i])` for `i < count`.
+  /// Stores the squared distance to row `ids[i]` in `out[i]`, for `i < count`.
   void squaredL2Gather(long query, RowMatrix rows, int[] ids, int count, float[] out);
 
-  /// `out[i] = dot(query, row from + i)` for `i < count`.
+  /// Stores the dot product with row `from + i` in `out[i]`, for `i < count`.
   void dotBlock(long query, RowMatrix rows, int from, int count, float[] out);
 
-  /// `out[i] = squaredL2(query, row from + i)` for `i < count`.
+  /// Stores the squared distance to row `from + i` in `out[i]`, for `i < count`.
   void squaredL2Block(long query, RowMatrix rows, int from, int count, float[] out);
 
-  /// `1 / |row from + i|` into the float array at `outAddress`, 0 for a zero row.
+  /// Writes the inverse norms of the rows `[from, from + count)` to `outAddress`; 0 for a zero
+  /// vector.
   static void inverseNorms(RowMatrix rows, int from, int count, long outAddress) {
     for (int i = 0; i < count; i++) {
       long row = rows.addressOf(from + i);
@@ -41,7 +41,7 @@ public sealed interface VectorKernels permits SimdKernels, ScalarKernels {
     }
   }
 
-  /// The inverse of the norm of a vector with this squared norm; 0 for the zero vector.
+  /// Returns `1 / sqrt(squaredNorm)`, or 0 for the zero vector.
   static float inverseNorm(float squaredNorm) {
     return squaredNorm > 0 ? (float) (1 / Math.sqrt(squaredNorm)) : 0;
   }

@@ -1,5 +1,9 @@
-/// Distance kernels over float32 rows in native memory: a SIMD form and its plain twin behind
-/// [VectorKernels], the same over narrower numbers ([NarrowKernels]), and over bits.
+/// Distance kernels: [VectorKernels] for float32, [NarrowKernels] for float16, bfloat16 and int8,
+/// [BitKernels] for binary vectors, and [FastScanKernels] for 4-bit codes. Every SIMD kernel has a
+/// scalar fallback.
+///
+/// Kernels take raw addresses and check neither bounds nor lifetimes (see [NativeMemory]). Their
+/// loops are duplicated deliberately, so that the JIT compiler specializes each one.
 @NullMarked
 package io.elanus.engine.index.vector.kernel;
 

@@ -19,15 +19,15 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// MinHash signatures by the bands that they have in common (Leskovec, Rajaraman and Ullman, Mining
-/// of Massive Datasets, section 3.4).
+/// A banded locality-sensitive hashing index over MinHash signatures. See Leskovec, Rajaraman and
+/// Ullman, "Mining of Massive Datasets", section 3.4.
 ///
-/// For each band there is an entry for each row, int64: the CRC32C of the row's band in the high
-/// half, the row in the low one, in rising order. What a search finds there it compares with the
-/// signature itself, so equal checksums of unequal bands find nothing. Without entries every row is
-/// compared; by Jaccard that also finds rows without a common band.
+/// Each band has a sorted table with one int64 entry per row: the CRC32C of the row's band in the
+/// high half and the row in the low half. Candidates are compared with the signature itself, so
+/// hash collisions produce no hits. Without tables, every row is compared; Jaccard scoring then
+/// also finds rows that have no matching band.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 public final class MinHashIndex implements VectorIndex {
   static final ValueLayout.OfLong ENTRY =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -120,7 +120,8 @@ public final class MinHashIndex implements VectorIndex {
       SearchParams searchParams,
       @Nullable RowSet filter,
       TopK out) {
-    Invariant.check(filter == null || filter.rows() == rows(), "filter over another segment");
+    Invariant.check(
+        filter == null || filter.rows() == rows(), "filter and index differ in their row count");
     out.reset(k, MetricType.MHJACCARD);
     byte[] signature = queries.sliceAt(query).toArray(ValueLayout.JAVA_BYTE);
     boolean byJaccard = searchParams.minHash().scoreByJaccard();
@@ -136,7 +137,7 @@ public final class MinHashIndex implements VectorIndex {
     out.finish();
   }
 
-  /// Offers the rows of which this is the first common band, so that each is offered once.
+  /// Offers the rows whose first matching band is `band`, so that no row is offered twice.
   private static void searchBand(
       MinHashSignatures rows,
       MemorySegment entries,

@@ -12,8 +12,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of a BINARY_VECTOR column as MinHash signatures, read where they lie. Numbers that fill
-/// no whole band are compared by Jaccard only.
+/// A zero-copy view of a BINARY_VECTOR column as MinHash signatures. Trailing elements that do not
+/// fill a band count only toward the Jaccard estimate.
 ///
 /// Immutable.
 public final class MinHashSignatures {
@@ -27,9 +27,11 @@ public final class MinHashSignatures {
   private final int elementBytes;
   private final int elements;
 
+  /// Wraps a column without nulls. The band count is clamped between 1 and the number of elements.
   public MinHashSignatures(Column column, MinHashParams params) {
-    Invariant.check(column.type() == DataType.BINARY_VECTOR, "signatures of %s", column.type());
-    Invariant.check(!column.hasNulls(), "signatures with nulls");
+    Invariant.check(
+        column.type() == DataType.BINARY_VECTOR, "signature column has type %s", column.type());
+    Invariant.check(!column.hasNulls(), "signature column contains nulls");
     this.column = column;
     this.data = column.data();
     this.rowBytes = column.type().widthBytes(column.dim());
@@ -43,12 +45,12 @@ public final class MinHashSignatures {
     return column.rows();
   }
 
-  /// Copies a row to `to`.
+  /// Copies the signature of a row into `to`.
   void copy(int row, byte[] to) {
     MemorySegment.copy(data, ValueLayout.JAVA_BYTE, (long) row * rowBytes, to, 0, rowBytes);
   }
 
-  /// The first band that a row has in common with a query, -1 for none.
+  /// Returns the first band in which a row equals the query, or -1 if there is none.
   int firstMatchingBand(MemorySegment query, int row) {
     long pos = (long) row * rowBytes;
     for (int band = 0; band < bands; band++) {
@@ -61,7 +63,7 @@ public final class MinHashSignatures {
     return -1;
   }
 
-  /// The share of numbers that a row has in common with a query, place by place.
+  /// Estimates the Jaccard similarity as the fraction of positions with equal elements.
   float jaccard(MemorySegment query, int row) {
     long pos = (long) row * rowBytes;
     int equal = 0;
@@ -90,8 +92,10 @@ public final class MinHashSignatures {
     return bytes.get(ValueLayout.JAVA_BYTE, pos);
   }
 
-  /// Offers the rows of `filter` (null: every row) that are hits. `firstRow` is the number of the
-  /// first one.
+  /// Compares the query with every accepted row and offers those with a positive score.
+  ///
+  /// @param firstRow the segment row number of this column's first row
+  /// @param filter the accepted rows of the segment, or null for all
   public void scan(
       MemorySegment query, int firstRow, boolean byJaccard, @Nullable RowSet filter, TopK out) {
     Cancellation cancellation = WorkScope.cancellation();

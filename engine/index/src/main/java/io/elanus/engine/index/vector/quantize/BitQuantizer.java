@@ -5,15 +5,20 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A few bits a dimension, one after another: number `u` in dimension `i` stands for `low(i) + u ×
-/// step(i)`. RABITQ is one bit, -1 or 1, of the rotated vector; its estimates are scaled by a
-/// factor a row that makes them right on average.
+/// Quantizes each dimension to fewer than eight bits and packs the codes, lowest bits first.
 ///
-/// Trained numbers: the lows, then the steps; of RABITQ the signs of its [HadamardRotation].
+/// For SQ4U and SQ6, level `u` in dimension `i` represents `low(i) + u × step(i)`. The parameters
+/// are all lows followed by all steps.
 ///
-/// Thread-safe: immutable.
+/// RaBitQ stores the signs of the rotated vector, and a per-vector scale factor makes its estimates
+/// unbiased. The parameters are the signs of the [HadamardRotation]. See Gao and Long, "RaBitQ:
+/// Quantizing High-Dimensional Vectors with a Theoretical Error Bound for Approximate Nearest
+/// Neighbor Search" (2024).
+///
+/// Immutable.
 final class BitQuantizer extends Quantizer {
   private final int dim;
   private final int encodedDim;
@@ -113,7 +118,7 @@ final class BitQuantizer extends Quantizer {
   public void prepareQuery(long query, QuantizedQuery out) {
     out.ensureCapacity(codeBytes, encodedDim);
     float[] vector = out.vector;
-    java.util.Arrays.fill(vector, 0);
+    Arrays.fill(vector, 0);
     NativeMemory.copyOut(query, vector, dim);
     if (rotation != null) {
       rotation.apply(vector);
@@ -129,7 +134,8 @@ final class BitQuantizer extends Quantizer {
     }
   }
 
-  /// The table of a byte: an entry is that of the value without its lowest bit, and that bit's.
+  /// Fills the 256 entries for one code byte. Each entry is the entry without its highest bit plus
+  /// the weight of that bit.
   private void fillTable(float[] table, int pos, float[] weights) {
     int start = 256 * pos;
     table[start] = 0;

@@ -2,11 +2,11 @@ package io.elanus.engine.index.vector.quantize;
 
 import java.util.SplittableRandom;
 
-/// A random rotation in `dim × log(dim)` steps: random signs, then a Hadamard transform of the
-/// first and of the last numbers in turn, as many as a power of two allows. Vectors are padded with
-/// zeros to a multiple of 32.
+/// A pseudo-random rotation in `O(dim log dim)` time. Each round flips random signs and applies a
+/// fast Walsh-Hadamard transform, alternately to the longest power-of-two prefix and suffix.
+/// Vectors are zero-padded to a multiple of 32.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 final class HadamardRotation {
   private static final int ROUNDS = 4;
 
@@ -39,7 +39,7 @@ final class HadamardRotation {
     return signs;
   }
 
-  /// Turns the first `padded(dim)` numbers of `vector` in place.
+  /// Rotates the first `padded(dim)` values of `vector` in place.
   void apply(float[] vector) {
     for (int round = 0; round < ROUNDS; round++) {
       for (int i = 0; i < size; i++) {

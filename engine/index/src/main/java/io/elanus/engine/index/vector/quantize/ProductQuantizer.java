@@ -9,14 +9,16 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts a vector into parts and codes each by the nearest of trained centroids; each further stage
-/// codes what the ones before left of the part. A stage of more than eight bits is made of several,
-/// for the same bits in all.
+/// Splits a vector into subvectors and encodes each one as its nearest centroid. See Jégou, Douze
+/// and Schmid, "Product Quantization for Nearest Neighbor Search" (2011).
 ///
-/// Codes of up to four bits share bytes. Trained numbers: for each part and stage `width × 2^bits`
-/// numbers, coordinate `j` of centroid `k` at `j × 2^bits + k`.
+/// Each further stage encodes the residual of the previous stages. A stage of more than eight bits
+/// is split into several with the same total. Codes of up to four bits share bytes.
 ///
-/// Thread-safe: immutable once trained.
+/// The parameters are one codebook of `subDim × 2^bits` values per stage and subspace, with
+/// coordinate `j` of centroid `k` at index `j × 2^bits + k`.
+///
+/// Immutable once trained.
 final class ProductQuantizer extends Quantizer {
   private static final int ITERATIONS = 8;
 
@@ -27,7 +29,7 @@ final class ProductQuantizer extends Quantizer {
   private final int[] starts;
   private final int codeBytes;
 
-  /// Off the heap: a kilobyte per dimension and stage, in every loaded segment.
+  /// Kept off-heap, because each loaded segment needs up to 1 KiB per dimension and stage.
   private final MemorySegment codebooks;
 
   private final long address;
@@ -43,7 +45,7 @@ final class ProductQuantizer extends Quantizer {
     this.address = codebooks.address();
   }
 
-  /// The bits of each stage, at most eight.
+  /// Returns the bit width of each stage after splitting, at most 8.
   private static int[] stageBits(Quantization quantization) {
     int split = (quantization.bits() + 7) / 8;
     int[] bits = new int[split * quantization.stages()];
@@ -54,7 +56,7 @@ final class ProductQuantizer extends Quantizer {
     return bits;
   }
 
-  /// Where in the trained numbers each code of a vector has its centroids; the end is last.
+  /// Returns the offset of each codebook in floats, followed by the total length.
   private static int[] starts(int[] stageBits, int subspaces, int subDim) {
     int[] starts = new int[stageBits.length * subspaces + 1];
     for (int i = 0; i < starts.length - 1; i++) {
@@ -250,7 +252,7 @@ final class ProductQuantizer extends Quantizer {
     }
   }
 
-  /// Adds what a part's code, `shift` bits up in its byte, contributes to each value of the byte.
+  /// Adds one subspace's contribution to the table of the byte that holds its code at bit `shift`.
   private void fillTable(QuantizedQuery out, int stage, int subspace, int table, int shift) {
     int count = 1 << stageBits[stage];
     int start = starts[stage * subspaces + subspace];

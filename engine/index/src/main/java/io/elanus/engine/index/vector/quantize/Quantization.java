@@ -1,36 +1,39 @@
 package io.elanus.engine.index.vector.quantize;
 
-/// How vectors are coded. `subspaces`, `bits` and `stages` count for PQ: a vector is cut into
-/// `subspaces`, each coded `stages` times with `bits`, every time what the stages before left. With
-/// `isRefined` a search may take more rows by their codes than it answers, and choose among them by
-/// the vectors.
+/// Specifies how vectors are quantized.
 ///
 /// Immutable.
+///
+/// @param subspaces PQ: the number of subvectors. Until the dimension is known, a negative value
+///   `-d` requests subvectors of `d` dimensions.
+/// @param bits PQ: the code size per subvector and stage
+/// @param stages PQ: the number of stages, each of which encodes the residual of the previous ones
+/// @param isRefined whether a search may rescore more than `k` candidates with the original vectors
 public record Quantization(Kind kind, int subspaces, int bits, int stages, boolean isRefined) {
-  /// Kinds of code.
+  /// The quantization method.
   public enum Kind {
-    /// Four bits a dimension, one range for all dimensions.
+    /// Four bits per dimension, with one range for all dimensions.
     SQ4U,
-    /// Six bits a dimension, each with its own range.
+    /// Six bits per dimension, with a range per dimension.
     SQ6,
-    /// Eight bits a dimension, each with its own range.
+    /// Eight bits per dimension, with a range per dimension.
     SQ8,
-    /// Half-precision numbers.
+    /// IEEE 754 half precision.
     FP16,
-    /// The upper half of a float32.
+    /// The bfloat16 format: the upper half of a float32.
     BF16,
-    /// Numbers of the nearest centroids of parts.
+    /// Product quantization, optionally with residual stages.
     PQ,
-    /// One bit a dimension after a rotation (Gao and Long, 2024).
+    /// One bit per dimension after a random rotation (Gao and Long, 2024).
     RABITQ
   }
 
-  /// Most bits and stages that users may ask for.
+  /// The largest accepted `nbits`.
   public static final int MAX_BITS = 24;
 
   public static final int MAX_STAGES = 16;
 
-  /// Whether vectors of `dim` dimensions can be cut so.
+  /// Returns whether this product quantization is valid for vectors of `dim` dimensions.
   public boolean isValidFor(int dim) {
     return subspaces >= 1
         && dim % subspaces == 0
@@ -40,12 +43,12 @@ public record Quantization(Kind kind, int subspaces, int bits, int stages, boole
         && stages <= MAX_STAGES;
   }
 
-  /// A code of numbers or bits.
+  /// Returns a quantization of any kind other than PQ.
   public static Quantization of(Kind kind, boolean isRefined) {
     return new Quantization(kind, 0, 0, 0, isRefined);
   }
 
-  /// Product code; `stages` above 1 make it a residual one.
+  /// Returns a product quantization, or a product residual quantization if `stages` exceeds 1.
   public static Quantization product(int subspaces, int bits, int stages, boolean isRefined) {
     return new Quantization(Kind.PQ, subspaces, bits, stages, isRefined);
   }

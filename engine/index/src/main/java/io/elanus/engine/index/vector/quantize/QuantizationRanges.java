@@ -5,17 +5,18 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.util.Arrays;
 
-/// Ranges of the numbers in each dimension, cut into equal steps. The outermost few of a sample
-/// don't count: one outlier would make the steps of all others coarse.
+/// Trains the per-dimension ranges of scalar quantization. The most extreme sample values are
+/// ignored, because one outlier would coarsen the steps for all other values.
 ///
 /// Thread-safe: stateless.
 final class QuantizationRanges {
-  /// One of so many values may lie outside at either end.
+  /// One in this many values is ignored at each end of the range.
   private static final int VALUES_PER_OUTLIER = 2000;
 
   private QuantizationRanges() {}
 
-  /// The lows of all dimensions, then their steps; the same for all when `isUniform`.
+  /// Returns the lower bounds of all dimensions, followed by their step sizes. With `isUniform`,
+  /// all dimensions share one range.
   static float[] train(RowMatrix sample, Cancellation cancellation, int levels, boolean isUniform) {
     int dim = sample.dim();
     float[] trained = new float[2 * dim];
@@ -43,7 +44,7 @@ final class QuantizationRanges {
     return trained;
   }
 
-  /// The nearest level of a value.
+  /// Returns the level in `[0, levels]` that is nearest to `value`.
   static int level(float value, float low, float step, int levels) {
     return step > 0 ? Math.clamp(Math.round((value - low) / step), 0, levels) : 0;
   }

@@ -7,14 +7,15 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
-/// A query as a [Quantizer] wants it: a look-up table of 256 numbers for each byte of a code, or
-/// weights for codes that are numbers. Reusable.
+/// A query prepared for asymmetric distance computation by a [Quantizer]. It holds a lookup table
+/// with 256 entries per code byte, or per-dimension weights for [ScalarQuantizer]. Instances are
+/// reusable.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class QuantizedQuery {
   private static final FastScanKernels KERNELS = FastScanKernels.BEST;
 
-  /// The largest entry and the most sub-spaces that the kernels take at once.
+  /// The limits of [FastScanKernels] on table entries and on subspaces per call.
   private static final int MAX_ENTRY = 63;
 
   private static final int MAX_NIBBLES = 512;
@@ -25,7 +26,7 @@ public final class QuantizedQuery {
   private int[] codeBuffer = new int[0];
   MemorySegment weights = MemorySegment.NULL;
 
-  /// What every code's product with the query has on top.
+  /// A constant that is added to every dot product.
   float offset;
 
   private byte[][] nibbleTables = new byte[0][];
@@ -45,7 +46,7 @@ public final class QuantizedQuery {
     }
   }
 
-  /// Room for `count` numbers of codes.
+  /// Returns a reusable buffer for `count` 32-bit words of codes.
   int[] codeBuffer(int count) {
     if (codeBuffer.length < count) {
       codeBuffer = new int[count];
@@ -59,9 +60,10 @@ public final class QuantizedQuery {
     }
   }
 
-  /// Rounds the tables of bytes, whose halves must add to a product independently of each other, to
-  /// what [io.elanus.engine.index.vector.kernel.FastScanKernels#scoreGroup] takes: an entry a value
-  /// of a half.
+  /// Converts the byte tables to the 6-bit nibble tables of [FastScanKernels#scoreGroup]. The two
+  /// nibbles of each byte must contribute independently.
+  ///
+  /// @param bytes the length of a code
   public void prepareFastScan(int bytes) {
     float widest = Float.MIN_NORMAL;
     nibbleOffset = offset;
@@ -88,7 +90,8 @@ public final class QuantizedQuery {
     }
   }
 
-  /// What a value of a half adds; a lower half's entries have those of the upper half at 0 on top.
+  /// Returns the contribution of a nibble value. Low-nibble entries include the contribution of a
+  /// zero high nibble, so it is subtracted from high-nibble entries.
   private float entry(int nibble, int value) {
     int pos = 256 * (nibble >> 1);
     return nibble % 2 == 0 ? table[pos + value] : table[pos + 16 * value] - table[pos];
@@ -102,8 +105,10 @@ public final class QuantizedQuery {
     return low;
   }
 
-  /// Estimated products of the query with `count` codes in groups of 16, the first at `codes`;
-  /// valid until the next call. There is room for whole groups.
+  /// Estimates the dot products with `count` codes of `bytes` bytes, stored in fast-scan groups at
+  /// address `codes`.
+  ///
+  /// @return a buffer, padded to whole groups, that is valid until the next call
   public float[] dotProducts(long codes, int bytes, int count) {
     int padded = (count + 15) / 16 * 16;
     if (products.length < padded) {
@@ -125,8 +130,8 @@ public final class QuantizedQuery {
     return products;
   }
 
-  /// Copies `count` float32 of native memory to the heap, where loops over them take many at once;
-  /// valid until the next call.
+  /// Copies `count` floats to the heap, where loops over them are auto-vectorized. The returned
+  /// buffer is valid until the next call.
   public float[] copyFloats(long address, int count) {
     if (floatBuffer.length < count) {
       floatBuffer = new float[count];

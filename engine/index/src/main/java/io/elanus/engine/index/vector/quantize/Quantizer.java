@@ -7,10 +7,10 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
-/// Turns vectors into codes of a fixed length, and estimates inner products of a query with coded
-/// vectors. Distances follow from those and the squared length that [#encode] answers.
+/// Encodes vectors as fixed-length codes and estimates their dot products with a query. L2
+/// distances follow from the dot product and the squared norm that [#encode] returns.
 ///
-/// Thread-safe: immutable once trained.
+/// Immutable once trained.
 public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, ProductQuantizer {
   /// Trains a quantizer whose codebooks live in `workspace`.
   ///
@@ -26,7 +26,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     };
   }
 
-  /// Returns the heap that the lookup table of one query takes.
+  /// Returns the heap size of one query's lookup table.
   public static long queryTableBytes(Quantization quantization, int dim) {
     return switch (quantization.kind()) {
       case SQ8, FP16, BF16 -> 0;
@@ -34,7 +34,8 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     };
   }
 
-  /// One that was stored as its [#parameters] numbers, which are native and must outlive it.
+  /// Restores a quantizer from its stored [#parameters], which must be in native memory and outlive
+  /// it.
   public static Quantizer of(Quantization quantization, int dim, MemorySegment parameters) {
 
     return switch (quantization.kind()) {
@@ -48,7 +49,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     };
   }
 
-  /// How many numbers [#parameters] has.
+  /// Returns the number of float32 values in [#parameters].
   public static long parameterCount(Quantization quantization, int dim) {
     return switch (quantization.kind()) {
       case SQ4U, SQ6, SQ8, FP16, BF16 -> 2L * dim;
@@ -57,7 +58,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     };
   }
 
-  /// Bytes of a code, a multiple of 4.
+  /// Returns the length of a code, which is a multiple of 4 bytes.
   public static int codeBytes(Quantization quantization, int dim) {
     int bits =
         switch (quantization.kind()) {
@@ -71,34 +72,40 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     return (bits + 31) / 32 * 4;
   }
 
-  /// Numbers that a vector to be coded must have room for; those beyond its dimension are 0.
+  /// Returns the length to which the input of [#encode] must be padded with zeros.
   public static int paddedDim(int dim) {
     return HadamardRotation.padded(dim);
   }
 
-  /// What was learned, to be stored.
+  /// Returns the trained parameters as float32 values, for persisting.
   public abstract MemorySegment parameters();
 
-  /// Whether estimates want a factor a row, see [#scale].
+  /// Returns whether estimates must be multiplied by a per-vector [#scale].
   public boolean isScaled() {
     return false;
   }
 
-  /// Writes the code of `vector`, which is scratch space from then on, to native memory that holds
-  /// zeros, and answers the squared length of what was coded.
+  /// Encodes one vector.
+  ///
+  /// @param vector [#paddedDim] values; overwritten
+  /// @param to the address of [#codeBytes] zeroed bytes
+  /// @return the squared norm of the decoded vector; for RaBitQ, of the original vector
   public abstract float encode(float[] vector, long to);
 
-  /// The factor that makes the estimate for a vector right on average; `vector` as [#encode] left
-  /// it.
+  /// Returns the factor that makes a vector's estimates unbiased. The arguments are the result of
+  /// [#encode] and the array as it left it.
   public float scale(float squaredLength, float[] vector) {
     return 1;
   }
 
-  /// Prepares estimates for a query of float32 numbers.
+  /// Prepares `out` for scoring against the float32 vector at address `query`.
   public abstract void prepareQuery(long query, QuantizedQuery out);
 
-  /// `out[i]` = estimated product of the query and code `ids[i]`, or `from + i` without ids, before
-  /// factors. `codes` has its rows at any stride; `out` has room for a multiple of 4.
+  /// Estimates the dot products of the query with `count` codes, without applying scale factors.
+  ///
+  /// @param ids the rows of `codes` to score, or null for consecutive rows starting at `from`
+  /// @param out receives the estimates; its length is at least `count` rounded up to a multiple of
+  ///   4
   public abstract void dotProducts(
       QuantizedQuery query,
       RowMatrix codes,
@@ -107,8 +114,8 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
       int count,
       float[] out);
 
-  /// Sums of table entries, one for each of the `bytes` of a code. Codes are copied to the heap
-  /// first, where the loop over them is compiled to little more than its loads.
+  /// Sums one table entry per code byte. The codes are first copied to the heap, where the loop
+  /// compiles to little more than its loads.
   static void lookUp(
       QuantizedQuery query,
       RowMatrix codes,

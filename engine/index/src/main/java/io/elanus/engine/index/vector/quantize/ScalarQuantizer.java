@@ -12,14 +12,15 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// One narrower number a dimension, scored by the kernels for columns of such numbers: half floats,
-/// or a byte `u` that stands for `low(i) + u × step(i)`.
+/// Quantizes each dimension to float16, bfloat16 or one byte, so that [NarrowKernels] can score the
+/// codes. For SQ8, level `u` in dimension `i` represents `low(i) + u × step(i)`.
 ///
-/// Trained numbers: the lows, then the steps; 0 and 1 for floats.
+/// The parameters are all lows followed by all steps; they are 0 and 1 for the floating-point
+/// kinds.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 final class ScalarQuantizer extends Quantizer {
-  /// A stored byte is the level less this.
+  /// Subtracted from a level to store it as a signed byte.
   private static final int BIAS = 128;
 
   private static final ValueLayout.OfShort SHORT =
@@ -72,7 +73,7 @@ final class ScalarQuantizer extends Quantizer {
     return squaredNorm;
   }
 
-  /// Writes one number and answers what it stands for.
+  /// Encodes dimension `i` and returns its decoded value.
   private float put(float value, int i, long to) {
     return switch (kind) {
       case FP16 -> {

@@ -1,7 +1,10 @@
-/// Short codes for vectors, the same for inverted lists and graphs. [Quantization] says which,
-/// [Quantizer] turns vectors into codes and scores codes against an aimed query ([QuantizedQuery]).
-/// Kinds: [ScalarQuantizer] (narrower numbers), [BitQuantizer] (few bits a dimension, one of them
-/// RaBitQ), [ProductQuantizer] (PQ and PRQ).
+/// Vector quantizers, shared by HNSW and IVF. [Quantization] specifies a method. A [Quantizer]
+/// encodes vectors and scores the codes against a [QuantizedQuery]. The implementations are
+/// [ScalarQuantizer] (SQ8, FP16, BF16), [BitQuantizer] (SQ4U, SQ6, RaBitQ) and [ProductQuantizer]
+/// (PQ, PRQ).
+///
+/// Invariants: training is deterministic for a given sample and seed. The layouts of codes and
+/// parameters are persistent.
 @NullMarked
 package io.elanus.engine.index.vector.quantize;
 

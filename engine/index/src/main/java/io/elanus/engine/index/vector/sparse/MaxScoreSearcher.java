@@ -8,27 +8,26 @@ import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the best rows for a sparse query without looking at most of them (Turtle and Flood's
-/// MaxScore, 1995, a window of rows at a time).
+/// Finds the top rows for a sparse query with block-max MaxScore, one window of rows at a time. See
+/// Turtle and Flood, "Query Evaluation: Strategies and Optimizations" (1995).
 ///
-/// In each window the terms are ordered by what their postings there can add at most. As long as
-/// the smallest of them together can't lift a row into the result, a row that has only those is no
-/// hit; so only the other terms' postings are added up, and the small ones are looked up for the
-/// few rows that are still in question. Scores are exact, and equal to those of a scan to the last
-/// bit.
+/// In each window, the terms are sorted by their maximum score. The longest prefix whose maxima sum
+/// to less than the threshold is *non-essential*: a row with only those terms cannot be a hit. The
+/// postings of the essential terms are accumulated, and the non-essential terms are looked up for
+/// the remaining candidates only. Scores are bit-identical to those of a scan.
 ///
-/// Confined to the caller: made for one search.
+/// Not thread-safe: each search uses its own instance.
 final class MaxScoreSearcher {
   private static final int WINDOW = SparseScratch.WINDOW;
 
-  /// Rows that are scored for each hit that is wanted, before the search begins.
+  /// The number of rows sampled per requested hit to estimate the initial threshold.
   private static final int SAMPLES_PER_HIT = 2;
 
-  /// What two float64 sums of the same numbers above 0 differ by at most, relative to them, as long
-  /// as there are fewer than 2^20 of them.
+  /// The maximum relative difference between two float64 sums of the same positive values, for
+  /// fewer than 2^20 values.
   private static final double SUM_ERROR = 0x1p-32;
 
-  /// What a sum in another order than that of a row's score, rounded to float32, may lack.
+  /// A safety factor for thresholds that covers summation order and rounding to float32.
   private static final double ROUNDING_SLACK = 1 + 1e-6;
 
   private final SparseRows rows;
@@ -40,15 +39,15 @@ final class MaxScoreSearcher {
   private final double[] candidateSums;
   private int candidateCount;
 
-  /// Those of the query that rows have, by rising bounds in the window.
+  /// The query terms that occur in the segment, by ascending maximum score in the current window.
   private final PostingsCursor[] terms;
 
   private int termCount;
 
-  /// What the worst hit scores at least.
+  /// A lower bound on the score of the k-th hit.
   private double initialThreshold;
 
-  /// For the query of the scratch.
+  /// Creates a searcher for the query that is loaded in `scratch`.
   MaxScoreSearcher(
       SparsePostings postings, SparseRows rows, SearchParams params, SparseScratch scratch) {
     this.rows = rows;
@@ -67,7 +66,7 @@ final class MaxScoreSearcher {
     }
   }
 
-  /// Offers the rows of `filter` (null: every row) that may be among the best.
+  /// Offers every competitive row that `filter` accepts. A null filter accepts all.
   void search(@Nullable RowSet filter, TopK out) {
     initialThreshold = estimateThreshold(filter, out);
     for (int base = 0; base < rows.count(); base += WINDOW) {
@@ -90,8 +89,8 @@ final class MaxScoreSearcher {
     }
   }
 
-  /// The score of a row whose shares add up to `sum`, though not by rising index. Both orders give
-  /// the same float32 unless the sum is close to the border of two.
+  /// Returns the score that a scan would compute, given a sum that was accumulated in another
+  /// order. The row is rescored only if the sum is close to a float32 rounding boundary.
   private float scoreOf(int row, double sum) {
     float score = (float) (sum * (1 - SUM_ERROR));
     return score == (float) (sum * (1 + SUM_ERROR))
@@ -99,9 +98,9 @@ final class MaxScoreSearcher {
         : rows.score(row, query, params.sparse());
   }
 
-  /// The worst score of as many rows as are wanted, taken from all over the postings of the term
-  /// that adds most: without it, everything would be added up until there are hits. 0 when that
-  /// term has too few rows.
+  /// Samples the postings of the highest-scoring term that has enough of them, and returns the k-th
+  /// best score, or 0 if there are too few. Without this estimate, nothing could be pruned until
+  /// `k` hits were collected.
   private double estimateThreshold(@Nullable RowSet filter, TopK out) {
     int sampleCount = SAMPLES_PER_HIT * out.k();
     PostingsCursor best = null;
@@ -128,15 +127,15 @@ final class MaxScoreSearcher {
     return worst;
   }
 
-  /// The score below which nothing enters.
+  /// Returns the minimum competitive score.
   private double threshold(TopK out) {
     double threshold =
         params.isRange() ? Math.max(initialThreshold, params.radius()) : initialThreshold;
     return out.isFull() ? Math.max(threshold, out.worstScore()) : threshold;
   }
 
-  /// Orders the terms by their bounds in the window, smallest first, and answers how many of them
-  /// together stay below `threshold`.
+  /// Advances the terms to the window at `base`, sorts them by maximum score, and returns the
+  /// number of non-essential terms.
   private int partitionTerms(int base, double threshold) {
     for (int t = 0; t < termCount; t++) {
       PostingsCursor term = terms[t];
@@ -159,7 +158,7 @@ final class MaxScoreSearcher {
     return termCount;
   }
 
-  /// The most that the first `count` terms add.
+  /// Returns the sum of the window maxima of the first `count` terms.
   private double boundOf(int count) {
     double sum = 0;
     for (int i = 0; i < count; i++) {
@@ -175,8 +174,8 @@ final class MaxScoreSearcher {
     }
   }
 
-  /// Moves the sums of the window's rows to the candidates, but for those below `minSum` and those
-  /// that don't pass the filter.
+  /// Turns the window's accumulators into candidates and clears them. Drops rows that are below
+  /// `minSum` or rejected by the filter.
   private void collect(int base, @Nullable RowSet filter, double minSum) {
     int kept = 0;
     for (int i = 0; i < candidateCount; i++) {
@@ -190,7 +189,7 @@ final class MaxScoreSearcher {
     candidateCount = kept;
   }
 
-  /// Adds a term's share to the candidates, and drops those that stay below `minSum`.
+  /// Adds a term's score to each candidate and drops those that remain below `minSum`.
   private void addToCandidates(PostingsCursor term, double minSum) {
     if (term.hasBitmap()) {
       pruneCandidates(term, minSum);
@@ -206,7 +205,7 @@ final class MaxScoreSearcher {
     candidateCount = kept;
   }
 
-  /// Drops the candidates that stay below `minSum` whatever the term adds.
+  /// Uses the term's bitmap to drop candidates that cannot reach `minSum`.
   private void pruneCandidates(PostingsCursor term, double minSum) {
     double bound = term.windowMaxScore;
     int kept = 0;

@@ -3,17 +3,17 @@ package io.elanus.engine.index.vector.sparse;
 import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 
-/// A term of a query in the postings of a segment, which is read window by window.
+/// A cursor over the postings of one query term, which advances one window of rows at a time.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class PostingsCursor {
-  /// How many rows have the term.
+  /// The term's document frequency in the segment.
   final int count;
 
-  /// The most that it adds to any row.
+  /// An upper bound on the term's score in any row.
   final double maxScore;
 
-  /// The most that it adds to a row of the window.
+  /// An upper bound on the term's score in the current window.
   double windowMaxScore;
 
   private final SparsePostings postings;
@@ -22,16 +22,15 @@ final class PostingsCursor {
   private final double weight;
   private final int end;
 
-  /// Addresses of the guide's parts; 0 when it doesn't have them.
+  /// The addresses of the block entries and of the bitmap; 0 if absent.
   private final long blocks;
 
   private final long bitmap;
   private final int shift;
 
-  /// The next posting.
   private int nextPosting;
 
-  /// `ordinal` is the term's in the postings of `rows` rows.
+  /// Creates a cursor for the term with this ordinal, in a segment of `rows` rows.
   PostingsCursor(
       SparsePostings postings, int ordinal, int rows, float weight, SparseParams scoring) {
     this.postings = postings;
@@ -56,14 +55,13 @@ final class PostingsCursor {
     return blocks + (long) SparsePostings.BLOCK_BYTES * (row >> shift);
   }
 
-  /// The row of sample `i` of `samples`, which are spread over the term's postings. No two are the
-  /// same unless there are more samples than postings.
+  /// Returns the row of the `i`-th of `samples` evenly spaced postings. The rows are distinct
+  /// unless there are more samples than postings.
   int sampledRow(int i, int samples) {
     return postings.rowAt(end - count + (int) ((long) count * i / samples));
   }
 
-  /// Moves to the window of the rows from `base` on, which lies behind the last one, and sets the
-  /// bound.
+  /// Advances to the rows `[base, base + window)` and updates `windowMaxScore`.
   void advanceToWindow(int base, int window) {
     int posting =
         blocks == 0 ? nextPosting : Math.max(nextPosting, NativeMemory.intAt(blockOf(base)));
@@ -90,8 +88,11 @@ final class PostingsCursor {
     return max;
   }
 
-  /// Adds the term's shares to the `sums` of a window's rows, and the rows whose sums were 0 to the
-  /// `touched` ones, of which there are `count`. Answers how many there are then.
+  /// Adds the term's scores to the window's accumulators.
+  ///
+  /// @param touched the window offsets with a non-zero sum, of which there are `count`; new ones
+  ///   are appended
+  /// @return the new number of touched offsets
   int addTo(double[] sums, int[] touched, int count, int base) {
     int posting = nextPosting;
     int touchedCount = count;
@@ -111,12 +112,12 @@ final class PostingsCursor {
     return touchedCount;
   }
 
-  /// True when it is known without a look at the postings whether a row has the term.
+  /// Returns whether [#bitAt] is available.
   boolean hasBitmap() {
     return bitmap != 0;
   }
 
-  /// 1 when a row has the term, else 0; only for dense ones.
+  /// Returns 1 if the row contains the term, otherwise 0.
   long bitAt(int row) {
     return word(row >> 6) >>> row & 1;
   }
@@ -125,7 +126,7 @@ final class PostingsCursor {
     return NativeMemory.longAt(bitmap + 8L * ordinal);
   }
 
-  /// What the term adds to a row of the window or of a later one.
+  /// Returns the term's score in a row of the current or a later window.
   double score(int row) {
     int posting = bitmap == 0 ? search(row) : rank(row);
     return posting < 0 ? 0 : weight * postings.impact(posting, scoring);

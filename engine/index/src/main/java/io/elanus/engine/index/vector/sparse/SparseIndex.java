@@ -8,22 +8,23 @@ import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import java.lang.ref.Reference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Sparse vectors by inner product or BM25, exact. With postings a search reads only what may be
-/// among the best ([MaxScoreSearcher]); without, or when few rows pass the filter, it scans.
+/// An exact index over sparse vectors for IP and BM25. It searches its postings with
+/// [MaxScoreSearcher], and scans the rows if it has no postings or the filter is very selective.
 ///
-/// Thread-safe: immutable but for a sum that is taken when it is first asked for.
+/// Thread-safe: immutable except for the lazily computed total length.
 public final class SparseIndex implements VectorIndex {
-  /// Postings that are read in the time in which one row is scored.
+  /// The cost of scoring one row, measured in postings read.
   private static final int POSTINGS_PER_ROW_SCAN = 32;
 
   final SparseRows rows;
   private final MetricType metric;
   final @Nullable SparsePostings postings;
 
-  /// -1 until somebody asks.
+  /// Computed lazily; -1 until then.
   private volatile long totalLength = -1;
 
   SparseIndex(SparseRows rows, MetricType metric, @Nullable SparsePostings postings) {
@@ -52,7 +53,7 @@ public final class SparseIndex implements VectorIndex {
     return metric;
   }
 
-  /// 0: sparse vectors have as many dimensions as they like.
+  /// Returns 0, because sparse vectors have no fixed dimension.
   @Override
   public int dim() {
     return 0;
@@ -73,7 +74,7 @@ public final class SparseIndex implements VectorIndex {
     return postings == null ? 0 : postings.sizeBytes();
   }
 
-  /// The sum of the lengths of all rows.
+  /// Returns the sum of all document lengths.
   long totalLength() {
     long total = totalLength;
     if (total < 0) {
@@ -90,7 +91,7 @@ public final class SparseIndex implements VectorIndex {
     return total;
   }
 
-  /// What a stored index consists of.
+  /// Returns the postings. Must not be called on a brute-force index.
   SparsePostings postings() {
     return Objects.requireNonNull(postings);
   }
@@ -98,9 +99,12 @@ public final class SparseIndex implements VectorIndex {
   @Override
   public void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
-    Invariant.check(filter == null || filter.rows() == rows.count(), "filter over another segment");
     Invariant.check(
-        params.sparse().isBm25() == (metric == MetricType.BM25), "parameters of another metric");
+        filter == null || filter.rows() == rows.count(),
+        "filter and index differ in their row count");
+    Invariant.check(
+        params.sparse().isBm25() == (metric == MetricType.BM25),
+        "search parameters do not match the index's metric");
     SparseScratch scratch = SparseScratch.POOL.acquire();
     out.reset(k, metric);
     scratch.query.set(queries, query, params.sparse().dropRatio());
@@ -112,7 +116,7 @@ public final class SparseIndex implements VectorIndex {
       }
     } finally {
       rows.keepAlive();
-      java.lang.ref.Reference.reachabilityFence(postings);
+      Reference.reachabilityFence(postings);
     }
     out.finish();
     SparseScratch.POOL.release(scratch);

@@ -4,28 +4,28 @@ import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// The entries of sparse rows, term by term, in native or mapped memory.
+/// The postings lists of a sparse column, in native or mapped memory.
 ///
-/// | part | content |
+/// | section | content |
 /// | --- | --- |
-/// | `terms` | the indices that occur, int32, rising as unsigned numbers |
-/// | `starts` | terms + 1 int32: term `i` has the postings `starts[i] .. starts[i + 1]` |
-/// | `rows` | a posting's row, int32, rising within a term |
-/// | `values` | a posting's value, float32 |
-/// | `guideStarts` | terms + 1 int32: where a term's guide begins, in units of 4 bytes |
-/// | `guides` | see below |
-/// | `lengths` | the length of each row, float32 |
+/// | `terms` | the distinct terms as int32, in ascending unsigned order |
+/// | `starts` | terms + 1 int32; term `i` has the postings `[starts[i], starts[i + 1])` |
+/// | `rows` | the row of each posting as int32, ascending within a term |
+/// | `values` | the value of each posting as float32 |
+/// | `skipStarts` | terms + 1 int32: the offset of each term's skip data, in units of 4 bytes |
+/// | `skipData` | see below |
+/// | `lengths` | the document length of each row as float32 |
 ///
-/// A guide tells without a search where a row's posting is, and what it can be worth at most:
+/// A term's skip data locates postings by row and bounds their impact. It consists of:
 ///
-/// 1. a bound of all postings of the term: the largest value and the smallest length of their rows,
-///    2 float32;
-/// 2. if there are more than [#BLOCK_POSTINGS], cells of [#blockShift] rows each: the number of the
-///    first posting of this cell or of a later one, int32, and the bound of the cell's own;
-/// 3. if one row in [#MAX_ROWS_PER_POSTING] or more has the term, a bit per row, in int64.
+/// - The bound of the whole list: the maximum value and the minimum document length, as two
+///   float32.
+/// - With more than [#BLOCK_POSTINGS] postings, an entry for each block of `2^blockShift` rows: the
+///   first posting at or after the block as int32, and the bound of the block.
+/// - If also at least one in [#MAX_ROWS_PER_POSTING] rows has the term, a bitmap of the rows in
+///   int64 words.
 ///
-/// Lengths are 0, and the last part is empty, unless the metric is BM25: nothing else asks for
-/// them.
+/// Unless the metric is BM25, `lengths` is empty and the lengths in the bounds are 0.
 ///
 /// Immutable.
 final class SparsePostings {
@@ -33,10 +33,10 @@ final class SparsePostings {
   static final int BOUND_BYTES = 8;
   static final int BLOCK_BYTES = 4 + BOUND_BYTES;
 
-  /// A cell has between this and half of it, where a term's rows are spread evenly.
+  /// An evenly distributed term has between half this many and this many postings per block.
   static final int BLOCK_POSTINGS = 64;
 
-  /// Bits take no more memory than the postings.
+  /// Ensures that a bitmap is no larger than the postings that it indexes.
   static final int MAX_ROWS_PER_POSTING = 64;
 
   final MemorySegment[] sections;
@@ -49,7 +49,7 @@ final class SparsePostings {
   private final long skipData;
   private final long lengths;
 
-  /// `sections` are those of the table, in its order.
+  /// Creates the postings from their sections, in the order of the table above.
   SparsePostings(MemorySegment[] sections) {
     this.sections = sections;
     termCount = (int) (sections[0].byteSize() / 4);
@@ -62,17 +62,17 @@ final class SparsePostings {
     lengths = sections[6].address();
   }
 
-  /// Cells in the guide of a term that has `postings` of `rows` rows.
+  /// Returns the number of blocks of a term that occurs in `postings` out of `rows` rows.
   static int blockCount(int postings, int rows) {
     return postings > BLOCK_POSTINGS ? ((rows - 1) >> blockShift(postings, rows)) + 1 : 0;
   }
 
-  /// The cells of such a term have 2^shift rows each, at least 64.
+  /// Returns the base-2 logarithm of a term's block size, which is at least 64 rows.
   static int blockShift(int postings, int rows) {
     return Long.SIZE - 1 - Long.numberOfLeadingZeros((long) BLOCK_POSTINGS * rows / postings);
   }
 
-  /// How many int64 of bits there are in the guide.
+  /// Returns the number of words in a term's bitmap, or 0 if it has none.
   static int bitmapWords(int postings, int rows) {
     boolean isDense = postings > BLOCK_POSTINGS && (long) postings * MAX_ROWS_PER_POSTING >= rows;
     return isDense ? (rows + Long.SIZE - 1) / Long.SIZE : 0;
@@ -82,12 +82,12 @@ final class SparsePostings {
     return (int) (sections[2].byteSize() / 4);
   }
 
-  /// Of all guides, in units of 4 bytes.
+  /// Returns the length of all skip data in units of 4 bytes.
   int skipDataLength() {
     return (int) (sections[5].byteSize() / 4);
   }
 
-  /// The number of a term, or -1.
+  /// Returns the ordinal of a term, or -1 if no row contains it.
   int ordinalOf(int term) {
     int low = 0;
     int high = termCount - 1;
@@ -118,12 +118,12 @@ final class SparsePostings {
     return NativeMemory.floatAt(values + 4L * posting);
   }
 
-  /// The length of a row; 0 unless the metric is BM25.
+  /// Returns the document length of a row; 0 unless the metric is BM25.
   float lengthOf(int row) {
     return sections[6].byteSize() == 0 ? 0 : NativeMemory.floatAt(lengths + 4L * row);
   }
 
-  /// What a posting is worth to a query of weight 1.
+  /// Returns the score of a posting for a query weight of 1.
   double impact(int posting, SparseParams params) {
     float value = valueAt(posting);
     return params.isBm25()
@@ -131,12 +131,12 @@ final class SparsePostings {
         : value;
   }
 
-  /// Address of a term's guide.
+  /// Returns the address of a term's skip data.
   long skipDataAddress(int ordinal) {
     return skipData + 4L * NativeMemory.intAt(skipStarts + 4L * ordinal);
   }
 
-  /// What no posting that the bound at an address is for exceeds.
+  /// Returns the maximum impact that the bound at `address` allows.
   static double bound(long address, SparseParams params) {
     return params.impact(NativeMemory.floatAt(address), NativeMemory.floatAt(address + 4));
   }

@@ -6,10 +6,10 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// Turns the rows of a sparse column into postings: counts each term, then writes each entry to its
-/// place.
+/// Inverts a sparse column in two passes: the first counts the postings of each term, and the
+/// second writes them to their final offsets.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class SparsePostingsBuilder {
   private final SparseRows rows;
   private final boolean hasLengths;
@@ -134,8 +134,8 @@ final class SparsePostingsBuilder {
     }
   }
 
-  /// Makes a bound hold for one more entry. Values are never negative and every row with an entry
-  /// has some length, so zeros mean that the bound is new.
+  /// Extends the bound at an address to cover another posting. Values are never negative, and a row
+  /// that can score has a positive length, so zero means that the bound is unset.
   private static void widenBound(long bound, float value, float length) {
     float min = NativeMemory.floatAt(bound + 4);
     NativeMemory.putFloat(bound, Math.max(NativeMemory.floatAt(bound), value));

@@ -7,16 +7,17 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// The terms of one sparse query, by rising index, and a table that finds them. Reusable.
+/// The terms of one sparse query in ascending order, with an open-addressing table from terms to
+/// weights. Instances are reusable.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class SparseQuery {
-  /// No vector has this index.
+  /// Marks an empty slot; 2^32 - 1 is not a valid sparse index.
   private static final int EMPTY = -1;
 
   private static final int GOLDEN_RATIO = 0x9E3779B9;
 
-  /// A term, its weight and up to four slots of the table.
+  /// The heap size of a term, its weight and up to four table slots.
   private static final long TERM_BYTES = 40;
 
   private static final ValueLayout.OfInt INT =
@@ -31,8 +32,8 @@ final class SparseQuery {
   private float[] values = new float[0];
   private int shift;
 
-  /// Takes row `row` of a SPARSE_FLOAT_VECTOR column without the smallest `dropRatio` of its
-  /// values; equal ones stay.
+  /// Loads one row of a SPARSE_FLOAT_VECTOR column and drops the fraction `dropRatio` of its
+  /// smallest weights. Weights equal to the threshold are kept.
   void set(Column queries, int row, float dropRatio) {
     MemorySegment data = queries.data();
     int from = queries.offsetAt(row);
@@ -85,7 +86,7 @@ final class SparseQuery {
     }
   }
 
-  /// The weight of a term, 0 when the query doesn't have it.
+  /// Returns the weight of a term, or 0 if it is not in the query.
   float weightOf(int term) {
     int slot = (term * GOLDEN_RATIO) >>> shift;
     while (keys[slot] != EMPTY) {

@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -11,14 +12,15 @@ import io.elanus.engine.index.vector.SparseParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.lang.ref.Reference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of a SPARSE_FLOAT_VECTOR column, read where they lie.
+/// A row-oriented view of a SPARSE_FLOAT_VECTOR column in native memory.
 ///
 /// Immutable.
 public final class SparseRows {
-  /// Index and value.
+  /// The size of an entry: a uint32 index and a float32 value.
   static final int ENTRY_BYTES = 8;
 
   final Column column;
@@ -31,9 +33,12 @@ public final class SparseRows {
     this.offsets = offsets;
   }
 
-  /// Copies what is on the heap to native memory. A null row has no entries, so it is no hit.
+  /// Wraps a column, copying it if it is on the heap. Null rows have no entries and never match.
   public static SparseRows of(Column column) {
-    Invariant.check(column.type() == DataType.SPARSE_FLOAT_VECTOR, "sparse %s", column.type());
+    Invariant.check(
+        column.type() == DataType.SPARSE_FLOAT_VECTOR,
+        "expected a sparse column, got %s",
+        column.type());
     MemorySegment offsets = Objects.requireNonNull(column.offsets());
     return new SparseRows(
         column, NativeMemory.toNative(column.data()), NativeMemory.toNative(offsets));
@@ -43,12 +48,12 @@ public final class SparseRows {
     return column.rows();
   }
 
-  /// Address of a row's first entry; that of the next row is where it ends.
+  /// Returns the address of a row's first entry. The row ends where the next one starts.
   long entriesAddress(int row) {
     return data.address() + NativeMemory.intAt(offsets.address() + 4L * row);
   }
 
-  /// The sum of a row's values: how many terms a text has.
+  /// Returns the sum of a row's values, which for term frequencies is the document length.
   float length(int row) {
     double sum = 0;
     long end = entriesAddress(row + 1);
@@ -58,7 +63,8 @@ public final class SparseRows {
     return (float) sum;
   }
 
-  /// The score of a row, summed in float64 by rising index: the same wherever the row is.
+  /// Returns the score of a row. Summing in float64 and in term order makes it independent of the
+  /// segment and the index.
   float score(int row, SparseQuery query, SparseParams scoring) {
     float length = scoring.isBm25() ? length(row) : 0;
     double sum = 0;
@@ -72,8 +78,10 @@ public final class SparseRows {
     return (float) sum;
   }
 
-  /// Scores the rows of `filter` (null: every row) one after another and offers those that have a
-  /// term of the query. `firstRow`, a multiple of 64, is the number of the first one.
+  /// Scores every accepted row and offers those that share a term with the query.
+  ///
+  /// @param firstRow the segment row number of this column's first row
+  /// @param filter the accepted rows of the segment, or null for all
   void scan(
       SparseQuery query, int firstRow, SearchParams params, @Nullable RowSet filter, TopK out) {
     SparseParams scoring = params.sparse();
@@ -86,19 +94,19 @@ public final class SparseRows {
     }
   }
 
-  /// Only rows with a term of the query are hits, so every score is above 0.
+  /// Offers a row if its score is in range and positive, that is, if it contains a query term.
   static void offer(int row, float score, SearchParams params, TopK out) {
-    if (score > 0 && params.inRange(score, io.elanus.base.schema.MetricType.IP)) {
+    if (score > 0 && params.inRange(score, MetricType.IP)) {
       out.offer(row, score);
     }
   }
 
-  /// Keeps the memory behind the addresses alive up to this call; call it in a `finally`.
-  @SuppressWarnings("ReachabilityFenceUsage") // The callers have the block.
+  /// Keeps the underlying memory reachable until this call. Call it in a `finally` block.
+  @SuppressWarnings("ReachabilityFenceUsage") // The finally block is in the caller.
   void keepAlive() {
-    java.lang.ref.Reference.reachabilityFence(data);
-    java.lang.ref.Reference.reachabilityFence(offsets);
-    java.lang.ref.Reference.reachabilityFence(column);
+    Reference.reachabilityFence(data);
+    Reference.reachabilityFence(offsets);
+    Reference.reachabilityFence(column);
   }
 
   /// Scans the rows for each query `q` in `[from, to)` and offers the hits to `outs[q]`.

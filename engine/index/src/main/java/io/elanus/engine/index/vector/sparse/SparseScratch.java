@@ -2,11 +2,11 @@ package io.elanus.engine.index.vector.sparse;
 
 import io.elanus.engine.index.vector.util.ScratchPool;
 
-/// What a sparse search needs beside its result. Between searches the sums are zero.
+/// The reusable buffers of a sparse search. `sums` is all zeros between searches.
 ///
-/// Confined to the caller, from a [ScratchPool].
+/// Not thread-safe: acquire an instance from [#POOL] for each search.
 final class SparseScratch {
-  /// Rows that are looked at together.
+  /// The number of consecutive rows that are scored together.
   static final int WINDOW = 1 << 13;
 
   static final ScratchPool<SparseScratch> POOL =
@@ -15,7 +15,7 @@ final class SparseScratch {
   final SparseQuery query = new SparseQuery();
   final double[] sums = new double[WINDOW];
 
-  /// One more than there can be: the place behind the last one is written to.
+  /// Has one spare entry, because the branchless append writes past the last candidate.
   final int[] candidates = new int[WINDOW + 1];
 
   final double[] candidateSums = new double[WINDOW];

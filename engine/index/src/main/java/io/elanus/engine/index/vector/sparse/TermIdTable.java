@@ -10,7 +10,7 @@ import io.elanus.base.memory.Workspace;
 final class TermIdTable {
   private final Workspace workspace;
 
-  /// The id plus one, or zero if free; at most half full.
+  /// Holds id + 1, or 0 for an empty slot. The load factor is at most 0.5.
   private IntArray slots;
 
   private IntArray terms;

@@ -15,21 +15,20 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// What BM25 has to know of the rows of a corpus, whatever segments they are in: how many there
-/// are, how long they are together, and how many of them have each of some terms. It then weighs
-/// queries: the rarer a term, the more it counts.
+/// Accumulates BM25 corpus statistics across segments: the number of documents, their total length,
+/// and the document frequencies of a fixed set of terms.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class TermStatistics {
   private final int[] terms;
   private final long[] rowsWithTerm;
   private long rows;
   private long length;
 
-  /// The terms' lowest bits: most terms of a row are told from them by one look.
+  /// A 64-bit filter on the low bits of the terms, which avoids most binary searches.
   private final long termMask;
 
-  /// The terms of all queries of a sparse column, as the constructor wants them.
+  /// Returns the distinct terms of a sparse column in ascending unsigned order.
   public static int[] termsOf(Column queries) {
     ByteBuffer entries = queries.data().asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
     return IntStream.range(0, entries.remaining() / SparseRows.ENTRY_BYTES)
@@ -40,7 +39,7 @@ public final class TermStatistics {
         .toArray();
   }
 
-  /// `terms` are sparse indices by rising unsigned value, each once.
+  /// Creates empty statistics for `terms`, which must be distinct and in ascending unsigned order.
   public TermStatistics(int[] terms) {
     this.terms = new int[terms.length];
     this.rowsWithTerm = new long[terms.length];
@@ -56,23 +55,23 @@ public final class TermStatistics {
     return rows;
   }
 
-  /// The sum of all values: how many terms the texts have, repeated ones included.
+  /// Returns the total number of term occurrences in all documents.
   public long length() {
     return length;
   }
 
-  /// In the order of the terms.
+  /// Returns the document frequency of each term, in term order.
   public long[] rowsWithTerm() {
     return rowsWithTerm.clone();
   }
 
-  /// How many terms a text has; 1 when there are none.
+  /// Returns the average document length, or 1 if the corpus has no terms.
   public double averageLength() {
     return length == 0 ? 1 : (double) length / rows;
   }
 
-  /// Queries of counted terms with each count multiplied by how rare its term is. They have no
-  /// other terms than these.
+  /// Returns a copy of `queries` with each term frequency multiplied by the term's IDF, `ln(1 + (N
+  /// - n + 0.5) / (n + 0.5))`. The queries must contain only terms of these statistics.
   public Column applyIdf(Column queries) {
     double[] idf = new double[terms.length];
     for (int i = 0; i < terms.length; i++) {
@@ -90,7 +89,7 @@ public final class TermStatistics {
     return out.build();
   }
 
-  /// Adds what was counted elsewhere, of the same terms.
+  /// Merges statistics that were collected elsewhere for the same terms.
   public void add(long moreRows, long moreLength, long[] moreRowsWithTerm) {
     rows += moreRows;
     length += moreLength;
@@ -99,8 +98,10 @@ public final class TermStatistics {
     }
   }
 
-  /// Adds the rows of `visible`, null for all, of a SPARSE_FLOAT_VECTOR column whose first row has
-  /// the number `firstRow` there.
+  /// Adds the visible rows of a SPARSE_FLOAT_VECTOR column.
+  ///
+  /// @param firstRow the segment row number of the column's first row
+  /// @param visible the visible rows of the segment, or null for all
   public void add(Column column, int firstRow, @Nullable RowSet visible) {
     add(SparseRows.of(column), firstRow, visible);
   }
@@ -119,10 +120,12 @@ public final class TermStatistics {
     }
   }
 
-  /// The same for the rows of an index by BM25: the postings know how many have a term, so only
-  /// rows that are not visible are read.
+  /// Adds the visible rows of a sparse index. The postings supply the document frequencies, from
+  /// which the invisible rows are subtracted.
+  ///
+  /// @param visible the visible rows, or null for all
   public void add(VectorIndex index, @Nullable RowSet visible) {
-    Invariant.check(index instanceof SparseIndex, "%s has no terms", index.type());
+    Invariant.check(index instanceof SparseIndex, "%s is not a sparse index", index.type());
     SparseIndex sparse = (SparseIndex) index;
     SparsePostings postings = sparse.postings;
     if (postings == null) {

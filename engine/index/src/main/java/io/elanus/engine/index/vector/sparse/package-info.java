@@ -1,3 +1,8 @@
+/// The inverted index for sparse vectors and BM25 full-text search. [SparseFamily] is the entry
+/// point. [SparseIndex] searches [SparsePostings] with [MaxScoreSearcher], and [TermStatistics]
+/// collects the corpus statistics of BM25.
+///
+/// Invariants: values are never negative, and pruning changes neither the hits nor their scores.
 @NullMarked
 package io.elanus.engine.index.vector.sparse;
 

@@ -28,6 +28,9 @@ public final class IndexParamParser {
     return count;
   }
 
+  /// Parses an integer build parameter.
+  ///
+  /// @throws DbException PARAMETER_INVALID if it is malformed or outside `[min, max]`
   public static int buildInt(
       Map<String, String> params, String key, int defaultValue, int min, int max) {
     String text = params.get(key);
@@ -41,7 +44,8 @@ public final class IndexParamParser {
     }
   }
 
-  /// The contract's server takes any value of these and goes by its own where it can't use one.
+  /// Parses a build parameter in `[1, max]`. Like Milvus for DISKANN, falls back to the default if
+  /// the value is invalid.
   public static int buildIntOrDefault(
       Map<String, String> params, String key, int defaultValue, int max) {
     try {
@@ -51,6 +55,7 @@ public final class IndexParamParser {
     }
   }
 
+  /// Parses an integer search parameter in `[min, max]`.
   public static int searchInt(
       Map<String, String> params, String key, int defaultValue, int min, int max)
       throws InvalidParamException {
@@ -69,6 +74,7 @@ public final class IndexParamParser {
     return inRange(key, parseLong(text, key), min, max);
   }
 
+  /// Parses a boolean search parameter that defaults to false.
   public static boolean searchFlag(Map<String, String> params, String key)
       throws InvalidParamException {
     String text = params.getOrDefault(key, "false").strip();
@@ -80,6 +86,7 @@ public final class IndexParamParser {
     return unquoted.equalsIgnoreCase("true");
   }
 
+  /// Parses a numeric search parameter; returns NaN if it is absent.
   public static float searchFloat(Map<String, String> params, String key)
       throws InvalidParamException {
     String json = params.get(key);
@@ -99,7 +106,7 @@ public final class IndexParamParser {
     throw notANumber(key, text);
   }
 
-  /// A number from 0 to below 1, 0 when there is none.
+  /// Parses a number in `[0, 1)` that defaults to 0.
   public static float ratio(Map<String, String> params, String key) throws InvalidParamException {
     float ratio = searchFloat(params, key);
     if (ratio < 0 || ratio >= 1) {
@@ -108,6 +115,7 @@ public final class IndexParamParser {
     return Float.isNaN(ratio) ? 0 : ratio;
   }
 
+  /// Parses a number in `[0, max]`.
   public static float nonNegativeFloat(
       Map<String, String> params, String key, float defaultValue, float max)
       throws InvalidParamException {
@@ -118,6 +126,7 @@ public final class IndexParamParser {
     return Float.isNaN(value) ? defaultValue : value;
   }
 
+  /// Returns the error for a value outside `range`, which is quoted verbatim.
   public static InvalidParamException outOfRange(
       Map<String, String> params, String key, String range) {
     String value = params.get(key);
@@ -125,6 +134,9 @@ public final class IndexParamParser {
         "Out of range in json: param '" + key + "' (" + value + ") should be in range " + range);
   }
 
+  /// Parses a boolean build parameter, ignoring case.
+  ///
+  /// @throws DbException PARAMETER_INVALID if it is neither `true` nor `false`
   public static boolean buildFlag(Map<String, String> params, String key, boolean defaultValue) {
     String text = params.get(key);
     if (text == null) {
@@ -156,8 +168,8 @@ public final class IndexParamParser {
     return text.length() > from;
   }
 
-  /// Reads a text the way the contract's engine does: leading digits count; what follows them makes
-  /// it the wrong type, no digits at all make it no integer.
+  /// Parses an integer. Milvus reports a string that starts with a digit (`16.0`) differently from
+  /// one that does not (`True`).
   private static long parseIntegerString(String key, String text) throws InvalidParamException {
     String value = text.strip();
     if (isInteger(value)) {

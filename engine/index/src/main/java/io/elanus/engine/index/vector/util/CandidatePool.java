@@ -2,15 +2,15 @@ package io.elanus.engine.index.vector.util;
 
 import io.elanus.base.work.WorkScope;
 
-/// The best keys of a walk, smallest (best) first, at most `limit` of them.
+/// The candidate list of a graph search: a bounded array of [ScoredId] keys, sorted best first.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class CandidatePool {
   public long[] keys = new long[128];
   public int size;
   private int limit;
 
-  /// Holds one key from now on, up to `newLimit` later.
+  /// Resets the pool to the single entry `key` and sets its capacity.
   public void start(long key, int newLimit) {
     limit = newLimit;
     if (keys.length <= newLimit) {
@@ -25,13 +25,13 @@ public final class CandidatePool {
     return size == limit;
   }
 
-  /// The worst key.
+  /// Returns the worst key.
   public long last() {
     return keys[size - 1];
   }
 
-  /// Puts `key` in its place and says where that is; the worst key falls out of a full pool. The
-  /// caller has made sure that `key` isn't worse than all of a full pool.
+  /// Inserts `key` and returns its index. A full pool evicts its worst key; the caller ensures that
+  /// `key` is better than that one.
   public int insert(long key) {
     int low = 0;
     int length = size;

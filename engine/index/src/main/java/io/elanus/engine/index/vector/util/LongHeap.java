@@ -3,9 +3,9 @@ package io.elanus.engine.index.vector.util;
 import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 
-/// A growing binary heap of longs, the smallest on top.
+/// A growable binary min-heap of `long` values.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class LongHeap {
   private long[] values = new long[64];
   private int size;
@@ -18,6 +18,7 @@ public final class LongHeap {
     return size == 0;
   }
 
+  /// Adds a value. Growth is charged to the current request.
   public void push(long value) {
     if (size == values.length) {
       WorkScope.reserve(sizeBytes());
@@ -35,6 +36,7 @@ public final class LongHeap {
     values[position] = value;
   }
 
+  /// Removes and returns the smallest value. The heap must not be empty.
   public long pop() {
     long top = values[0];
     long value = values[--size];

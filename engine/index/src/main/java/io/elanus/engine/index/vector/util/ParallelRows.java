@@ -9,11 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Hands out the rows `from .. to` in small ranges to a few threads and returns when all are done
-/// and no thread works on rows any more. An interrupt of one of the threads ends the run with
-/// [io.elanus.base.error.ErrorCode#CANCELED].
+/// A parallel loop over row numbers, in which the calling thread takes part. Interrupting any of
+/// its threads fails the loop with [ErrorCode#CANCELED].
 ///
-/// Thread-safe: ranges come from one counter.
+/// Thread-safe: threads claim batches of rows from an atomic counter.
 public final class ParallelRows {
   private static final int BATCH_ROWS = 32;
 
@@ -29,18 +28,19 @@ public final class ParallelRows {
     this.to = to;
   }
 
-  /// Work on one row, on one thread at a time.
+  /// Processes rows on a single thread.
   public interface Worker {
     void work(int row);
   }
 
-  /// Makes a worker for each thread.
+  /// Creates one worker per thread.
   public interface WorkerFactory {
     Worker create();
   }
 
-  /// Runs until every row was worked on; rethrows the first failure. A helper that starts after the
-  /// last range was taken does nothing, so an executor that never runs it holds nobody up.
+  /// Processes the rows `[from, to)` and returns once no worker is running. Rethrows the first
+  /// failure. A helper that starts late does nothing, so a saturated executor cannot block the
+  /// caller.
   public static void run(int from, int to, BuildContext context, WorkerFactory factory) {
     ParallelRows rows = new ParallelRows(from, to, context);
     int helpers = Math.min(context.parallelism() - 1, (to - from) / BATCH_ROWS);
@@ -48,7 +48,7 @@ public final class ParallelRows {
       try {
         context.executor().execute(() -> rows.help(factory));
       } catch (RejectedExecutionException e) {
-        // A full pool is no failure: the caller does the work itself.
+        // The calling thread does the work if the pool is full.
         break;
       }
     }
@@ -89,7 +89,7 @@ public final class ParallelRows {
     } catch (RuntimeException e) {
       fail(e);
     } catch (Error e) {
-      // Escaping would free the workspace under the helpers, or report the process as unhealthy.
+      // Rethrowing would free memory that helpers still use, or mark the process unhealthy.
       fail(new IllegalStateException("a build thread failed: " + e, e));
     }
   }
@@ -99,8 +99,8 @@ public final class ParallelRows {
     next.set(to);
   }
 
-  /// Waits for the helpers whatever happens: they read memory that the caller frees once this
-  /// returns. They are done within one range of rows after the first failure.
+  /// Waits uninterruptibly for the helpers, because they read memory that the caller is about to
+  /// free. After a failure, each one finishes at most its current batch.
   private void await() {
     running.awaitAdvance(running.arrive());
   }

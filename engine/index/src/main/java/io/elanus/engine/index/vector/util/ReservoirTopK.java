@@ -3,35 +3,37 @@ package io.elanus.engine.index.vector.util;
 import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 
-/// The `k` smallest of many keys that differ. Keys are gathered, and cut back to `k` when there are
-/// twice as many: that takes a few steps a key however large `k` is, where a heap takes more the
-/// larger it is. Reusable.
+/// Selects the `k` smallest of many distinct keys. Keys are appended to a reservoir, which
+/// quickselect shrinks to `k` whenever it reaches `2k`. Unlike a heap, this takes amortized
+/// constant time per key for any `k`. Instances are reusable.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ReservoirTopK {
   private long[] keys = new long[128];
   private int size;
   private int k;
 
-  /// A key above it is not among the `k` smallest.
+  /// Keys at or above this threshold cannot enter the result.
   private long worst;
 
-  /// Forgets everything and keeps up to `newK` keys from now on, but at least one.
+  /// Clears the reservoir and sets the number of keys to keep, which is at least 1.
   public void reset(int newK) {
     k = Math.max(1, newK);
     size = 0;
     worst = Long.MAX_VALUE;
   }
 
-  /// Whether there were as many keys as are kept.
+  /// Returns whether at least `k` keys have been offered.
   public boolean isFull() {
     return size >= k;
   }
 
+  /// Returns the current admission threshold, initially `Long.MAX_VALUE`.
   public long worst() {
     return worst;
   }
 
+  /// Adds `key` if it is below the threshold.
   public void offer(long key) {
     if (key >= worst) {
       return;
@@ -45,7 +47,7 @@ public final class ReservoirTopK {
     keys[size++] = key;
   }
 
-  /// Ends the offering: the smallest keys, in no order, are `key(0 .. size)`.
+  /// Completes the selection and returns the number of selected keys.
   public int finish() {
     if (size > k) {
       shrink();
@@ -53,12 +55,13 @@ public final class ReservoirTopK {
     return size;
   }
 
+  /// Returns a selected key after [#finish]. The keys are unordered.
   public long key(int index) {
     return keys[index];
   }
 
-  /// Moves the `k` smallest keys to the front, the largest of them last (Hoare's FIND, 1961), and
-  /// drops the others.
+  /// Keeps the `k` smallest keys, with the largest of them last (Hoare, "Algorithm 65: Find",
+  /// 1961).
   private void shrink() {
     int from = 0;
     int to = size - 1;

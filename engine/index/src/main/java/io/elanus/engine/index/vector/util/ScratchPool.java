@@ -18,11 +18,13 @@ public final class ScratchPool<T> {
   private final Supplier<T> factory;
   private final ToLongFunction<T> sizeBytes;
 
+  /// Creates an empty pool. `sizeBytes` measures the heap size of an object.
   public ScratchPool(Supplier<T> factory, ToLongFunction<T> sizeBytes) {
     this.sizeBytes = sizeBytes;
     this.factory = factory;
   }
 
+  /// Returns a pooled object, or a new one if the pool is empty. Never blocks.
   public T acquire() {
     for (int i = 0; i < SLOTS; i++) {
       if (slots.getPlain(i) != null) {
@@ -35,10 +37,11 @@ public final class ScratchPool<T> {
     return factory.get();
   }
 
+  /// Returns an object to the pool, or drops it if it is too large or the pool is full.
   public void release(T scratch) {
     long bytes = sizeBytes.applyAsLong(scratch);
     if (bytes > MAX_RETAINED_BYTES) {
-      WorkScope.release(bytes); // It was reserved as it grew.
+      WorkScope.release(bytes); // The memory was reserved as the buffers grew.
       return;
     }
     for (int i = 0; i < SLOTS; i++) {

@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests that reproducible scores equal a sequential float64 computation bit for bit.
 class ReproducibleScanTest {
   private static final int DIM = 37;
   private static final int ROWS = 200;

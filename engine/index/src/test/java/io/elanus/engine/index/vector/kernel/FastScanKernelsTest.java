@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.within;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/// Tests the SIMD and scalar implementations of [FastScanKernels].
 class FastScanKernelsTest {
   private final SplittableRandom random = new SplittableRandom(5);
 
@@ -57,7 +59,7 @@ class FastScanKernelsTest {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment group = arena.allocate(8L * 512, 16);
       byte[] table = new byte[16 * 512];
-      java.util.Arrays.fill(table, (byte) 63);
+      Arrays.fill(table, (byte) 63);
       for (FastScanKernels kernels :
           new FastScanKernels[] {new SimdFastScanKernels(), new ScalarFastScanKernels()}) {
         short[] out = new short[16];

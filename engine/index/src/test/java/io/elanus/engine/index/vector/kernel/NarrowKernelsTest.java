@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/// Compares the float16, bfloat16 and int8 kernels with float64 arithmetic.
 class NarrowKernelsTest {
   private static final List<DataType> TYPES =
       List.of(DataType.FLOAT16_VECTOR, DataType.BFLOAT16_VECTOR, DataType.INT8_VECTOR);
@@ -52,7 +53,7 @@ class NarrowKernelsTest {
     }
   }
 
-  /// Rows lie in the middle of NaNs (of 127s for INT8), so that a read outside a row shows.
+  /// The rows are surrounded by 0x7F bytes, so that an out-of-bounds read changes the result.
   @Test
   void distancesAgreeWithDoubleSumsForEveryDimensionAndCount() {
     SplittableRandom random = new SplittableRandom(5);

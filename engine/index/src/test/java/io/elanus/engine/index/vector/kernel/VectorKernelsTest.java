@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+/// Compares the float32 kernels with float64 arithmetic and tests how they are selected.
 class VectorKernelsTest {
   private static final int[] DIMS = {
     1, 2, 3, 4, 7, 8, 9, 15, 16, 17, 31, 32, 33, 100, 128, 129, 768
@@ -19,7 +20,7 @@ class VectorKernelsTest {
 
   private final SplittableRandom random = new SplittableRandom(11);
 
-  /// Rows in the middle of a page of NaN, so that a read outside a row shows.
+  /// Returns rows surrounded by NaN, so that an out-of-bounds read changes the result.
   private RowMatrix rows(Arena arena, int count, int dim, int strideFloats, int misalignBytes) {
     MemorySegment memory = arena.allocate(4L * count * strideFloats + 256);
     for (long i = 0; i + 4 <= memory.byteSize(); i += 4) {
@@ -137,7 +138,7 @@ class VectorKernelsTest {
     assertThat(output).isEqualTo("plain 25.0");
   }
 
-  /// Run in a process of its own.
+  /// The main class of the child process that runs without the Vector API.
   static final class PrintKernels {
     public static void main(String[] args) {
       try (Arena arena = Arena.ofConfined()) {

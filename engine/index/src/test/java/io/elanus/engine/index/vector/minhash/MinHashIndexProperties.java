@@ -35,12 +35,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Signatures against the definition, worked out number by number.
+/// Compares MinHash search with a naive element-by-element implementation.
 class MinHashIndexProperties {
   private static final int ROWS = 700;
   private static final int BYTES = 48;
 
-  /// Few values for each byte, so that bands of all sizes are sometimes equal.
+  /// Returns signatures with few distinct values per byte, so that bands of every size sometimes
+  /// match.
   private static Column signatures(long seed, int rows) {
     SplittableRandom random = new SplittableRandom(seed);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, 8 * BYTES, rows);

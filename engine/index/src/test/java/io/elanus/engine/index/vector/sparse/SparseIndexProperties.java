@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/// Sparse search against sums in float64, and the pruned search against the scan.
+/// Compares sparse search with float64 reference scores, and MaxScore with a scan.
 class SparseIndexProperties {
   private static final SparseParams BM25 = new SparseParams(0, true, 1.5f, 0.75f, 30);
 
@@ -120,7 +120,7 @@ class SparseIndexProperties {
     }
   }
 
-  /// Many windows, in which bounds rise and fall.
+  /// Uses enough rows for several windows with different score bounds.
   @Test
   void maxScoreMatchesExhaustiveScan() {
     for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
@@ -168,7 +168,7 @@ class SparseIndexProperties {
     assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2);
   }
 
-  /// A row is taken up once, however many terms it has with the value 0.
+  /// A row must become a candidate at most once, however many of its values are zero.
   @Test
   void ignoresZeroValues() {
     ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 20_000);
@@ -185,14 +185,14 @@ class SparseIndexProperties {
         .containsExactly(18_000, 16_000, 14_000, 12_000, 10_000, 8000, 6000, 4000, 2000);
   }
 
-  /// The rows that are scored first are all different ones, however their number divides.
+  /// The sampled rows must be distinct for any list length; otherwise the threshold is too high.
   @Test
   void thresholdSamplingLosesNoHits() {
     for (int k = 1; k <= 120; k++) {
       for (int count = 2 * k; count <= 2 * k + 3; count++) {
         ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, count);
         for (int row = 0; row < count; row++) {
-          float value = row % 2 == 0 ? 1000 + row : 1 + row; // Neighbours are no stand-ins.
+          float value = row % 2 == 0 ? 1000 + row : 1 + row; // Adjacent rows differ widely.
           rows.addBytes(SparseTestVectors.bytes(Map.of(1L, value)));
         }
         ColumnBuilder query = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 1);
@@ -205,7 +205,7 @@ class SparseIndexProperties {
     }
   }
 
-  /// Files of before postings had guides.
+  /// Simulates a file of kind 5, which predates skip data.
   @Test
   void rebuildsLegacyPostingsWithoutSkipData() throws IOException {
     Column rows = SparseTestVectors.random(11, 700, 300, 30, true);

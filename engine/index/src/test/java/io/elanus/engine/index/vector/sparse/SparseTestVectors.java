@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Seeded sparse vectors as texts make them: few terms are in most rows, most terms in few.
+/// Generates seeded sparse vectors with a skewed term distribution, as in natural language.
 public final class SparseTestVectors {
   private SparseTestVectors() {}
 
-  /// Rows of up to `entries` entries of `terms` terms; some rows are empty, some indices are beyond
-  /// the positive int32.
+  /// Returns rows of up to `entries` entries from a vocabulary of `terms`. Some rows are empty, and
+  /// some indices exceed `Integer.MAX_VALUE`.
   public static Column random(long seed, int rows, int terms, int entries, boolean integerValues) {
     SplittableRandom random = new SplittableRandom(seed);
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, rows);
@@ -31,7 +31,7 @@ public final class SparseTestVectors {
     return out.build();
   }
 
-  /// Entries by rising index.
+  /// Encodes a vector. The map must iterate in ascending index order.
   static byte[] bytes(Map<Long, Float> vector) {
     ByteBuffer bytes = ByteBuffer.allocate(8 * vector.size()).order(ByteOrder.LITTLE_ENDIAN);
     vector.forEach((term, value) -> bytes.putInt(term.intValue()).putFloat(value));

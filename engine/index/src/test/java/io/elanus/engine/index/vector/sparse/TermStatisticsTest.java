@@ -15,8 +15,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.junit.jupiter.api.Test;
 
+/// Tests that [TermStatistics] counts the same with and without postings.
 class TermStatisticsTest {
-  /// The second one is negative as a signed number.
+  /// The last two terms are negative as signed integers.
   private static final int[] TERMS = {7, 0xF0000000, 0xF0000001};
 
   private static Column rows() {

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.junit.jupiter.api.Test;
 
+/// Tests work distribution, failure propagation and cancellation in [ParallelRows].
 class ParallelRowsTest {
   @Test
   void processesEveryRowOnce() {
@@ -95,7 +96,7 @@ class ParallelRowsTest {
                     }));
   }
 
-  /// The caller frees the rows' memory once the call is over, interrupted or not.
+  /// The caller frees the rows' memory as soon as the call returns, even after an interrupt.
   @Test
   void interruptedCallerWaitsForHelpers() throws Exception {
     CountDownLatch helperStarted = new CountDownLatch(1);
@@ -132,7 +133,7 @@ class ParallelRowsTest {
             });
     caller.setName("caller");
     caller.start();
-    // From here on the caller takes no range and waits for nothing but the helper.
+    // After the interrupt, the caller claims no more rows and only waits for the helper.
     callerIsInterrupted.await();
     while (caller.getState() != Thread.State.WAITING && caller.isAlive()) {
       Thread.onSpinWait();

@@ -7,6 +7,7 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/// Compares [ReservoirTopK] with a full sort.
 class ReservoirTopKTest {
   private static void check(long[] offered, int k) {
     ReservoirTopK best = new ReservoirTopK();

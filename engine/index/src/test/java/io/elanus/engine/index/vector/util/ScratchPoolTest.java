@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.engine.index.vector.dense.SearchScratch;
 import org.junit.jupiter.api.Test;
 
+/// Tests which objects a [ScratchPool] retains.
 class ScratchPoolTest {
   @Test
   void retainsScratchUnlessASearchHasGrownIt() {
