@@ -8,10 +8,10 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// Reads what [ByteWriter] wrote. Running past the end is error 1009 (data integrity), never an
-/// index exception.
+/// Reads the little-endian encodings of [ByteWriter] from a byte array. Reading past the end throws
+/// a [DbException] with `DATA_INTEGRITY` rather than an index exception.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ByteReader {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -26,12 +26,14 @@ public final class ByteReader {
     this(bytes, 0, bytes.length);
   }
 
+  /// Creates a reader of `bytes[from, to)`. The array is not copied.
   public ByteReader(byte[] bytes, int from, int to) {
     this.bytes = bytes;
     this.position = from;
     this.end = to;
   }
 
+  /// Returns the offset of the next byte in [#array].
   public int position() {
     return position;
   }
@@ -48,15 +50,17 @@ public final class ByteReader {
     if (count < 0 || end - position < count) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY,
-          "record ends " + count + " bytes too early at offset " + position);
+          "truncated record: cannot read " + count + " bytes at offset " + position);
     }
   }
 
+  /// Reads an unsigned byte.
   public int u8() {
     requireRemaining(1);
     return bytes[position++] & 0xFF;
   }
 
+  /// Reads a signed 32-bit integer.
   public int i32() {
     requireRemaining(4);
     int value = (int) INT.get(bytes, position);
@@ -64,6 +68,7 @@ public final class ByteReader {
     return value;
   }
 
+  /// Reads a signed 64-bit integer.
   public long i64() {
     requireRemaining(8);
     long value = (long) LONG.get(bytes, position);
@@ -71,6 +76,7 @@ public final class ByteReader {
     return value;
   }
 
+  /// Reads an unsigned LEB128 integer.
   public long varint() {
     long value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
@@ -83,6 +89,7 @@ public final class ByteReader {
     throw DbException.described(ErrorCode.DATA_INTEGRITY, "varint longer than 10 bytes");
   }
 
+  /// Reads a varint length and returns a copy of that many bytes.
   public byte[] blob() {
     int length = length();
     byte[] value = Arrays.copyOfRange(bytes, position, position + length);
@@ -90,6 +97,7 @@ public final class ByteReader {
     return value;
   }
 
+  /// Reads a length-prefixed UTF-8 string.
   public String string() {
     int length = length();
     String value = new String(bytes, position, length, StandardCharsets.UTF_8);
@@ -103,7 +111,7 @@ public final class ByteReader {
     return (int) length;
   }
 
-  /// Skips `count` bytes and gives the position where they began.
+  /// Skips `count` bytes and returns the offset of the first one.
   public int skip(int count) {
     requireRemaining(count);
     int from = position;
@@ -111,6 +119,7 @@ public final class ByteReader {
     return from;
   }
 
+  /// Skips padding until the distance from the array offset `origin` is a multiple of `alignment`.
   public void align(int alignment, int origin) {
     int remainder = (position - origin) % alignment;
     if (remainder != 0) {

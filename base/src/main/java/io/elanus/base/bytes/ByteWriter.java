@@ -8,9 +8,10 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// A growing little-endian byte buffer, at most 2 GiB - 8.
+/// A growable little-endian output buffer of at most `Integer.MAX_VALUE - 8` bytes. The write
+/// methods return this writer for chaining.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ByteWriter {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -28,12 +29,13 @@ public final class ByteWriter {
     return size;
   }
 
-  /// The written bytes, copied.
+  /// Returns a copy of the bytes written so far.
   public byte[] toArray() {
     return Arrays.copyOf(bytes, size);
   }
 
-  /// The live buffer; only the first [#size] bytes count, and only until the next write.
+  /// Returns the backing array without copying. Its first [#size] bytes are valid until the next
+  /// write.
   public byte[] buffer() {
     return bytes;
   }
@@ -47,12 +49,14 @@ public final class ByteWriter {
     }
   }
 
+  /// Writes the low 8 bits of `value`.
   public ByteWriter u8(int value) {
     ensureCapacity(1);
     bytes[size++] = (byte) value;
     return this;
   }
 
+  /// Writes a signed 32-bit integer.
   public ByteWriter i32(int value) {
     ensureCapacity(4);
     INT.set(bytes, size, value);
@@ -60,6 +64,7 @@ public final class ByteWriter {
     return this;
   }
 
+  /// Writes a signed 64-bit integer.
   public ByteWriter i64(long value) {
     ensureCapacity(8);
     LONG.set(bytes, size, value);
@@ -67,7 +72,7 @@ public final class ByteWriter {
     return this;
   }
 
-  /// Unsigned LEB128, 1 to 10 bytes.
+  /// Writes an unsigned LEB128 integer, which takes 1 to 10 bytes.
   public ByteWriter varint(long value) {
     ensureCapacity(10);
     long rest = value;
@@ -79,17 +84,18 @@ public final class ByteWriter {
     return this;
   }
 
-  /// Length as varint, then the bytes.
+  /// Writes the length as a varint, followed by the bytes.
   public ByteWriter blob(byte[] value) {
     varint(value.length);
     return raw(value, 0, value.length);
   }
 
-  /// UTF-8, length first.
+  /// Writes a string as a [#blob] of UTF-8.
   public ByteWriter string(String value) {
     return blob(value.getBytes(StandardCharsets.UTF_8));
   }
 
+  /// Writes a range of an array without a length prefix.
   public ByteWriter raw(byte[] source, int offset, int length) {
     ensureCapacity(length);
     System.arraycopy(source, offset, bytes, size, length);
@@ -97,7 +103,7 @@ public final class ByteWriter {
     return this;
   }
 
-  /// Copies `length` bytes of a segment.
+  /// Writes a range of a memory segment without a length prefix.
   public ByteWriter raw(MemorySegment source, long offset, int length) {
     ensureCapacity(length);
     MemorySegment.copy(source, ValueLayout.JAVA_BYTE, offset, bytes, size, length);
@@ -105,7 +111,7 @@ public final class ByteWriter {
     return this;
   }
 
-  /// Zero bytes until the size is a multiple of `alignment`.
+  /// Writes zeros until the size is a multiple of `alignment`.
   public ByteWriter align(int alignment) {
     int rest = size % alignment;
     if (rest != 0) {

@@ -4,13 +4,13 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/// Tells contents apart.
+/// Computes SHA-256 digests with the JDK's provider.
 ///
 /// Thread-safe: stateless.
 public final class Sha256 {
   private Sha256() {}
 
-  /// 64 digits in lower case.
+  /// Returns the digest of `content` as 64 lower-case hexadecimal digits.
   public static String hex(byte[] content) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Polling costs one volatile read.
 public final class Cancellation {
-  /// Is never cancelled and retains no listeners.
+  /// A shared instance that is never cancelled and retains no listeners.
   public static final Cancellation NONE = new Cancellation();
 
   /// A registered listener.

@@ -1,5 +1,8 @@
-/// Cooperative cancellation. The owner of a request or task creates a [Cancellation]; loops poll it
-/// and waits register a listener with it.
+/// Cooperative cancellation.
+///
+/// The owner of a request or task creates a [Cancellation]. Long-running loops poll it, and code
+/// that waits registers a listener. Cancellation is irreversible, the first reason wins, and no
+/// thread is interrupted.
 @NullMarked
 package io.elanus.base.cancel;
 

@@ -10,18 +10,19 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// The bytes of one value of an ARRAY column, little-endian, by the field's element type:
+/// Reads and writes the values of an ARRAY column. The little-endian layout of a value depends on
+/// the field's element type:
 ///
 /// | element type | layout |
 /// | --- | --- |
-/// | BOOL, INT8 to INT64, FLOAT, DOUBLE | the elements one after another |
-/// | VARCHAR | int32 `n`, then `n` int32 ends, then the elements' UTF-8 bytes |
+/// | BOOL, INT8 to INT64, FLOAT, DOUBLE | the packed elements |
+/// | VARCHAR | int32 count `n`, `n` int32 end offsets, the UTF-8 data |
 ///
-/// Text element `i` lies between the ends `i - 1` (0 for the first) and `i`, counted from the first
-/// byte of text. An empty array of fixed-width elements has no bytes. Readers take the array's
-/// bytes as `bytes[from .. to)`.
+/// End offsets are relative to the start of the UTF-8 data; the first string starts at 0. An empty
+/// array of fixed-width elements has no bytes. The accessors expect the encoded array at
+/// `bytes[from, to)`.
 ///
-/// Thread-safe: stateless, but for [Writer].
+/// Thread-safe: stateless.
 public final class ArrayRows {
   private static final VarHandle SHORT =
       MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
@@ -36,7 +37,7 @@ public final class ArrayRows {
     return element == DataType.VARCHAR || element == DataType.STRING;
   }
 
-  /// Number of elements.
+  /// Returns the number of elements.
   public static int length(DataType element, byte[] bytes, int from, int to) {
     if (isString(element)) {
       return from == to ? 0 : (int) INT.get(bytes, from);
@@ -44,7 +45,7 @@ public final class ArrayRows {
     return (to - from) / element.widthBytes(0);
   }
 
-  /// Element `index` of an integer or BOOL array, widened; BOOL is 0 or 1.
+  /// Returns an element of an integer or BOOL array, widened to `long`. A BOOL is 0 or 1.
   public static long integerAt(DataType element, byte[] bytes, int from, int index) {
     return switch (element.widthBytes(0)) {
       case 1 -> bytes[from + index];
@@ -54,28 +55,29 @@ public final class ArrayRows {
     };
   }
 
-  /// Element `index` of a FLOAT or DOUBLE array.
+  /// Returns an element of a FLOAT or DOUBLE array.
   public static double realAt(DataType element, byte[] bytes, int from, int index) {
     return element == DataType.FLOAT
         ? Float.intBitsToFloat((int) INT.get(bytes, from + 4 * index))
         : Double.longBitsToDouble((long) LONG.get(bytes, from + 8 * index));
   }
 
-  /// Where in `bytes` the text of element `index` of a VARCHAR array starts; it ends where
-  /// `textStart(bytes, from, index + 1)` says.
+  /// Returns the offset in `bytes` of an element of a VARCHAR array. The element ends at the offset
+  /// of `index + 1`, which may equal the element count.
   public static int stringOffset(byte[] bytes, int from, int index) {
     int count = (int) INT.get(bytes, from);
     int end = index == 0 ? 0 : (int) INT.get(bytes, from + 4 * index);
     return from + 4 + 4 * count + end;
   }
 
+  /// Decodes an element of a VARCHAR array.
   public static String stringAt(byte[] bytes, int from, int index) {
     int start = stringOffset(bytes, from, index);
     return new String(
         bytes, start, stringOffset(bytes, from, index + 1) - start, StandardCharsets.UTF_8);
   }
 
-  /// The bytes of each element of an array: equal where the elements are.
+  /// Returns a view of each element's bytes, which can be compared without decoding.
   public static List<ByteBuffer> elements(DataType element, byte[] array) {
     int length = length(element, array, 0, array.length);
     List<ByteBuffer> elements = new ArrayList<>(length);
@@ -86,14 +88,14 @@ public final class ArrayRows {
     return elements;
   }
 
-  /// Where element `index` of an array starts; it ends where the next one would.
+  /// Returns the offset of an element; `index` may equal the element count.
   private static int elementOffset(DataType element, byte[] array, int index) {
     return isString(element) ? stringOffset(array, 0, index) : index * element.widthBytes(0);
   }
 
-  /// Builds the bytes of one array at a time.
+  /// Encodes one array at a time and can be reused after [#finish].
   ///
-  /// Confined to the caller.
+  /// Not thread-safe.
   public static final class Writer {
     private final DataType element;
     private byte[] data = new byte[64];
@@ -119,7 +121,7 @@ public final class ArrayRows {
       data[offset] = (byte) (value ? 1 : 0);
     }
 
-    /// The value must fit the element type.
+    /// Appends an integer, which must fit the element type.
     public void addInteger(long value) {
       int offset = allocate(element.widthBytes(0));
       switch (element.widthBytes(0)) {
@@ -130,7 +132,7 @@ public final class ArrayRows {
       }
     }
 
-    /// For FLOAT, rounded to it, and DOUBLE.
+    /// Appends a floating-point element, rounding it if the element type is FLOAT.
     public void addReal(double value) {
       int offset = allocate(element.widthBytes(0));
       if (element == DataType.FLOAT) {
@@ -145,7 +147,7 @@ public final class ArrayRows {
       add(utf8, 0, utf8.length);
     }
 
-    /// Adds one of the [#elements] of an array of the same type.
+    /// Appends an element that [ArrayRows#elements] returned for an array of the same type.
     public void add(ByteBuffer value) {
       add(value.array(), value.arrayOffset() + value.position(), value.remaining());
     }
@@ -161,7 +163,7 @@ public final class ArrayRows {
       }
     }
 
-    /// The bytes of the elements added since the last call.
+    /// Returns the encoded array and resets the writer.
     public byte[] finish() {
       byte[] result;
       if (isString(element)) {

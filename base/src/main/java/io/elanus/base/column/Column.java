@@ -5,24 +5,30 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// `rows` values of one type, readable in place from the heap, from native or from mapped memory.
+/// A sequence of values of one type that is read in place from heap, native or mapped memory.
 ///
-/// Layout, all little-endian:
+/// The layout is little-endian and similar to Apache Arrow's:
 ///
-/// | part | content |
+/// | buffer | content |
 /// | --- | --- |
-/// | `data`, fixed width | `rows × type.widthBytes(dim)`; a null scalar holds zeros, a null vector takes no room ([VectorOrdinals]) |
-/// | `data`, variable width | the values' bytes one after another (UTF-8 for VARCHAR, JSON text for JSON) |
-/// | `offsets`, variable width only | `rows + 1` int32: value `i` is `data[offsets[i] .. offsets[i+1])` |
-/// | `validity` | one bit a row, bit `i & 7` of byte `i >> 3`, 1 = present; absent when no row is null |
+/// | `data`, fixed width | `type.widthBytes(dim)` bytes per value |
+/// | `data`, variable width | the concatenated values; UTF-8 for VARCHAR and JSON |
+/// | `offsets`, variable width only | `rows + 1` int32; value `i` is `data[offsets[i], offsets[i + 1])` |
+/// | `validity`, optional | bit `i & 7` of byte `i >> 3` is set if row `i` is not null |
 ///
-/// Vector rows are `dim` float32, float16, bfloat16 or int8, or `dim` bits, the lowest first; a
-/// SPARSE_FLOAT_VECTOR value is pairs of uint32 index and float32 value, by rising index, an
-/// ARRAY_OF_VECTOR value vectors one after another, of the type that the field's elements have.
-/// Immutable once built: whoever made the segments may not write them any more. The owner of the
-/// segments' arena must outlive the column.
+/// A null scalar of fixed width is stored as zeros. A null vector takes no space, so vectors are
+/// addressed by ordinal (see [VectorOrdinals]). A dense vector is `dim` float32, float16, bfloat16
+/// or int8 components, or `dim` bits, least significant first. A SPARSE_FLOAT_VECTOR value is pairs
+/// of a uint32 index and a float32 value in ascending index order. An ARRAY_OF_VECTOR value is the
+/// concatenation of vectors of the field's element type.
+///
+/// For speed, accessors such as [#longAt] check neither the type nor [#isNull].
+///
+/// Immutable, provided that the creator no longer writes to the buffers. Their arena must outlive
+/// the column.
 public final class Column {
   private static final ValueLayout.OfShort SHORT =
       ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -60,7 +66,10 @@ public final class Column {
     this.ordinals = ordinals;
   }
 
-  /// A fixed-width column; `dim` is 0 for scalars.
+  /// Wraps the buffers of a fixed-width column.
+  ///
+  /// @param dim the vector dimension, or 0 for scalars
+  /// @param validity null if no row is null
   public static Column fixed(
       DataType type, int dim, int rows, MemorySegment data, @Nullable MemorySegment validity) {
     VectorOrdinals ordinals =
@@ -68,7 +77,7 @@ public final class Column {
     return new Column(type, dim, rows, data, null, validity, ordinals);
   }
 
-  /// Vectors of fixed width with gaps whose places are known.
+  /// Wraps the buffers of a nullable dense vector column whose ordinals are already computed.
   public static Column nullableVectors(
       DataType type,
       int dim,
@@ -79,7 +88,10 @@ public final class Column {
     return new Column(type, dim, rows, data, null, validity, ordinals);
   }
 
-  /// A variable-width column; `dim` counts for lists of vectors, it is 0 for others.
+  /// Wraps the buffers of a variable-width column.
+  ///
+  /// @param dim the vector dimension of an ARRAY_OF_VECTOR column, otherwise 0
+  /// @param validity null if no row is null
   public static Column variable(
       DataType type,
       int dim,
@@ -94,7 +106,7 @@ public final class Column {
     return type;
   }
 
-  /// Dimension of a column of dense vectors or lists of them, 0 otherwise.
+  /// Returns the dimension of dense vectors and embedding lists, or 0 for other types.
   public int dim() {
     return dim;
   }
@@ -115,6 +127,7 @@ public final class Column {
     return validity;
   }
 
+  /// Returns whether the column has a validity bitmap. If not, no row is null.
   public boolean hasNulls() {
     return validity != null;
   }
@@ -124,18 +137,18 @@ public final class Column {
         && (validity.get(ValueLayout.JAVA_BYTE, row >> 3) & (1 << (row & 7))) == 0;
   }
 
-  /// Where the vectors of fixed width lie when some rows have none; null when value `i` is at `i`.
+  /// Returns the mapping between rows and vector ordinals, or null if it is the identity.
   public @Nullable VectorOrdinals ordinals() {
     return ordinals;
   }
 
-  /// How many fixed-width values [#data] holds before that of `row`, which may be [#rows].
+  /// Returns the number of fixed-width values in [#data] before `row`, which may equal [#rows].
   public int ordinalAt(int row) {
     return ordinals == null ? row : ordinals.ordinalOf(row);
   }
 
-  /// The vectors alone, without rows that have none. A sparse column stays as it is: there a row
-  /// without a vector is one without entries.
+  /// Returns a view of the non-null vectors, indexed by ordinal. A sparse column is returned
+  /// unchanged, because its null rows read as empty vectors.
   public Column vectors() {
     if (ordinals == null) {
       return this;
@@ -145,13 +158,14 @@ public final class Column {
     return new Column(type, dim, count, values, null, null, null);
   }
 
-  /// The vectors of all rows of a column of lists, each a row of its own; they are of type
-  /// `element`.
+  /// Returns a flattened view of an ARRAY_OF_VECTOR column, with one row per vector.
+  ///
+  /// @param element the field's element type
   public Column elements(DataType element) {
     return elements(element, 0, rows);
   }
 
-  /// Those of the rows `from .. to`.
+  /// Like [#elements(DataType)], but only for rows `[from, to)`.
   public Column elements(DataType element, int from, int to) {
     int start = offsetAt(from);
     int bytes = offsetAt(to) - start;
@@ -175,7 +189,7 @@ public final class Column {
     };
   }
 
-  /// A row of an INT64 column, without the switch.
+  /// Returns a 64-bit value without the type dispatch of [#integerAt].
   public long longAt(int row) {
     return data.get(LONG, 8L * row);
   }
@@ -188,9 +202,9 @@ public final class Column {
     return data.get(DOUBLE, 8L * row);
   }
 
-  /// First byte of a variable-width value within [#data].
+  /// Returns the offset of a variable-width value in [#data]; `row` may equal [#rows].
   public int offsetAt(int row) {
-    return java.util.Objects.requireNonNull(offsets).get(INT, 4L * row);
+    return Objects.requireNonNull(offsets).get(INT, 4L * row);
   }
 
   public int lengthBytesAt(int row) {
@@ -205,7 +219,7 @@ public final class Column {
     return ordinals != null && isNull(row) ? 0 : type.widthBytes(dim);
   }
 
-  /// A copy of a variable-width value.
+  /// Returns a copy of a variable-width value.
   public byte[] bytesAt(int row) {
     int from = offsetAt(row);
     byte[] value = new byte[offsetAt(row + 1) - from];
@@ -217,13 +231,13 @@ public final class Column {
     return new String(bytesAt(row), StandardCharsets.UTF_8);
   }
 
-  /// The bytes of a fixed-width row, a view.
+  /// Returns a view of a fixed-width value.
   public MemorySegment sliceAt(int row) {
     int width = type.widthBytes(dim);
     return data.asSlice((long) ordinalAt(row) * width, width);
   }
 
-  /// A copy of a row of a vector column, as float32: exact for FLOAT16, BFLOAT16 and INT8 numbers.
+  /// Returns a copy of a dense, non-binary vector as float32. The conversion is exact.
   public float[] floatVectorAt(int row) {
     float[] vector = new float[dim];
     long first = (long) ordinalAt(row) * dim;
@@ -244,12 +258,12 @@ public final class Column {
           vector[i] = data.get(ValueLayout.JAVA_BYTE, first + i);
         }
       }
-      default -> throw new IllegalStateException(type + " holds no dense numbers");
+      default -> throw new IllegalStateException(type + " is not a dense numeric vector type");
     }
     return vector;
   }
 
-  /// Bytes held, for memory accounting.
+  /// Returns the total size of the buffers, for memory accounting.
   public long sizeBytes() {
     return data.byteSize()
         + (offsets == null ? 0 : offsets.byteSize())

@@ -6,9 +6,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// `rows` rows as one column a field, ordered by field id.
+/// A batch of rows in columnar form.
 ///
 /// Immutable.
+///
+/// @param rows the row count of every column
+/// @param columns one column per field, iterated in field id order
 public record ColumnBatch(int rows, Map<FieldId, Column> columns) {
   public ColumnBatch {
     columns = Collections.unmodifiableMap(new TreeMap<>(columns));
@@ -22,11 +25,12 @@ public record ColumnBatch(int rows, Map<FieldId, Column> columns) {
 
   public static final ColumnBatch EMPTY = new ColumnBatch(0, Map.of());
 
+  /// Returns the column of a field, or null if the batch does not contain it.
   public @Nullable Column column(FieldId id) {
     return columns.get(id);
   }
 
-  /// The rows of `rowIndexes`, in that order, copied to the heap.
+  /// Copies the rows at `rowIndexes`, in that order, to a new batch on the heap.
   public ColumnBatch take(int[] rowIndexes) {
     Map<FieldId, Column> taken = new TreeMap<>();
     columns.forEach((id, column) -> {
@@ -44,6 +48,7 @@ public record ColumnBatch(int rows, Map<FieldId, Column> columns) {
     return new ColumnBatch(rowIndexes.length, taken);
   }
 
+  /// Returns the total size of the columns' buffers.
   public long sizeBytes() {
     long total = 0;
     for (Column column : columns.values()) {

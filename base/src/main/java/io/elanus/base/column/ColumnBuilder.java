@@ -11,10 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current
-/// [io.elanus.base.work.WorkScope].
+/// Builds a heap-backed [Column] row by row. Each `add` method appends one row and must match the
+/// column's type. The buffers are reserved in the current [WorkScope].
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ColumnBuilder {
   private static final VarHandle SHORT =
       MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
@@ -37,13 +37,16 @@ public final class ColumnBuilder {
   private boolean anyNull;
   private int rows;
 
-  /// `dim` is 0 for scalars; `expectedRows` only sizes the first buffers.
+  /// Creates an empty builder.
+  ///
+  /// @param dim the vector dimension, or 0 for scalars
+  /// @param expectedRows a sizing hint, not a limit
   public ColumnBuilder(DataType type, int dim, int expectedRows) {
     this(type, dim, expectedRows, initialCapacity(type, expectedBytes(type, dim, expectedRows)));
     this.expectedBytes = expectedBytes(type, dim, expectedRows);
   }
 
-  /// Creates a builder that takes `dataBytes` of values without reallocating.
+  /// Creates a builder with capacity for `dataBytes` of values.
   public ColumnBuilder(DataType type, int dim, int expectedRows, long dataBytes) {
     this.type = type;
     this.dim = dim;
@@ -69,7 +72,7 @@ public final class ColumnBuilder {
     return bytes;
   }
 
-  /// Bytes of the rows added so far, but for the marks of null ones.
+  /// Returns the size of the rows added so far, excluding the validity bitmap.
   public long sizeBytes() {
     return size + (width == 0 ? 4L * (rows + 1) : 0);
   }
@@ -156,7 +159,7 @@ public final class ColumnBuilder {
     addBytes(value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// A variable-width value, or the raw bytes of a fixed-width one.
+  /// Appends a variable-width value, or the encoded bytes of a fixed-width value.
   public void addBytes(byte[] value) {
     ensureCapacity(value.length);
     System.arraycopy(value, 0, data, size, value.length);
@@ -164,8 +167,8 @@ public final class ColumnBuilder {
     endRow(true);
   }
 
-  /// `dim` numbers from `from` on. FLOAT16 and BFLOAT16 numbers are rounded to the nearest one,
-  /// ties to even; values too large become infinite.
+  /// Appends the vector `values[from, from + dim)`. Half-precision types round to nearest, ties to
+  /// even, and overflow to infinity.
   public void addFloatVector(float[] values, int from) {
     ensureCapacity(width);
     switch (type) {
@@ -184,13 +187,13 @@ public final class ColumnBuilder {
           SHORT.set(data, size + 2 * i, toBfloat16(values[from + i]));
         }
       }
-      default -> throw new IllegalStateException(type + " holds no floating numbers");
+      default -> throw new IllegalStateException(type + " is not a floating-point vector type");
     }
     size += width;
     endRow(true);
   }
 
-  /// A list of float32 numbers as the next value of a variable-width column.
+  /// Appends float32 values as one row of a variable-width column.
   public void addFloats(List<Float> values) {
     ensureCapacity(Math.multiplyExact(4, values.size()));
     for (float value : values) {
@@ -208,7 +211,7 @@ public final class ColumnBuilder {
     return (short) ((bits + 0x7FFF + (bits >>> 16 & 1)) >>> 16);
   }
 
-  /// Copies row `row` of `source`, a column of the same type and dimension; null stays null.
+  /// Appends a row, possibly null, of a column with the same type and dimension.
   public void addFrom(Column source, int row) {
     if (source.isNull(row)) {
       addNull();
@@ -229,7 +232,7 @@ public final class ColumnBuilder {
     endRow(true);
   }
 
-  /// The column of all rows added so far. The builder must not be used afterwards.
+  /// Returns the column without copying its values. The builder must not be used afterwards.
   public Column build() {
     MemorySegment valid =
         anyNull

@@ -11,12 +11,21 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Bytes of [ColumnBatch] and [PrimaryKeys], used by WAL records and internal calls.
+/// The binary encoding of [ColumnBatch] and [PrimaryKeys] in WAL records and internal calls.
 ///
-/// Batch: `rows` varint, column count varint, then per column: field id varint, type number u8, dim
-/// varint, flags u8 (1 = has offsets, 2 = has validity), data length varint, padding to 8, data,
-/// then for offsets and validity the bytes (their length follows from `rows`). Decoded columns are
-/// views of the array that was read; it must not be changed afterwards.
+/// A batch starts with the row count and the column count as varints. Each column follows as:
+///
+/// | part | encoding |
+/// | --- | --- |
+/// | field id | varint |
+/// | type number | u8 |
+/// | dimension | varint |
+/// | flags | u8: 1 = has offsets, 2 = has validity |
+/// | data length | varint, then padding to a multiple of 8 |
+/// | data, offsets, validity | the buffers of [Column]; the row count implies the last two lengths |
+///
+/// Decoded columns are views of the input array, which must not be modified afterwards. Truncated
+/// or inconsistent input fails with `DATA_INTEGRITY`.
 ///
 /// Thread-safe: stateless.
 public final class ColumnCodec {
@@ -27,21 +36,23 @@ public final class ColumnCodec {
 
   private ColumnCodec() {}
 
+  /// Writes a batch. Alignment is relative to the start of `out`.
   public static void write(ColumnBatch batch, ByteWriter out) {
     out.varint(batch.rows()).varint(batch.columns().size());
     batch.columns().forEach((id, column) -> write(id, column, out));
   }
 
-  /// A column alone: a batch of one.
+  /// Writes a single column as a batch with field id 0.
   public static void write(Column column, ByteWriter out) {
     write(new ColumnBatch(column.rows(), Map.of(SINGLE_COLUMN_ID, column)), out);
   }
 
-  /// Reads what [#write(Column, ByteWriter)] wrote to the start of an array.
+  /// Reads a column that [#write(Column, ByteWriter)] wrote at the start of an array.
   public static Column readColumn(ByteReader in) {
     Column column = readBatch(in, 0).column(SINGLE_COLUMN_ID);
     if (column == null) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, "a batch instead of one column");
+      throw DbException.described(
+          ErrorCode.DATA_INTEGRITY, "expected a single column, found a batch");
     }
     return column;
   }
@@ -64,8 +75,10 @@ public final class ColumnCodec {
     }
   }
 
-  /// Reads a batch whose first byte stands at `in.position()`. Alignment counts from the start of
-  /// the writer's buffer, given by `origin`.
+  /// Reads a batch at the reader's position.
+  ///
+  /// @param origin the array offset of the first byte of the enclosing record, to which alignment
+  ///   is relative
   public static ColumnBatch readBatch(ByteReader in, int origin) {
     int rows = Math.toIntExact(in.varint());
     int count = Math.toIntExact(in.varint());
@@ -117,6 +130,7 @@ public final class ColumnCodec {
     return column;
   }
 
+  /// Writes a u8 tag (0 = INT64, 1 = VARCHAR), a varint count and the keys as i64 or strings.
   public static void write(PrimaryKeys keys, ByteWriter out) {
     switch (keys) {
       case PrimaryKeys.Longs longs -> {
@@ -134,6 +148,7 @@ public final class ColumnCodec {
     }
   }
 
+  /// Reads keys written by [#write(PrimaryKeys, ByteWriter)].
   public static PrimaryKeys readKeys(ByteReader in) {
     boolean isString = in.u8() == 1;
     int size = Math.toIntExact(in.varint());

@@ -6,7 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
 
-/// Slices and concatenates columns without going through single values.
+/// Slices and concatenates columns in bulk, without decoding values.
 ///
 /// Thread-safe: stateless.
 public final class Columns {

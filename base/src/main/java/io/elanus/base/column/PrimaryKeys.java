@@ -2,10 +2,11 @@ package io.elanus.base.column;
 
 import java.util.Arrays;
 
-/// A list of primary keys: all INT64 or all VARCHAR.
+/// A list of primary keys that are either all INT64 or all VARCHAR.
 ///
-/// Arrays are owned by the record once passed in; nobody may write them afterwards.
+/// Immutable, provided that the arrays, which are not copied, are no longer modified.
 public sealed interface PrimaryKeys {
+  /// Returns the number of keys.
   int size();
 
   /// Returns an upper estimate of the size on the heap.
@@ -19,13 +20,14 @@ public sealed interface PrimaryKeys {
     return bytes;
   }
 
-  /// The key at `index` as a boxed `Long` or a `String`, for edges and tests.
+  /// Returns a key as a `Long` or a `String`. This boxes, so avoid it in hot loops.
   Object keyAt(int index);
 
-  /// The keys of `indexes`, in that order.
+  /// Returns the keys at `indexes`, in that order.
   PrimaryKeys take(int[] indexes);
 
-  /// Compares two keys of two lists of the same kind: numbers by value, text by its UTF-8 bytes.
+  /// Compares `a[i]` with `b[j]`: integers numerically, strings by their UTF-8 bytes. Both lists
+  /// must have the same key type.
   static int compare(PrimaryKeys a, int i, PrimaryKeys b, int j) {
     return switch (a) {
       case Longs longs -> Long.compare(longs.values[i], ((Longs) b).values[j]);
@@ -33,7 +35,8 @@ public sealed interface PrimaryKeys {
     };
   }
 
-  /// The order of the UTF-8 bytes, which differs from `String.compareTo` on surrogates only.
+  /// Compares strings in UTF-8 byte order, which differs from `String.compareTo` only for
+  /// surrogates.
   static int compareUtf8(String a, String b) {
     int n = Math.min(a.length(), b.length());
     for (int i = 0; i < n; i++) {
@@ -48,10 +51,12 @@ public sealed interface PrimaryKeys {
     return Integer.compare(a.length(), b.length());
   }
 
+  /// Wraps INT64 keys.
   static PrimaryKeys of(long... keys) {
     return new Longs(keys);
   }
 
+  /// Wraps VARCHAR keys.
   static PrimaryKeys of(String... keys) {
     return new Strings(keys);
   }
@@ -73,6 +78,7 @@ public sealed interface PrimaryKeys {
     return new Strings(keys);
   }
 
+  /// The keys of an INT64 field.
   record Longs(long[] values) implements PrimaryKeys {
     @Override
     public int size() {
@@ -109,6 +115,7 @@ public sealed interface PrimaryKeys {
     }
   }
 
+  /// The keys of a VARCHAR field.
   record Strings(String[] values) implements PrimaryKeys {
     @Override
     public int size() {

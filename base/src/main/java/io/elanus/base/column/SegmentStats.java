@@ -6,11 +6,16 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What is known of a stored segment without opening it: its rows and bytes, the smallest and
-/// largest row timestamp, the schema version of its columns, and how its TIMESTAMPTZ fields are
-/// spread.
+/// Statistics of a flushed segment that are available without opening its files.
 ///
 /// Immutable.
+///
+/// @param rows the row count, including rows deleted since the segment was written
+/// @param sizeBytes the size of the stored data
+/// @param minTs the lowest row timestamp
+/// @param maxTs the highest row timestamp
+/// @param schemaVersion the schema version with which the columns were written
+/// @param spreads the value distribution of each timestamp field, used to estimate expired rows
 public record SegmentStats(
     int rows,
     long sizeBytes,
@@ -21,8 +26,11 @@ public record SegmentStats(
   public static final SegmentStats EMPTY =
       new SegmentStats(0, 0, HybridTs.ZERO, HybridTs.ZERO, 0, List.of());
 
-  /// The values, in microseconds, up to which one fifth, two fifths, … of the segment's rows lie;
-  /// fewer than five when some rows have none.
+  /// The distribution of a timestamp field.
+  ///
+  /// @param field the field that was sampled
+  /// @param fifths the 20th, 40th, ... 100th percentile in epoch microseconds. Nulls sort last, and
+  ///   percentiles that fall on a null are omitted.
   public record Quintiles(FieldId field, List<Long> fifths) {
     private static final int PARTS = 5;
 
@@ -30,7 +38,10 @@ public record SegmentStats(
       fifths = List.copyOf(fifths);
     }
 
-    /// Of a field with `values`, which it sorts, in a segment of `rows`.
+    /// Computes the quintiles of a field.
+    ///
+    /// @param values the non-null values, which are sorted in place
+    /// @param rows the row count, including nulls
     public static Quintiles of(FieldId field, long[] values, int rows) {
       Arrays.sort(values);
       Long[] fifths = new Long[(int) ((long) values.length * PARTS / Math.max(1, rows))];
@@ -40,22 +51,26 @@ public record SegmentStats(
       return new Quintiles(field, List.of(fifths));
     }
 
-    /// The share of rows whose value is surely at or before `micros`: 0 to 1.
+    /// Returns a lower bound, in `[0, 1]`, of the fraction of rows with a value of at most
+    /// `micros`.
     public double fractionAtOrBefore(long micros) {
       return fifths.stream().filter(value -> value <= micros).count() / (double) PARTS;
     }
   }
 
   public SegmentStats {
-    spreads = spreads == null ? List.of() : List.copyOf(spreads); // Catalogs of 0.1 may have none.
+    spreads =
+        spreads == null
+            ? List.of()
+            : List.copyOf(spreads); // May be absent in catalogs of version 0.1.
   }
 
-  /// Of the same rows, which all became visible at `ts` instead.
+  /// Returns the statistics after setting every row's timestamp to `ts`.
   public SegmentStats withTimestamp(HybridTs ts) {
     return new SegmentStats(rows, sizeBytes, ts, ts, schemaVersion, spreads);
   }
 
-  /// Null when nothing is known of that field.
+  /// Returns the distribution of `field`, or null if none was recorded.
   public @Nullable Quintiles quintiles(FieldId field) {
     for (Quintiles quintiles : spreads) {
       if (quintiles.field().equals(field)) {

@@ -4,10 +4,12 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// Where the vectors of a column with gaps lie. A row without a vector takes no room, so the vector
-/// of row `r` is at the place that counts the vectors before it.
+/// Maps between the rows of a nullable vector column and the ordinals of its vectors. Null vectors
+/// take no space, so a row's ordinal is the number of non-null rows before it. This is a
+/// rank/select index over the validity bitmap.
 ///
-/// Thread-safe: as the memory behind it, of which only the bits of its rows are read.
+/// Thread-safe, provided that the validity bits of the covered rows do not change. Later bits are
+/// ignored.
 public final class VectorOrdinals {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -26,13 +28,16 @@ public final class VectorOrdinals {
     this.count = ordinalOf(rows);
   }
 
-  /// `validity` has a bit a row, as a [Column] has; `ranks` an int32 for every 64 rows and one more
-  /// behind a last full 64: how many vectors lie before them.
+  /// Wraps a precomputed rank table.
+  ///
+  /// @param validity one bit per row, as in [Column]
+  /// @param ranks `rows / 64 + 1` int32 values; entry `i` counts the non-null rows before row `64 *
+  ///   i`
   public static VectorOrdinals of(MemorySegment validity, MemorySegment ranks, int rows) {
     return new VectorOrdinals(validity, ranks, rows);
   }
 
-  /// The same with the numbers counted now.
+  /// Builds the rank table from a validity bitmap.
   public static VectorOrdinals of(MemorySegment validity, int rows) {
     byte[] counts = new byte[4 * ((rows >> 6) + 1)];
     MemorySegment ranks = MemorySegment.ofArray(counts);
@@ -61,19 +66,20 @@ public final class VectorOrdinals {
     return bits == 64 ? value : value & ((1L << bits) - 1);
   }
 
-  /// How many vectors there are.
+  /// Returns the number of non-null vectors.
   public int count() {
     return count;
   }
 
-  /// How many vectors lie before a row: the place of its own, if it has one.
+  /// Returns the number of vectors before `row`, which is its ordinal unless the row is null. Takes
+  /// constant time.
   public int ordinalOf(int row) {
     int word = row >> 6;
     long earlier = word(validity, word, rows) & ((1L << row) - 1);
     return ranks.get(INT, 4L * word) + Long.bitCount(earlier);
   }
 
-  /// The row whose vector is at a place.
+  /// Returns the row of the vector with this ordinal. Takes logarithmic time.
   public int rowAt(int ordinal) {
     int low = 0;
     int high = (rows - 1) >> 6;
@@ -92,8 +98,9 @@ public final class VectorOrdinals {
     return (low << 6) + Long.numberOfTrailingZeros(bits);
   }
 
-  /// A set of rows, of which the column's start at word `firstWord`, as a set of places: rows
-  /// without a vector fall out.
+  /// Converts a bit set of rows to a bit set of ordinals, dropping null rows.
+  ///
+  /// @param firstWord the index in `words` of the word that holds this column's row 0
   public long[] toOrdinalBits(long[] words, int firstWord) {
     long[] ordinals = new long[(count + 63) >> 6];
     int ordinal = 0;

@@ -19,12 +19,12 @@ public final class Booleans {
     };
   }
 
-  /// Returns false if `text` is absent or not a boolean.
+  /// Returns whether `text` parses as true; false if it is null or malformed.
   public static boolean isTrue(@Nullable String text) {
     return Objects.requireNonNullElse(parse(text), false);
   }
 
-  /// Returns false if `text` is absent or not a boolean.
+  /// Returns whether `text` parses as false; false if it is null or malformed.
   public static boolean isFalse(@Nullable String text) {
     return !Objects.requireNonNullElse(parse(text), true);
   }

@@ -13,17 +13,21 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Fills configuration records whose components carry [Key]. Components are `int`, `long`,
-/// `double`, `boolean`, `String` or [Duration] (a bare number takes the key's unit), or a
-/// `Map<String, String>` under a key `prefix.*`, of all settings below the prefix. The one place
-/// that reads annotations.
+/// Binds [Settings] to configuration records whose components are annotated with [Key].
+///
+/// A component is an `int`, `long`, `double`, `boolean`, `String` or [Duration]; a duration without
+/// a suffix has the key's unit. A `Map<String, String>` component with the key `prefix.*` receives
+/// all settings under that prefix.
 ///
 /// Thread-safe: stateless.
 public final class ConfigBinder {
   private ConfigBinder() {}
 
-  /// The record of `type`, from `settings` and the keys' defaults. Error 1100 that names the key,
-  /// what was expected and what came; a record's own constructor may refuse values the same way.
+  /// Creates a configuration record, using defaults for the keys that `settings` lacks.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if a value is malformed or out of range, naming the
+  ///   key and the expected and actual values. Errors from the record's constructor are passed
+  ///   through.
   public static <R extends Record> R bind(Class<R> type, Settings settings) {
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
@@ -40,18 +44,18 @@ public final class ConfigBinder {
       if (e.getCause() instanceof DbException cause) {
         throw cause;
       }
-      throw new IllegalStateException(type + " refused its values", e);
+      throw new IllegalStateException(type + " rejected its settings", e);
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(type + " can't be made", e);
+      throw new IllegalStateException(type + " cannot be instantiated", e);
     }
   }
 
-  /// The record with every default.
+  /// Creates a configuration record from the defaults alone.
   public static <R extends Record> R defaults(Class<R> type) {
     return bind(type, Settings.EMPTY);
   }
 
-  /// All keys and aliases of the records.
+  /// Returns all keys and aliases that the records declare.
   public static Set<String> knownKeys(List<Class<? extends Record>> types) {
     Set<String> known = new TreeSet<>();
     for (Setting setting : settings(types)) {
@@ -61,17 +65,20 @@ public final class ConfigBinder {
     return known;
   }
 
-  /// A component that settings fill, for the reference page.
+  /// A declared setting, as listed on the settings reference page.
   ///
   /// Immutable.
+  ///
+  /// @param key the annotation of the record component
+  /// @param type the Java type of the record component
   public record Setting(Key key, Class<?> type) {
     public Setting {
       if (type == Duration.class && key.unit().isEmpty()) {
-        throw new IllegalStateException(key.value() + ": a bare number would have no unit");
+        throw new IllegalStateException(key.value() + ": a duration setting must declare a unit");
       }
     }
 
-    /// The values that it takes, e.g. `at least 1` or `0 to 65535`; empty for any.
+    /// Describes the valid values, for example `at least 1` or `0 to 65535`; empty if unrestricted.
     public String range() {
       String min = min();
       if (min.isEmpty()) {
@@ -80,7 +87,7 @@ public final class ConfigBinder {
       return key.max().isEmpty() ? "at least " + min : min + " to " + key.max();
     }
 
-    /// Empty for what has no order.
+    /// Returns the lower bound, or an empty string if the type is not ordered.
     private String min() {
       if (!key.min().isEmpty()) {
         return key.min();
@@ -123,7 +130,7 @@ public final class ConfigBinder {
     }
   }
 
-  /// The settings of the records in declaration order.
+  /// Returns the settings of the records in declaration order.
   public static List<Setting> settings(List<Class<? extends Record>> types) {
     List<Setting> settings = new ArrayList<>();
     for (Class<? extends Record> type : types) {
@@ -178,7 +185,7 @@ public final class ConfigBinder {
     return type == Duration.class ? "duration (like 200ms, 10s, 5m, 24h)" : type.getSimpleName();
   }
 
-  /// `200ms`, `10s`, `5m`, `24h`, `1d`, or a bare number in `unit`.
+  /// Parses `200ms`, `10s`, `5m`, `24h`, `1d`, or a bare number in `unit`.
   static Duration parseDuration(String text, String unit) {
     int end = text.length();
     while (end > 0 && Character.isLetter(text.charAt(end - 1))) {

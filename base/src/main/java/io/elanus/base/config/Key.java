@@ -5,29 +5,29 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/// The documented key of a configuration record's component, e.g. `common.gracefulTime`.
+/// Declares the setting that [ConfigBinder] binds to a component of a configuration record.
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.RECORD_COMPONENT, ElementType.PARAMETER, ElementType.FIELD})
 public @interface Key {
+  /// The name of the setting, for example `common.gracefulTime`.
   String value();
 
-  /// Default, in the form a file would hold it (`200ms`, `1024`, `true`).
+  /// The default value in configuration file syntax, for example `200ms`, `1024` or `true`.
   String defaultValue();
 
-  /// One sentence for the reference page.
+  /// The description on the settings reference page.
   String doc();
 
-  /// Unit of a bare number (`ms`, `s`, `MB`, `rows`); empty when there is none. A duration has one.
+  /// The unit of a number without a suffix (`ms`, `s`, `MB`, `rows`). Required for durations.
   String unit() default "";
 
-  /// Least value of a number or duration, in the default's form. Empty stands for 1, 0 for a
-  /// `double`, a millisecond for a duration: what is 0 or below means something only where a key
-  /// says so.
+  /// The inclusive lower bound. If empty, it is 1 for integers, 0 for a `double` and 1 ms for a
+  /// duration, so a setting must opt in to lower values.
   String min() default "";
 
-  /// Greatest value, in the default's form; empty for none.
+  /// The inclusive upper bound; empty if there is none.
   String max() default "";
 
-  /// Other spellings that are accepted too.
+  /// Alternative names, which are tried in order if [#value] is not set.
   String[] aliases() default {};
 }

@@ -7,8 +7,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Flat settings by documented key, merged from several sources; a later source wins. Keys are
-/// compared without regard to case.
+/// Unparsed settings, merged from several sources of which later ones take precedence. Keys are
+/// case-insensitive.
 ///
 /// Immutable.
 public final class Settings {
@@ -24,7 +24,7 @@ public final class Settings {
     return EMPTY.with(values);
   }
 
-  /// These settings with `overrides` on top.
+  /// Returns these settings with `overrides` applied.
   public Settings with(Map<String, String> overrides) {
     TreeMap<String, String> merged = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     merged.putAll(values);
@@ -32,11 +32,12 @@ public final class Settings {
     return new Settings(merged);
   }
 
+  /// Returns the value of `key`, or null if it is not set.
   public @Nullable String get(String key) {
     return values.get(key);
   }
 
-  /// The settings whose keys begin with `prefix`, without it.
+  /// Returns the settings whose keys start with `prefix`, keyed by the remainder.
   public Map<String, String> withPrefixRemoved(String prefix) {
     TreeMap<String, String> found = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     values.forEach((key, value) -> {
@@ -47,7 +48,8 @@ public final class Settings {
     return Collections.unmodifiableMap(found);
   }
 
-  /// Keys set here that are not among `known`, where `prefix.*` stands for all that begin so.
+  /// Returns the keys that are set but not in `known`. An entry `prefix.*` matches every key under
+  /// that prefix.
   public Set<String> unknownKeys(Set<String> known) {
     Set<String> caseInsensitive = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     caseInsensitive.addAll(known);

@@ -1,4 +1,8 @@
-/// Annotations of configuration records and the binder that fills them.
+/// Typed configuration.
+///
+/// Each component of the server declares its settings as a record annotated with [Key], and
+/// [ConfigBinder] creates the record from [Settings]. Every setting has a default and a
+/// description, and values are validated when they are bound.
 @NullMarked
 package io.elanus.base.config;
 

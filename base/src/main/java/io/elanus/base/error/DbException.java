@@ -2,15 +2,18 @@ package io.elanus.base.error;
 
 import org.jspecify.annotations.Nullable;
 
-/// The one exception of the product: a documented code, a message in the contract's shape
-/// (`context: base text[name=value]: description`), and whom it blames. Messages quote what clients
-/// sent, which may be a whole request: of a long one the middle is left out.
+/// The exception for every failure that is reported to a client or to another role. It carries an
+/// [ErrorCode], an [ErrorType] and whether a retry may succeed.
+///
+/// The factories produce Milvus's message format, `context: base text[name=value]: description`,
+/// where the base text is [ErrorCode#text]. Messages may quote client input of any size, so the
+/// middle of a long message is elided.
 ///
 /// Immutable.
 public final class DbException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /// Characters of a long message that are kept at its beginning and at its end.
+  /// The number of characters retained at each end of a long message.
   private static final int RETAINED_CHARS = 2000;
 
   private final ErrorCode code;
@@ -37,22 +40,23 @@ public final class DbException extends RuntimeException {
             + message.substring(message.length() - RETAINED_CHARS);
   }
 
-  /// `message` as it is, nothing added.
+  /// Creates an error with exactly this message.
   public static DbException verbatim(ErrorCode code, String message) {
     return new DbException(code, message, code.type(), code.isRetriable(), null);
   }
 
-  /// `context: base text`.
+  /// Creates an error with the message `context: base text`.
   public static DbException of(ErrorCode code, String context) {
     return verbatim(code, context + ": " + code.text());
   }
 
-  /// The bare base text.
+  /// Creates an error whose message is the base text.
   public static DbException of(ErrorCode code) {
     return verbatim(code, code.text());
   }
 
-  /// `base text[name=value]...` from alternating names and values.
+  /// Creates an error with the message `base text[name=value]...` from alternating names and
+  /// values.
   public static DbException withFields(ErrorCode code, Object... namesAndValues) {
     StringBuilder text = new StringBuilder(code.text());
     for (int i = 0; i + 1 < namesAndValues.length; i += 2) {
@@ -65,17 +69,17 @@ public final class DbException extends RuntimeException {
     return verbatim(code, text.toString());
   }
 
-  /// `base text: description`, the shape of service errors.
+  /// Creates an error with the message `base text: description`.
   public static DbException described(ErrorCode code, String description) {
     return verbatim(code, code.text() + ": " + description);
   }
 
-  /// Code 1100, `message: invalid parameter`.
+  /// Creates a `PARAMETER_INVALID` error: `message: invalid parameter`.
   public static DbException invalid(String message) {
     return of(ErrorCode.PARAMETER_INVALID, message);
   }
 
-  /// Code 1100, `message: invalid parameter[expected=X][actual=Y]`.
+  /// Creates a `PARAMETER_INVALID` error: `message: invalid parameter[expected=X][actual=Y]`.
   public static DbException invalid(String message, Object expected, Object actual) {
     String head = message.isEmpty() ? "" : message + ": ";
     return verbatim(
@@ -83,7 +87,7 @@ public final class DbException extends RuntimeException {
         head + "invalid parameter[expected=" + expected + "][actual=" + actual + "]");
   }
 
-  /// Code 1100, `message: invalid parameter[ACTUAL out of range FROM <= value <= TO]`.
+  /// Creates a `PARAMETER_INVALID` error for a value outside the inclusive range `[from, to]`.
   public static DbException outOfRange(String message, long actual, long from, long to) {
     return verbatim(
         ErrorCode.PARAMETER_INVALID,
@@ -91,32 +95,32 @@ public final class DbException extends RuntimeException {
             .formatted(message, actual, from, to));
   }
 
-  /// Code 65535 around a fault that nobody foresaw; keeps the cause for the log.
+  /// Wraps an unanticipated exception as `UNEXPECTED`, keeping the cause for the log.
   public static DbException unexpected(String message, Throwable cause) {
     return new DbException(ErrorCode.UNEXPECTED, message, ErrorType.SYSTEM, false, cause);
   }
 
-  /// The same error with `context: ` in front.
+  /// Returns a copy whose message is prefixed with `context` and a colon.
   public DbException inContext(String context) {
     return new DbException(code, context + ": " + getMessage(), type, retriable, this);
   }
 
-  /// The same error with another cause attached.
+  /// Returns a copy with this cause.
   public DbException causedBy(Throwable cause) {
     return new DbException(code, String.valueOf(getMessage()), type, retriable, cause);
   }
 
-  /// The same error, worth trying again whatever its code says.
+  /// Returns a copy that is retriable regardless of its code, unless it is an input error.
   public DbException asRetriable() {
     return new DbException(code, String.valueOf(getMessage()), type, true, getCause());
   }
 
-  /// The same error, which will most likely come again whatever its code says.
+  /// Returns a copy that is not retriable regardless of its code.
   public DbException asNonRetriable() {
     return new DbException(code, String.valueOf(getMessage()), type, false, getCause());
   }
 
-  /// The same error marked as the caller's mistake (and so never retriable).
+  /// Returns a copy that is an input error, and therefore not retriable.
   public DbException asInput() {
     return new DbException(code, String.valueOf(getMessage()), ErrorType.INPUT, false, getCause());
   }
@@ -129,12 +133,13 @@ public final class DbException extends RuntimeException {
     return type;
   }
 
-  /// Whether nobody foresaw it. Errors of the contract that share the code 65535 are none.
+  /// Returns whether this wraps an unanticipated exception. Ordinary errors that use `UNEXPECTED`
+  /// for compatibility with Milvus do not count.
   public boolean isBug() {
     return code == ErrorCode.UNEXPECTED && type != ErrorType.INPUT && getCause() != null;
   }
 
-  /// False for the caller's mistakes whatever the code says (errors.md, section 1).
+  /// Returns whether the same request may succeed later. Input errors are never retriable.
   public boolean isRetriable() {
     return retriable && type != ErrorType.INPUT;
   }

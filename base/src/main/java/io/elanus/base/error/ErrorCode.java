@@ -1,7 +1,7 @@
 package io.elanus.base.error;
 
-/// The documented error numbers of the wire contract (Milvus 2.6). A number never changes its
-/// meaning and is never reused.
+/// The error codes of the Milvus 2.6 protocol, described in docs/reference/errors.md. Clients match
+/// on numbers and texts, so neither may change, and a number is never reused.
 ///
 /// Immutable.
 public enum ErrorCode {
@@ -109,22 +109,22 @@ public enum ErrorCode {
     this.type = type;
   }
 
-  /// The `code` of the wire status.
+  /// Returns the value of `Status.code`.
   public int number() {
     return number;
   }
 
-  /// Base text of the message.
+  /// Returns the base text of error messages with this code.
   public String text() {
     return text;
   }
 
-  /// Whether the same call may succeed later.
+  /// Returns the default of [DbException#isRetriable].
   public boolean isRetriable() {
     return retriable;
   }
 
-  /// Who has to act, unless the exception says otherwise.
+  /// Returns the default of [DbException#type].
   public ErrorType type() {
     return type;
   }

@@ -1,9 +1,9 @@
 package io.elanus.base.error;
 
-/// Who has to act on an error.
+/// Distinguishes errors caused by the request from errors caused by the system.
 public enum ErrorType {
-  /// The caller sent something that can never succeed as it is.
+  /// The request is invalid and cannot succeed unchanged.
   INPUT,
-  /// The system is in trouble or not ready; the same call may succeed later.
+  /// The request failed because of the system's state; it may succeed later.
   SYSTEM
 }

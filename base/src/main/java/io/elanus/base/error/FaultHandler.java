@@ -1,11 +1,13 @@
 package io.elanus.base.error;
 
-/// Where a component reports a fault that it can't answer to a caller: an invariant that broke, a
-/// log that can't be written. The handler stops the role in production and fails the test in tests.
+/// Receives fatal failures that cannot be returned to a caller, such as a violated invariant or an
+/// unwritable log. In production the handler stops the role; in tests it fails the test.
 ///
-/// Thread-safe: callable from any thread.
+/// Thread-safe.
 @FunctionalInterface
 public interface FaultHandler {
-  /// Reports `fault` of `component` (`role/component/id`). Must not throw.
+  /// Reports a fatal failure. Must not throw.
+  ///
+  /// @param component the failed component, as `role/component/id`
   void onFault(String component, Throwable fault);
 }

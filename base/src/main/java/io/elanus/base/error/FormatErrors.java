@@ -1,13 +1,17 @@
 package io.elanus.base.error;
 
-/// Errors of stored data that this program can't read.
+/// Creates the errors for stored data in an unsupported format.
 ///
 /// Thread-safe: stateless.
 public final class FormatErrors {
   private FormatErrors() {}
 
-  /// A newer version wrote `object` (a file, a key): nothing is wrong with it, and trying again
-  /// does not help. OPERATION_UNSUPPORTED, in one line with both versions and the remedy.
+  /// Returns the non-retriable `OPERATION_UNSUPPORTED` error for data that a newer release wrote.
+  /// Such data must not be treated as corrupt.
+  ///
+  /// @param object the name of the file or key
+  /// @param found the format version of the data
+  /// @param supported the highest format version that this build reads
   public static DbException versionTooNew(String object, long found, long supported) {
     return DbException.described(
         ErrorCode.OPERATION_UNSUPPORTED,

@@ -1,8 +1,9 @@
 package io.elanus.base.error;
 
 import com.google.errorprone.annotations.FormatMethod;
+import java.util.Locale;
 
-/// Checks that stay on in production: a failure means a bug, never a caller's mistake.
+/// Assertions that are always enabled. A failure indicates a bug, never invalid input.
 ///
 /// Thread-safe: stateless.
 public final class Invariant {
@@ -12,7 +13,7 @@ public final class Invariant {
   @FormatMethod
   public static void check(boolean condition, String format, Object... args) {
     if (!condition) {
-      throw new InvariantViolation(String.format(java.util.Locale.ROOT, format, args));
+      throw new InvariantViolation(String.format(Locale.ROOT, format, args));
     }
   }
 }

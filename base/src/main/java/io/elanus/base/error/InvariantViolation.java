@@ -1,6 +1,6 @@
 package io.elanus.base.error;
 
-/// A broken invariant: the state of the component that threw it can't be trusted any more.
+/// Thrown when an invariant does not hold. The state of the throwing component is then undefined.
 public final class InvariantViolation extends IllegalStateException {
   private static final long serialVersionUID = 1;
 

@@ -1,5 +1,8 @@
-/// Error codes with their documented numbers, the one exception type, invariants and fault
-/// reporting.
+/// Error handling.
+///
+/// Expected failures are thrown as [DbException] with an [ErrorCode], whose numbers are part of the
+/// client protocol. [Invariant] detects bugs. A failure that has no caller to return to goes to the
+/// [FaultHandler].
 @NullMarked
 package io.elanus.base.error;
 

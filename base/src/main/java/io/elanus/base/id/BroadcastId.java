@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of one broadcast of the Broadcaster.
+/// Identifies one broadcast of a DDL message.
 ///
 /// Immutable.
 public record BroadcastId(long value) implements Comparable<BroadcastId> {

@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of a collection; kept across renames, never reused.
+/// Identifies a collection. The id survives renames and is never reused.
 ///
 /// Immutable.
 public record CollectionId(long value) implements Comparable<CollectionId> {

@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of a database; `default` is 1.
+/// Identifies a database. The `default` database has id 1.
 ///
 /// Immutable.
 public record DatabaseId(long value) implements Comparable<DatabaseId> {

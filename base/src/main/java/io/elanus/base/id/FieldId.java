@@ -1,6 +1,7 @@
 package io.elanus.base.id;
 
-/// Id of a field within its collection: 0 row id, 1 timestamp, user fields from 100.
+/// Identifies a field within its collection. As in Milvus, 0 is the row id, 1 is the row timestamp,
+/// and user fields start at 100.
 ///
 /// Immutable.
 public record FieldId(long value) implements Comparable<FieldId> {

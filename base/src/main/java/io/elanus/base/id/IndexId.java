@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of an index definition; never reused.
+/// Identifies an index definition. Ids are never reused.
 ///
 /// Immutable.
 public record IndexId(long value) implements Comparable<IndexId> {

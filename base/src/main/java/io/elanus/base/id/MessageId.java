@@ -1,11 +1,11 @@
 package io.elanus.base.id;
 
-/// Position of a record on the log of one PChannel. Ordered, strictly increasing along the log, not
-/// necessarily dense; comparable only within one PChannel.
+/// The position of a record in the log of a PChannel, like a Kafka offset. Positions strictly
+/// increase, may have gaps, and are comparable only within one PChannel.
 ///
 /// Immutable.
 public record MessageId(long value) implements Comparable<MessageId> {
-  /// Before every record.
+  /// The position before the first record.
   public static final MessageId NONE = new MessageId(-1);
 
   public boolean isNone() {
@@ -16,7 +16,7 @@ public record MessageId(long value) implements Comparable<MessageId> {
     return value > other.value;
   }
 
-  /// The smallest id that may follow this one; to start reading behind a record.
+  /// Returns the lowest position after this one, from which a reader resumes.
   public MessageId next() {
     return new MessageId(value + 1);
   }

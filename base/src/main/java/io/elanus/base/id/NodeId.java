@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of a process that serves roles; unique for the life of a cluster.
+/// Identifies a server process. The id is unique for the lifetime of the cluster.
 ///
 /// Immutable.
 public record NodeId(long value) implements Comparable<NodeId> {

@@ -2,7 +2,8 @@ package io.elanus.base.id;
 
 import java.util.Objects;
 
-/// Name of a physical channel: one log, owned by one StreamingNode under a term (rule W-01).
+/// The name of a physical channel: one log, which is owned by one StreamingNode per term (rule
+/// W-01).
 ///
 /// Immutable.
 public record PChannel(String name) implements Comparable<PChannel> {
@@ -10,13 +11,12 @@ public record PChannel(String name) implements Comparable<PChannel> {
     Objects.requireNonNull(name);
   }
 
-  /// The `index`-th physical channel of a cluster with channel prefix `prefix`, e.g.
-  /// `by-dev-rootcoord-dml_3`.
+  /// Returns the channel `<prefix>_<index>`, for example `by-dev-rootcoord-dml_3`.
   public static PChannel of(String prefix, int index) {
     return new PChannel(prefix + "_" + index);
   }
 
-  /// The control channel that lives on this physical channel.
+  /// Returns the name of the control channel on this physical channel.
   public VChannel controlChannel() {
     return new VChannel(name + "_vcchan");
   }

@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of a partition; never reused.
+/// Identifies a partition. Ids are never reused.
 ///
 /// Immutable.
 public record PartitionId(long value) implements Comparable<PartitionId> {

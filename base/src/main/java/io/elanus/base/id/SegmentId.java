@@ -1,6 +1,6 @@
 package io.elanus.base.id;
 
-/// Id of a segment; never reused.
+/// Identifies a segment. Ids are never reused.
 ///
 /// Immutable.
 public record SegmentId(long value) implements Comparable<SegmentId> {

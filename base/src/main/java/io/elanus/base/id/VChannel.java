@@ -2,9 +2,13 @@ package io.elanus.base.id;
 
 import java.util.Objects;
 
-/// Name of a virtual channel, the ordered stream of one shard of one collection
-/// (`<pchannel>_<collectionId>v<shard>`), or of the control channel (`<pchannel>_vcchan`). A
-/// PChannel-level message uses the bare physical name.
+/// The name of a virtual channel, an ordered stream of messages within a [PChannel]:
+///
+/// | name | stream |
+/// | --- | --- |
+/// | `<pchannel>_<collectionId>v<shard>` | one shard of a collection |
+/// | `<pchannel>_vcchan` | the control channel |
+/// | `<pchannel>` | messages addressed to the whole PChannel |
 ///
 /// Immutable.
 public record VChannel(String name) implements Comparable<VChannel> {
@@ -12,11 +16,12 @@ public record VChannel(String name) implements Comparable<VChannel> {
     Objects.requireNonNull(name);
   }
 
+  /// Returns the channel of a collection's shard, counted from 0.
   public static VChannel of(PChannel pchannel, CollectionId collection, int shard) {
     return new VChannel(pchannel.name() + "_" + collection.value() + "v" + shard);
   }
 
-  /// The bare name of `pchannel`, for messages to all of it.
+  /// Returns the channel that addresses the whole of `pchannel`.
   public static VChannel of(PChannel pchannel) {
     return new VChannel(pchannel.name());
   }
@@ -25,12 +30,12 @@ public record VChannel(String name) implements Comparable<VChannel> {
     return name.endsWith("_vcchan");
   }
 
-  /// Whether this is the bare name of a PChannel.
+  /// Returns whether this channel addresses a whole PChannel.
   public boolean isPhysical() {
     return name.equals(pchannel().name());
   }
 
-  /// The physical channel that carries this one.
+  /// Returns the physical channel that carries this channel.
   public PChannel pchannel() {
     int tail = name.lastIndexOf('_');
     String suffix = name.substring(tail + 1);

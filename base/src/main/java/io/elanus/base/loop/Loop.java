@@ -2,22 +2,25 @@ package io.elanus.base.loop;
 
 import java.util.concurrent.Executor;
 
-/// A mailbox with one consumer: everything that a protocol object owns is touched only from its
-/// loop.
+/// An event loop that runs tasks one at a time in submission order. State that is confined to a
+/// loop needs no locks, although successive tasks may run on different threads.
 ///
-/// Thread-safe: `execute` may be called from anywhere.
+/// Thread-safe.
 public interface Loop extends Executor, AutoCloseable {
+  /// Returns the name used in logs and fault reports.
   String name();
 
-  /// True when the calling thread is running a task of this loop.
+  /// Returns whether the calling thread is running a task of this loop.
   boolean isCurrent();
 
-  /// Queues `task`; throws [java.util.concurrent.RejectedExecutionException] when the mailbox is
-  /// full or the loop is closed.
+  /// Queues `task`.
+  ///
+  /// @throws java.util.concurrent.RejectedExecutionException if the mailbox is full or the loop is
+  ///   closed
   @Override
   void execute(Runnable task);
 
-  /// Runs `task` at once when already in the loop, queues it otherwise.
+  /// Runs `task` immediately if called on this loop, and queues it otherwise.
   default void runOrExecute(Runnable task) {
     if (isCurrent()) {
       task.run();
@@ -26,10 +29,11 @@ public interface Loop extends Executor, AutoCloseable {
     }
   }
 
-  /// True once [#close] was called: a task that comes later, of a timer say, is refused.
+  /// Returns whether [#close] has been called.
   boolean isClosed();
 
-  /// Refuses new tasks, waits for the queued ones to end. Idempotent.
+  /// Rejects new tasks and, unless called on this loop, waits a bounded time for queued tasks.
+  /// Idempotent.
   @Override
   void close();
 }

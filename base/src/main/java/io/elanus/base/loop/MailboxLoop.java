@@ -10,12 +10,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// A serial executor on a shared executor: a queue and a count; whoever raises the count from zero
-/// schedules the drain, so at most one drain runs at a time.
+/// A [Loop] that borrows threads from a shared carrier executor. The submitter that raises
+/// `pending` from zero schedules a drain of the mailbox, so at most one drain runs at a time.
 ///
-/// Thread-safe: the queue is concurrent, `pending` hands the loop from thread to thread.
+/// Thread-safe: updates of `pending` establish happens-before between successive drains.
 final class MailboxLoop implements Loop {
-  /// Tasks run before the carrier is offered to other loops.
+  /// The number of tasks after which the loop yields its carrier thread.
   private static final int MAX_TASKS_PER_TURN = 256;
 
   /// A turn also ends after this long, so that a loop with slow tasks does not starve the others.
@@ -43,7 +43,7 @@ final class MailboxLoop implements Loop {
     try {
       task.run();
     } catch (Throwable fault) {
-      // A task answers its caller itself; what escapes it is a bug of the component.
+      // Tasks report expected failures to their callers, so an escaping exception is a bug.
       faults.onFault(name, fault);
     }
   }
@@ -111,14 +111,14 @@ final class MailboxLoop implements Loop {
     }
     closed = true;
     if (isCurrent()) {
-      return; // The rest of the mailbox runs after this task; nobody can add to it any more.
+      return; // Waiting here would deadlock. The queued tasks run after the current one.
     }
     CountDownLatch drained = new CountDownLatch(1);
     try {
       enqueue(drained::countDown);
       drained.await(CLOSE_WAIT_S, TimeUnit.SECONDS);
     } catch (RejectedExecutionException e) {
-      drained.countDown(); // The carrier is gone: nothing can run any more.
+      drained.countDown(); // The carrier is shut down, so there is nothing to wait for.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

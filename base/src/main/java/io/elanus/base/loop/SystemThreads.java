@@ -19,11 +19,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The real threads of a process: loops share a small pool of platform threads (a loop is a mailbox
-/// that at most one of them drains at a time), blocking loops and edges run on virtual threads, CPU
-/// work on fixed pools. This is the one place that makes threads.
+/// The production [Threads]. Event loops share a small pool of platform threads, blocking work runs
+/// on virtual threads, and CPU-bound work runs on fixed pools.
 ///
-/// Thread-safe: lists of children are guarded by `this`.
+/// Thread-safe: `pools` and `closed` are guarded by `this`.
 public final class SystemThreads implements Threads {
   private static final long CLOSE_WAIT_S = 4;
 
@@ -35,7 +34,10 @@ public final class SystemThreads implements Threads {
   private final List<SystemWorkPool> pools = new ArrayList<>();
   private boolean closed;
 
-  /// `node` prefixes thread names; `faults` hears of tasks that threw.
+  /// Creates the executors of one node. Threads start on demand.
+  ///
+  /// @param node the prefix of thread names
+  /// @param faults receives the exceptions that escape tasks
   public SystemThreads(String node, FaultHandler faults) {
     this.node = node;
     this.faults = faults;
@@ -104,7 +106,7 @@ public final class SystemThreads implements Threads {
             timer.schedule(
                 () -> dispatch(executor, task), saturatedNanos(delay), TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
-        return () -> {}; // The node is closing: nothing scheduled from now on will run.
+        return () -> {}; // The node is shutting down, so the task is dropped.
       }
       return () -> future.cancel(false);
     };
@@ -123,7 +125,7 @@ public final class SystemThreads implements Threads {
       executor.execute(task);
     } catch (RejectedExecutionException e) {
       if (executor instanceof Loop loop && loop.isClosed()) {
-        return; // Its owner ended a moment before the timer did.
+        return; // The loop was closed before the timer fired.
       }
       synchronized (this) {
         if (closed) {

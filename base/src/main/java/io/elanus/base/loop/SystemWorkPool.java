@@ -6,9 +6,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// A fixed pool of platform threads.
+/// A [WorkPool] backed by a [ThreadPoolExecutor] of platform threads.
 ///
-/// Thread-safe: by the JDK's pool.
+/// Thread-safe.
 final class SystemWorkPool implements WorkPool {
   private static final long CLOSE_WAIT_S = 4;
 

@@ -2,31 +2,37 @@ package io.elanus.base.loop;
 
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Timers;
+import java.util.concurrent.Executor;
 
-/// Where a process's threads come from: serial loops, bounded pools, timers. One instance serves
-/// one node; closing it ends every thread that it made.
+/// The factory of a node's event loops, thread pools and timers. Components receive it instead of
+/// creating threads, so that the simulator can schedule them deterministically. Names have the form
+/// `role/component/id`.
 ///
-/// Names follow `role/component/id`. Thread-safe: callable from any thread.
+/// Thread-safe.
 public interface Threads extends AutoCloseable {
-  /// A serial executor: tasks run one at a time, in the order of arrival, never blocking on I/O. At
-  /// most `mailboxBound` tasks wait; one more is refused with
-  /// [java.util.concurrent.RejectedExecutionException].
+  /// Creates an event loop whose tasks must not block.
+  ///
+  /// @param mailboxBound the number of pending tasks at which further tasks are rejected
   Loop loop(String name, int mailboxBound);
 
-  /// A serial executor whose tasks may block (file and network I/O).
+  /// Like [#loop], but tasks may block on file or network I/O.
   Loop blockingLoop(String name, int mailboxBound);
 
-  /// A fixed pool for CPU work with a bounded queue; a task beyond the bound is refused with
-  /// [java.util.concurrent.RejectedExecutionException].
+  /// Creates a fixed-size pool for CPU-bound work.
+  ///
+  /// @param queueBound the number of queued tasks at which further tasks are rejected
   WorkPool pool(String name, int threads, int queueBound);
 
-  /// An executor for blocking edges: one virtual thread a task.
-  java.util.concurrent.Executor blocking(String name);
+  /// Returns an executor for blocking calls that starts one virtual thread per task.
+  Executor blocking(String name);
 
+  /// Returns the scheduler of delayed tasks, which follows [#clock].
   Timers timers();
 
+  /// Returns the node's source of time.
   Clock clock();
 
+  /// Stops the timers and all threads, waiting a bounded time for running tasks. Idempotent.
   @Override
   void close();
 }

@@ -1,4 +1,8 @@
-/// Threads as injected seams: serial loops, bounded pools, structured forks.
+/// Event loops and thread pools.
+///
+/// Components obtain every [Loop] and [WorkPool] from an injected [Threads]: [SystemThreads] in
+/// production, a deterministic implementation in tests and in the simulator. Mailboxes and pool
+/// queues are bounded, and an exception that escapes a task is reported as a fatal fault.
 @NullMarked
 package io.elanus.base.loop;
 

@@ -56,7 +56,7 @@ public final class MemoryBudget {
   SpillArena arena(MemoryUse use, String purpose, Cancellation cancellation) {
     Invariant.check(!use.isOnHeap(), "%s is not an off-heap pool", use);
     MemoryPool pool = pool(use);
-    // Tasks and growing segments can last for hours, so they must leave something to connections.
+    // Tasks and growing segments can last for hours, so they must leave memory for network buffers.
     long limitBytes =
         use == MemoryUse.TASK_BUFFERS ? pool.limitBytes() / 2 : pool.limitBytes() / 3 * 2;
     return new SpillArena(pool.open(purpose), limitBytes, spillDirectory, cancellation);

@@ -169,7 +169,7 @@ public final class MemoryPool {
     for (Waiter waiter : List.copyOf(queue)) {
       Reservation reservation = waiter.reservation();
       long total = reservation.bytes() + waiter.bytes();
-      // A reservation that holds much can only release it by finishing.
+      // A large holder may overtake, because it can release its memory only by finishing.
       boolean mayOvertake = isSmall(total) || !isSmall(reservation.bytes());
       if ((!draining || mayOvertake) && fits(reservation, waiter.bytes())) {
         dequeue(waiter);

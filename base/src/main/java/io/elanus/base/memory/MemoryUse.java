@@ -3,7 +3,7 @@ package io.elanus.base.memory;
 import java.util.Locale;
 
 /// The consumers of a [MemoryBudget]. Each is guaranteed a share of the heap or of the off-heap
-/// memory and can borrow the part that is guaranteed to nobody.
+/// memory and can borrow from the unassigned remainder.
 ///
 /// Immutable.
 public enum MemoryUse {

@@ -59,7 +59,8 @@ public final class Reservation implements AutoCloseable {
 
   /// Adds `bytes` without waiting.
   ///
-  /// @throws DbException if they are not free now
+  /// @throws DbException `RATE_LIMIT`, `MEMORY_LIMIT_EXCEEDED` or `CANCELED`, as described for the
+  ///   class
   public void grow(long bytes) {
     synchronized (region) {
       if (!tryGrow(bytes)) {

@@ -28,7 +28,7 @@ public final class SpillArena implements Arena {
 
   private long spilledBytes;
 
-  /// @param poolLimitBytes the arena spills instead of filling its pool beyond this
+  /// Creates an arena that spills instead of filling its pool beyond `poolLimitBytes`.
   SpillArena(
       Reservation reservation, long poolLimitBytes, Path directory, Cancellation cancellation) {
     this.reservation = reservation;
@@ -37,8 +37,10 @@ public final class SpillArena implements Arena {
     this.cancellation = cancellation;
   }
 
+  /// Allocates zeroed memory from the pool, or else from a spill file.
+  ///
   /// @throws io.elanus.base.error.DbException `DISK_LIMIT_EXCEEDED` if neither the pool nor the
-  ///   disk has room, `IO_FAILED` if the spill file cannot be written
+  ///   disk has space, `IO_FAILED` if the spill file cannot be written
   @Override
   public synchronized MemorySegment allocate(long byteSize, long byteAlignment) {
     if (byteSize == 0

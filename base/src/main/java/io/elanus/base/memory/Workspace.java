@@ -104,7 +104,7 @@ public final class Workspace implements AutoCloseable {
     heapBytes.addAndGet(bytes);
   }
 
-  /// Returns heap that was reserved through this workspace.
+  /// Releases heap that was reserved through this workspace.
   public void releaseHeap(long bytes) {
     heapBytes.addAndGet(-bytes);
     heap.shrink(bytes);
@@ -131,7 +131,7 @@ public final class Workspace implements AutoCloseable {
     };
   }
 
-  /// Idempotent.
+  /// Frees the off-heap buffers and releases the reserved heap. Idempotent.
   @Override
   public void close() {
     heap.shrink(heapBytes.getAndSet(0));

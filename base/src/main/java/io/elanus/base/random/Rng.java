@@ -2,10 +2,10 @@ package io.elanus.base.random;
 
 import java.util.SplittableRandom;
 
-/// Seeded randomness. `split(name)` gives a stream that depends only on the seed and the name, so a
-/// component's draws don't move when another component draws more.
+/// A seeded pseudorandom number generator that can be split into named streams. It is not
+/// cryptographically secure.
 ///
-/// Thread-safe: draws are serialised.
+/// Thread-safe.
 public final class Rng {
   private final long seed;
   private final SplittableRandom random;
@@ -15,6 +15,9 @@ public final class Rng {
     this.random = new SplittableRandom(seed);
   }
 
+  /// Returns a generator that depends only on this generator's seed and `name`, so one component's
+  /// draws do not affect another's. Recorded simulation seeds reproduce their runs only as long as
+  /// this derivation and the names stay the same.
   public Rng split(String name) {
     long h = seed ^ 0x9E3779B97F4A7C15L;
     for (int i = 0; i < name.length(); i++) {
@@ -28,12 +31,12 @@ public final class Rng {
     return random.nextLong();
   }
 
-  /// Uniform in `[0, bound)`.
+  /// Returns a uniformly distributed value in `[0, bound)`.
   public synchronized int nextInt(int bound) {
     return random.nextInt(bound);
   }
 
-  /// Uniform in `[0, 1)`.
+  /// Returns a uniformly distributed value in `[0, 1)`.
   public synchronized double nextDouble() {
     return random.nextDouble();
   }

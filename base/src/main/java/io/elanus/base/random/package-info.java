@@ -1,4 +1,7 @@
-/// Seeded randomness and id generation, split by name so that one seed drives a whole cluster.
+/// Reproducible randomness.
+///
+/// Each component receives its own stream from [Rng#split], so a single seed determines every
+/// random decision of a simulated cluster. Secrets and salts must use `SecureRandom` instead.
 @NullMarked
 package io.elanus.base.random;
 

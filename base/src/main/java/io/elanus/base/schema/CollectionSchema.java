@@ -5,11 +5,20 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The fields of a collection, in the user's order; the dynamic field `$meta`, when there is one,
-/// is last. System fields (row id 0, timestamp 1) are not listed. Ids of fields are never given
-/// again: `lastDropped` is the greatest one when its field is gone, null while it is there.
+/// One version of a collection's schema.
 ///
 /// Immutable.
+///
+/// @param name the collection name
+/// @param description free text supplied by the user
+/// @param dynamicFieldEnabled whether undeclared keys are stored in the JSON field `$meta`
+/// @param version incremented by [#nextVersion]
+/// @param fields the user's fields in declaration order, including struct members and `$meta`, but
+///   not the system fields
+/// @param structs the arrays of structs; null is read as empty
+/// @param functions the functions that compute fields
+/// @param lastDropped the highest field id ever assigned if that field was dropped, otherwise null.
+///   It prevents the reuse of field ids.
 public record CollectionSchema(
     String name,
     String description,
@@ -20,10 +29,12 @@ public record CollectionSchema(
     List<FunctionSchema> functions,
     @Nullable FieldId lastDropped) {
 
+  /// The system field that holds each row's MVCC timestamp.
   public static final FieldId TIMESTAMP = new FieldId(1);
+
   public static final long FIRST_USER_FIELD_ID = 100;
 
-  /// Of hits that are elements of structs: which one of its row, from 0. No row has this field.
+  /// A result-only pseudo-field: the zero-based index of the struct element that a hit refers to.
   public static final FieldSchema ELEMENT = FieldSchema.of(2, "$element", DataType.INT32);
 
   public static final String DYNAMIC_FIELD = "$meta";
@@ -31,12 +42,14 @@ public record CollectionSchema(
   public CollectionSchema {
     description = SharedStrings.of(description);
     fields = List.copyOf(fields);
-    structs = structs == null ? List.of() : List.copyOf(structs); // Catalogs of 0.1 may have none.
-    // Schemas that were stored before there were functions have no list of them.
+    structs =
+        structs == null
+            ? List.of()
+            : List.copyOf(structs); // Catalogs of version 0.1 may lack both lists.
     functions = functions == null ? List.of() : List.copyOf(functions);
   }
 
-  /// A schema that never lost a field.
+  /// Creates a schema from which no field has been dropped.
   public CollectionSchema(
       String name,
       String description,
@@ -48,7 +61,7 @@ public record CollectionSchema(
     this(name, description, dynamicFieldEnabled, version, fields, structs, functions, null);
   }
 
-  /// A schema without functions.
+  /// Creates a schema without functions.
   public CollectionSchema(
       String name,
       String description,
@@ -59,7 +72,7 @@ public record CollectionSchema(
     this(name, description, dynamicFieldEnabled, version, fields, structs, List.of());
   }
 
-  /// A schema without structs and functions.
+  /// Creates a schema without structs and functions.
   public CollectionSchema(
       String name,
       String description,
@@ -69,12 +82,13 @@ public record CollectionSchema(
     this(name, description, dynamicFieldEnabled, version, fields, List.of());
   }
 
-  /// The arrays of structs, whose members are among the fields.
+  /// Returns the arrays of structs, never null. Their members are part of [#fields].
   @Override
   public List<StructSchema> structs() {
     return Objects.requireNonNull(structs);
   }
 
+  /// Returns the array of structs with this name, or null.
   public @Nullable StructSchema struct(String structName) {
     for (StructSchema struct : structs()) {
       if (struct.name().equals(structName)) {
@@ -84,21 +98,22 @@ public record CollectionSchema(
     return null;
   }
 
-  /// Whether a field or a struct has this name.
+  /// Returns whether a field or a struct has this name.
   public boolean hasFieldOrStruct(String name) {
     return field(name) != null || struct(name) != null;
   }
 
+  /// Returns the fields that store the members of `struct`, in schema order.
   public List<FieldSchema> membersOf(StructSchema struct) {
     return fields.stream().filter(struct::hasMember).toList();
   }
 
-  /// Whether a row may have no array for `struct`: then all of its members are null.
+  /// Returns whether `struct` may be null in a row, in which case all its members are null.
   public boolean isNullable(StructSchema struct) {
     return fields.stream().anyMatch(field -> struct.hasMember(field) && field.isNullable());
   }
 
-  /// The struct that a field is a member of; null for other fields.
+  /// Returns the struct that `field` is a member of, or null.
   public @Nullable StructSchema structOf(FieldSchema field) {
     for (StructSchema struct : structs()) {
       if (struct.hasMember(field)) {
@@ -108,7 +123,7 @@ public record CollectionSchema(
     return null;
   }
 
-  /// The primary key; a checked schema has exactly one.
+  /// Returns the primary key field. A validated schema has exactly one.
   public FieldSchema primaryKey() {
     for (FieldSchema field : fields) {
       if (field.isPrimaryKey()) {
@@ -118,6 +133,7 @@ public record CollectionSchema(
     throw new IllegalStateException("schema " + name + " has no primary key");
   }
 
+  /// Returns the field with this name, or null.
   public @Nullable FieldSchema field(String fieldName) {
     for (FieldSchema field : fields) {
       if (field.name().equals(fieldName)) {
@@ -127,6 +143,7 @@ public record CollectionSchema(
     return null;
   }
 
+  /// Returns the field with this id, or null.
   public @Nullable FieldSchema field(FieldId id) {
     for (FieldSchema field : fields) {
       if (field.id().equals(id)) {
@@ -136,6 +153,7 @@ public record CollectionSchema(
     return null;
   }
 
+  /// Returns the `$meta` field, or null if there is none.
   public @Nullable FieldSchema dynamicField() {
     for (FieldSchema field : fields) {
       if (field.isDynamic()) {
@@ -149,7 +167,7 @@ public record CollectionSchema(
     return fields.stream().filter(f -> f.type().isVector()).toList();
   }
 
-  /// The function that computes a field; null when none does.
+  /// Returns the function that computes `output`, or null.
   public @Nullable FunctionSchema functionOf(FieldSchema output) {
     for (FunctionSchema function : functions) {
       if (function.outputs().contains(output.name())) {
@@ -159,7 +177,7 @@ public record CollectionSchema(
     return null;
   }
 
-  /// The id of the field that is added next.
+  /// Returns the id for the next field to be added.
   public FieldId nextFieldId() {
     long last = lastDropped == null ? FIRST_USER_FIELD_ID - 1 : lastDropped.value();
     for (FieldSchema field : fields) {
@@ -168,7 +186,7 @@ public record CollectionSchema(
     return new FieldId(last + 1);
   }
 
-  /// The next version, with these in place of what it has.
+  /// Returns the next schema version, with these fields, structs and functions.
   public CollectionSchema nextVersion(
       List<FieldSchema> newFields,
       List<StructSchema> newStructs,
@@ -185,7 +203,7 @@ public record CollectionSchema(
         newFields.stream().anyMatch(field -> field.id().compareTo(last) >= 0) ? null : last);
   }
 
-  /// The same version with these fields.
+  /// Returns a copy with other fields and the same version.
   public CollectionSchema withFields(List<FieldSchema> newFields) {
     return new CollectionSchema(
         name,

@@ -1,6 +1,7 @@
 package io.elanus.base.schema;
 
-/// Consistency levels with their wire numbers (rule C-02).
+/// The consistency levels of reads, with their protobuf numbers and names (rule C-02). The level
+/// determines the guarantee timestamp that a shard must reach before it serves the read.
 ///
 /// Immutable.
 public enum ConsistencyLevel {
@@ -26,7 +27,7 @@ public enum ConsistencyLevel {
     return wireName;
   }
 
-  /// The level with this number; unknown numbers are Strong, the wire's zero value.
+  /// Returns the level with this number, or [#STRONG], the protobuf default, if it is unknown.
   public static ConsistencyLevel ofNumber(int number) {
     for (ConsistencyLevel level : values()) {
       if (level.number == number) {

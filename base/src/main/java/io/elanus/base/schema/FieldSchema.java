@@ -6,10 +6,19 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// One field of a collection. Parameters keep the client's text (`dim`, `max_length`,
-/// `max_capacity`, `mmap.enabled` ...); those of [#files] are the server's own.
+/// The definition of a field.
 ///
 /// Immutable.
+///
+/// @param id assigned by the coordinator and never reused within the collection
+/// @param name unique within the collection; `struct[member]` for a member of a struct
+/// @param description free text supplied by the user
+/// @param type the type of the values
+/// @param elementType the element type of an ARRAY or ARRAY_OF_VECTOR field, otherwise null
+/// @param flags the field's roles and nullability
+/// @param typeParams the client's unparsed parameters (see [TypeParamKeys]) and the internal
+///   entries behind [#files]
+/// @param defaultValue replaces missing and null values on insert; null if there is none
 public record FieldSchema(
     FieldId id,
     String name,
@@ -21,7 +30,15 @@ public record FieldSchema(
     @Nullable DefaultValue defaultValue) {
   private static final String FILE_RESOURCE_PREFIX = "file_resource/";
 
-  /// What a field is in its collection.
+  /// The boolean attributes of a field.
+  ///
+  /// @param primaryKey whether the field identifies rows and selects their shard
+  /// @param autoId whether the server generates the primary keys
+  /// @param partitionKey whether the field's hash selects the partition
+  /// @param clusteringKey whether clustering compaction sorts by the field
+  /// @param dynamic whether this is the `$meta` field
+  /// @param nullable whether values may be null
+  /// @param functionOutput whether a function computes the values
   public record Flags(
       boolean primaryKey,
       boolean autoId,
@@ -32,27 +49,31 @@ public record FieldSchema(
       boolean functionOutput) {
     public static final Flags NONE = new Flags(false, false, false, false, false, false, false);
 
-    /// The same of a field that a function computes, or that none does.
+    /// Returns a copy with `functionOutput` replaced.
     public Flags withFunctionOutput(boolean isOutput) {
       return new Flags(
           primaryKey, autoId, partitionKey, clusteringKey, dynamic, nullable, isOutput);
     }
 
-    /// The same of a field that may be null, or not.
+    /// Returns a copy with `nullable` replaced.
     public Flags nullable(boolean mayBeNull) {
       return new Flags(
           primaryKey, autoId, partitionKey, clusteringKey, dynamic, mayBeNull, functionOutput);
     }
   }
 
-  /// A default value in its wire form: exactly the member that fits the type is meaningful.
+  /// The default value of a field. The variant must match the field's type.
   public sealed interface DefaultValue {
+    /// The default of a BOOL field.
     record Bool(boolean value) implements DefaultValue {}
 
+    /// The default of an integer field, or of a timestamp field in epoch microseconds.
     record Integral(long value) implements DefaultValue {}
 
+    /// The default of a FLOAT or DOUBLE field.
     record Real(double value) implements DefaultValue {}
 
+    /// The default of a VARCHAR field, or the unparsed default of a string-encoded field.
     record Text(String value) implements DefaultValue {
       public Text {
         value = SharedStrings.of(value);
@@ -81,38 +102,37 @@ public record FieldSchema(
     return flags.nullable();
   }
 
-  /// Dimension of a vector field; 0 for other types.
+  /// Returns the vector dimension, or 0 if the field has none.
   public int dim() {
     String dim = typeParams.get(TypeParamKeys.DIM);
     return dim == null ? 0 : Integer.parseInt(dim);
   }
 
-  /// `max_length` in bytes of a VARCHAR field (or VARCHAR elements); `Integer.MAX_VALUE` when
-  /// unset.
+  /// Returns the maximum UTF-8 length of a VARCHAR value or element; `Integer.MAX_VALUE` if unset.
   public int maxLengthBytes() {
     String length = typeParams.get(TypeParamKeys.MAX_LENGTH);
     return length == null ? Integer.MAX_VALUE : Integer.parseInt(length);
   }
 
-  /// What an ARRAY or ARRAY_OF_VECTOR field holds.
+  /// Returns the element type. The field must be an ARRAY or an ARRAY_OF_VECTOR.
   public DataType arrayElement() {
     return Objects.requireNonNull(elementType);
   }
 
-  /// What one element of an ARRAY or ARRAY_OF_VECTOR field would be as a field.
+  /// Returns a synthetic field that describes one element of this array field.
   public FieldSchema element() {
     return new FieldSchema(
         id, name, description, arrayElement(), null, Flags.NONE, typeParams, null);
   }
 
-  /// `max_capacity`, the most elements of an ARRAY field's value; `Integer.MAX_VALUE` when unset.
+  /// Returns the maximum number of array elements; `Integer.MAX_VALUE` if unset.
   public int maxCapacity() {
     String capacity = typeParams.get(TypeParamKeys.MAX_CAPACITY);
     return capacity == null ? Integer.MAX_VALUE : Integer.parseInt(capacity);
   }
 
-  /// Where the contents lie of the file resources that the field's analyzers use, by their names.
-  /// The field keeps that from when it was made, so its texts give the same terms for ever.
+  /// Returns the object store paths of the file resources that the field's analyzers use, keyed by
+  /// resource name. They are fixed when the field is created, so its tokenization never changes.
   public Map<String, String> files() {
     Map<String, String> files = new TreeMap<>();
     typeParams.forEach((key, path) -> {
@@ -123,14 +143,14 @@ public record FieldSchema(
     return files;
   }
 
-  /// The field with these [#files] and no others.
+  /// Returns a copy with [#files] replaced.
   public FieldSchema withFiles(Map<String, String> files) {
     Map<String, String> params = clientParams();
     files.forEach((name, path) -> params.put(FILE_RESOURCE_PREFIX + name, path));
     return params.equals(typeParams) ? this : withTypeParams(params);
   }
 
-  /// The parameters without the server's own.
+  /// Returns a mutable copy of the type parameters without the internal entries.
   public Map<String, String> clientParams() {
     Map<String, String> params = new TreeMap<>(typeParams);
     params.keySet().removeIf(key -> key.startsWith(FILE_RESOURCE_PREFIX));
@@ -162,7 +182,7 @@ public record FieldSchema(
         id, name, description, type, elementType, newFlags, typeParams, defaultValue);
   }
 
-  /// A field with no parameters and no flags.
+  /// Creates a field without parameters or flags.
   public static FieldSchema of(long id, String name, DataType type) {
     return new FieldSchema(new FieldId(id), name, "", type, null, Flags.NONE, Map.of(), null);
   }

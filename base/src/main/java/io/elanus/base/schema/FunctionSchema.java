@@ -5,10 +5,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Computes the fields named `outputs` of each row from those named `inputs`. Rows that were stored
-/// with an older schema than version `since` lack the outputs.
+/// The definition of a function that computes fields of a row from its other fields.
 ///
 /// Immutable.
+///
+/// @param id assigned by the coordinator
+/// @param name unique within the collection
+/// @param description free text supplied by the user
+/// @param type the kind of computation
+/// @param inputs the names of the input fields
+/// @param outputs the names of the computed fields
+/// @param params the client's unparsed parameters
+/// @param since the first schema version whose stored rows contain the outputs
 public record FunctionSchema(
     long id,
     String name,
@@ -24,7 +32,7 @@ public record FunctionSchema(
     params = Collections.unmodifiableMap(new TreeMap<>(params));
   }
 
-  /// A function whose outputs every row has.
+  /// Creates a function whose outputs are stored in every row.
   public FunctionSchema(
       long id,
       String name,
@@ -40,6 +48,7 @@ public record FunctionSchema(
     return new FunctionSchema(newId, name, description, type, inputs, outputs, params, since);
   }
 
+  /// Returns a copy whose outputs are stored from this schema version on.
   public FunctionSchema since(int version) {
     return new FunctionSchema(id, name, description, type, inputs, outputs, params, version);
   }

@@ -2,12 +2,12 @@ package io.elanus.base.schema;
 
 import io.elanus.base.error.DbException;
 
-/// Kinds of functions, with the numbers of the wire contract (schema-and-types, section 4).
+/// The kinds of functions, with their numbers and names in Milvus's `schema.proto`.
 ///
 /// Immutable.
 public enum FunctionType {
   UNKNOWN(0, "Unknown"),
-  /// How often a text has each of its terms, for full text search.
+  /// Computes term frequencies for full-text search.
   BM25(1, "BM25"),
   TEXT_EMBEDDING(2, "TextEmbedding"),
   RERANK(3, "Rerank"),
@@ -29,7 +29,7 @@ public enum FunctionType {
     return wireName;
   }
 
-  /// The type with this wire number; unknown numbers are UNKNOWN.
+  /// Returns the type with this number, or [#UNKNOWN].
   public static FunctionType ofNumber(int number) {
     for (FunctionType type : values()) {
       if (type.number == number) {
@@ -39,7 +39,9 @@ public enum FunctionType {
     return UNKNOWN;
   }
 
-  /// The type of this wire name; error 1100 when there is none.
+  /// Returns the type with this case-sensitive protocol name.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if the name is unknown
   public static FunctionType ofName(String name) {
     for (FunctionType type : values()) {
       if (type.wireName.equals(name)) {

@@ -3,7 +3,8 @@ package io.elanus.base.schema;
 import io.elanus.base.error.DbException;
 import java.util.Locale;
 
-/// Distance metrics and the direction in which a score is better (search contract, section 4).
+/// The distance and similarity metrics of vector search. The `MAX_SIM` variants compare embedding
+/// lists by summing, over the query's vectors, the score of the best match in the row.
 ///
 /// Immutable.
 public enum MetricType {
@@ -11,7 +12,7 @@ public enum MetricType {
   L2(false),
   /// Inner product, larger is better.
   IP(true),
-  /// Cosine similarity in -1..1, larger is better.
+  /// Cosine similarity in `[-1, 1]`, larger is better.
   COSINE(true),
   HAMMING(false),
   JACCARD(false),
@@ -32,16 +33,17 @@ public enum MetricType {
     this.largerIsBetter = largerIsBetter;
   }
 
+  /// Returns true for a similarity and false for a distance.
   public boolean isLargerBetter() {
     return largerIsBetter;
   }
 
-  /// Whether it compares lists of vectors.
+  /// Returns whether this metric compares embedding lists.
   public boolean isMaxSim() {
     return elementMetric() != this;
   }
 
-  /// The metric by which a metric of lists compares their vectors; others are their own.
+  /// Returns the metric that a `MAX_SIM` variant applies to single vectors, or else this metric.
   public MetricType elementMetric() {
     return switch (this) {
       case MAX_SIM, MAX_SIM_COSINE -> COSINE;
@@ -53,7 +55,9 @@ public enum MetricType {
     };
   }
 
-  /// The metric of this name in any case; error 1100 when there is none.
+  /// Returns the metric with this name, ignoring case.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if the name is unknown
   public static MetricType ofName(String name) {
     try {
       return valueOf(name.toUpperCase(Locale.ROOT));

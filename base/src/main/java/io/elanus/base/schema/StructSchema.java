@@ -5,27 +5,32 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// An array of structs. Each of its members is a field of the collection, named `struct[member]`:
-/// an ARRAY, or an ARRAY_OF_VECTOR, of as many elements as the others of its row.
+/// The definition of an array of structs. Each member is stored as an ARRAY or ARRAY_OF_VECTOR
+/// field named `struct[member]`. Within a row, all members have the same number of elements.
 ///
 /// Immutable.
+///
+/// @param id allocated from the collection's field ids
+/// @param name unique among the collection's fields and structs
+/// @param description free text supplied by the user
+/// @param typeParams the client's unparsed parameters
 public record StructSchema(
     FieldId id, String name, String description, Map<String, String> typeParams) {
   public StructSchema {
     typeParams = Collections.unmodifiableMap(new TreeMap<>(typeParams));
   }
 
-  /// The name of a member's field.
+  /// Returns the name of the field that stores `member`.
   public String fieldName(String member) {
     return name + "[" + member + "]";
   }
 
-  /// Whether a field is one of the members.
+  /// Returns whether `field` stores a member of this struct.
   public boolean hasMember(FieldSchema field) {
     return field.name().startsWith(name + "[");
   }
 
-  /// What a member's field is called within its struct.
+  /// Returns the name of the member that `field` stores.
   public String memberName(FieldSchema field) {
     return field.name().substring(name.length() + 1, field.name().length() - 1);
   }

@@ -1,26 +1,27 @@
 package io.elanus.base.schema;
 
-/// The text form of shapes.
+/// Resource limits and memory estimates for parsing geometries in well-known text (WKT).
 ///
 /// Thread-safe: stateless.
 public final class WellKnownText {
   private static final int MAX_DEPTH = 100;
 
-  /// The parser's and the shape's objects for one point, and its binary form.
+  /// The heap per point: the parser's objects, the geometry's objects and the binary encoding.
   private static final int POINT_BYTES = 256;
 
-  /// The heap of a parsed shape per byte of its well-known binary form.
+  /// The heap size of a parsed geometry per byte of well-known binary (WKB).
   public static final long BINARY_EXPANSION = 8;
 
   private WellKnownText() {}
 
-  /// Estimates the heap that parsing `text` takes.
+  /// Estimates the heap needed to parse `text`, in bytes.
   public static long parsedBytes(String text) {
     return POINT_BYTES * text.chars().filter(c -> c == ',' || c == '(').count();
   }
 
-  /// Throws [IllegalArgumentException] when a shape is nested so deep that those who read it, who
-  /// call themselves for each level, might run out of stack.
+  /// Guards the recursive WKT and WKB parsers against stack overflow.
+  ///
+  /// @throws IllegalArgumentException if parentheses are nested more than 100 levels deep
   public static void checkDepth(String text) {
     int depth = 0;
     for (int i = 0; i < text.length(); i++) {

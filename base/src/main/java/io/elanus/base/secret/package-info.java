@@ -1,4 +1,5 @@
-/// Passwords as they are stored: [Bcrypt].
+/// Password hashing. Passwords are persisted only as salted [Bcrypt] hashes. Hashing and
+/// verification are deliberately slow and must not run on an event loop.
 @NullMarked
 package io.elanus.base.secret;
 

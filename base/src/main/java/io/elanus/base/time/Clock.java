@@ -1,13 +1,13 @@
 package io.elanus.base.time;
 
-/// Source of time. Product code never asks the JDK directly, so that a cluster can run on a virtual
-/// clock.
+/// The source of time. Components use an injected clock instead of the JDK's, so that a cluster can
+/// run on simulated time.
 ///
-/// Thread-safe: implementations answer from any thread.
+/// Thread-safe.
 public interface Clock {
-  /// UTC wall time in milliseconds; may step backwards.
+  /// Returns the wall-clock time in epoch milliseconds. It may jump backwards.
   long wallMs();
 
-  /// Monotonic time in nanoseconds from an arbitrary origin.
+  /// Returns monotonic time in nanoseconds since an arbitrary origin.
   long nanoTime();
 }

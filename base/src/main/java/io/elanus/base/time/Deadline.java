@@ -2,12 +2,15 @@ package io.elanus.base.time;
 
 import java.time.Duration;
 
-/// A moment on a [Clock]'s monotonic scale by which work must be done.
+/// The time by which an operation must complete. It is only meaningful within one process.
 ///
 /// Immutable.
+///
+/// @param atNanos a value of [Clock#nanoTime], or `Long.MAX_VALUE` for no deadline
 public record Deadline(long atNanos) {
   public static final Deadline NONE = new Deadline(Long.MAX_VALUE);
 
+  /// Returns the deadline `duration` from now, or [#NONE] on overflow.
   public static Deadline after(Clock clock, Duration duration) {
     long now = clock.nanoTime();
     long nanos;
@@ -27,13 +30,14 @@ public record Deadline(long atNanos) {
     return !isNone() && clock.nanoTime() - atNanos >= 0;
   }
 
-  /// Time left, zero when passed; about 292 years when there is no deadline.
+  /// Returns the remaining time: zero if the deadline has passed, about 292 years for [#NONE].
   public Duration remaining(Clock clock) {
     return isNone()
         ? Duration.ofNanos(Long.MAX_VALUE)
         : Duration.ofNanos(Math.max(0, atNanos - clock.nanoTime()));
   }
 
+  /// Returns the earlier of the two deadlines.
   public Deadline earlier(Deadline other) {
     if (isNone()) {
       return other;

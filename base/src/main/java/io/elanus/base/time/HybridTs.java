@@ -1,9 +1,12 @@
 package io.elanus.base.time;
 
-/// A hybrid timestamp: the high 46 bits are UTC milliseconds, the low 18 bits a logical counter
-/// (rule T-01). Ordered as an unsigned number. It says order, not time of day (rule T-04).
+/// A hybrid timestamp from the timestamp oracle. It defines the order of events and only
+/// approximates the time of day (rule T-04).
 ///
 /// Immutable.
+///
+/// @param value epoch milliseconds in the high 46 bits and a logical counter in the low 18 bits
+///   (rule T-01), compared as an unsigned number
 public record HybridTs(long value) implements Comparable<HybridTs> {
   public static final int LOGICAL_BITS = 18;
   public static final long LOGICAL_MASK = (1L << LOGICAL_BITS) - 1;
@@ -22,11 +25,12 @@ public record HybridTs(long value) implements Comparable<HybridTs> {
     return value & LOGICAL_MASK;
   }
 
-  /// This timestamp moved back by `ms` physical milliseconds, not below zero.
+  /// Subtracts `ms` from the physical part, stopping at zero.
   public HybridTs minusMs(long ms) {
     return of(Math.max(0, physicalMs() - ms), logical());
   }
 
+  /// Adds `ticks` to the logical counter, carrying into the physical part.
   public HybridTs plus(long ticks) {
     return new HybridTs(value + ticks);
   }

@@ -3,9 +3,9 @@ package io.elanus.base.time;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 
-/// Re-arms a one-shot timer after each run, so that a slow task never piles up.
+/// Re-arms a one-shot timer after each run, so that runs of a slow task never accumulate.
 ///
-/// Thread-safe: state is volatile and only moves to cancelled.
+/// Thread-safe.
 final class RepeatingTimer implements Timers.Cancellable {
   private final Timers timers;
   private final Duration period;

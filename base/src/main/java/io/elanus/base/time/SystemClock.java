@@ -1,6 +1,6 @@
 package io.elanus.base.time;
 
-/// The machine's own clock. The single place that reads it.
+/// The [Clock] of the operating system.
 ///
 /// Thread-safe: stateless.
 public final class SystemClock implements Clock {

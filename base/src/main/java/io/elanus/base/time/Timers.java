@@ -3,20 +3,22 @@ package io.elanus.base.time;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 
-/// Delayed execution. A task runs on the executor given with it, never on the timer's own thread.
+/// Schedules delayed tasks. The timer only submits a task to the executor passed with it.
 ///
-/// Thread-safe: callable from any thread.
+/// Thread-safe.
 public interface Timers {
-  /// Runs `task` on `executor` once, `delay` from now, unless cancelled before.
+  /// Runs `task` once on `executor` after `delay`, unless it is cancelled first.
   Cancellable after(Duration delay, Executor executor, Runnable task);
 
-  /// Runs `task` on `executor` again and again, `period` after the end of the previous hand-over.
+  /// Runs `task` repeatedly on `executor`, with a delay of `period` before the first run and after
+  /// the end of each run.
   default Cancellable every(Duration period, Executor executor, Runnable task) {
     return new RepeatingTimer(this, period, executor, task);
   }
 
-  /// A scheduled task that can be called off; calling off twice, or too late, does nothing.
+  /// A handle to a scheduled task.
   interface Cancellable {
+    /// Prevents future runs. A run that was already submitted may still execute. Idempotent.
     void cancel();
   }
 }

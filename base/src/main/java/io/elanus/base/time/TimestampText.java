@@ -9,15 +9,15 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Points in time as clients write and read them (schema-and-types contract, section 2). Stored are
-/// microseconds since 1970 in UTC.
+/// Converts between the ISO 8601 strings that clients use and stored epoch microseconds.
 ///
 /// Thread-safe: stateless.
 public final class TimestampText {
-  // Of bounded shape: it can't backtrack far.
+  // The pattern has no nested repetition, so matching takes linear time.
   private static final Pattern INPUT_PATTERN =
       Pattern.compile(
           "(\\d{4})-(\\d\\d)-(\\d\\d)[T ](\\d\\d):(\\d\\d):(\\d\\d)(?:[.,](\\d{1,9})\\d*)?"
@@ -30,12 +30,14 @@ public final class TimestampText {
           .appendPattern("uuuu-MM-dd'T'HH:mm:ss")
           .appendFraction(ChronoField.MICRO_OF_SECOND, 0, 6, true)
           .appendOffset("+HH:MM", "Z")
-          .toFormatter(java.util.Locale.ROOT);
+          .toFormatter(Locale.ROOT);
 
   private TimestampText() {}
 
-  /// Microseconds of an ISO 8601 text; one without an offset is local time of `zone`. Digits below
-  /// microseconds are cut. Throws [DateTimeException] with the contract's words.
+  /// Parses a timestamp to epoch microseconds, truncating finer digits.
+  ///
+  /// @param zone applies if `text` has no UTC offset
+  /// @throws DateTimeException with Milvus's message if `text` is invalid
   public static long parseMicros(String text, ZoneId zone) {
     Matcher matcher = INPUT_PATTERN.matcher(text);
     if (!matcher.matches()) {
@@ -88,12 +90,12 @@ public final class TimestampText {
         "invalid timestamp string: '" + text + "'. Does not match any known format");
   }
 
-  /// The text of a stored timestamp in `zone`: up to six fraction digits, without trailing zeros.
+  /// Formats epoch microseconds in `zone`, with up to six fraction digits and no trailing zeros.
   public static String format(long micros, ZoneId zone) {
     return OUTPUT_FORMAT.format(toDateTime(micros, zone));
   }
 
-  /// A stored timestamp with the date and time of `zone`.
+  /// Converts epoch microseconds to the date and time in `zone`.
   public static OffsetDateTime toDateTime(long micros, ZoneId zone) {
     long seconds = Math.floorDiv(micros, SECOND);
     return Instant.ofEpochSecond(seconds, Math.floorMod(micros, SECOND) * 1000)

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A step that is kept in memory with all steps within it, to be looked at when the request has
-/// ended. It is part of the request's trace as well, if that is recorded. Steps in other processes
-/// are not kept, only the calls that they served.
+/// A [Span] that keeps itself and its descendants in memory, so that a request can be explained
+/// after it completes. Calls are also forwarded to the request's trace. Spans in other processes
+/// are not captured, only the local spans of the calls to them.
 ///
-/// Thread-safe: each step guards itself.
+/// Thread-safe: each span is guarded by its own monitor.
 public final class RecordedSpan implements Span {
   private final String name;
   private final Clock clock;
@@ -30,13 +30,19 @@ public final class RecordedSpan implements Span {
     this.startNanos = clock.nanoTime();
   }
 
-  /// Begins a step within `parent`.
+  /// Starts recording in a new child of `parent`.
   public static RecordedSpan begin(String name, Clock clock, Span parent) {
     return new RecordedSpan(name, clock, parent.child(name));
   }
 
-  /// What a step was: microseconds since the first step began, and from its own begin to its end;
-  /// facts are texts and [Long] numbers.
+  /// An immutable snapshot of a span.
+  ///
+  /// @param name the operation that the span covers
+  /// @param startUs the start in microseconds, relative to the root of the snapshot
+  /// @param us the duration in microseconds
+  /// @param facts the attributes, whose values are [String] or [Long]
+  /// @param failure the error message, or null if the span did not fail
+  /// @param steps the child spans in start order
   public record Step(
       String name,
       long startUs,
@@ -45,7 +51,7 @@ public final class RecordedSpan implements Span {
       @Nullable String failure,
       List<Step> steps) {}
 
-  /// This step as it is now; one that has not ended ends now for this purpose.
+  /// Returns a snapshot of this span and its descendants. Open spans are measured up to now.
   public Step snapshot() {
     return snapshot(startNanos);
   }

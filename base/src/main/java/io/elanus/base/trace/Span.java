@@ -3,11 +3,11 @@ package io.elanus.base.trace;
 import io.elanus.base.loop.Futures;
 import java.util.concurrent.CompletableFuture;
 
-/// One step of a traced request. Whoever begins a step ends it; ending twice does nothing.
+/// A timed operation within a trace, as in OpenTelemetry. The code that starts a span must end it.
 ///
 /// Thread-safe.
 public interface Span {
-  /// Of requests that are not traced: all its steps are itself.
+  /// The no-op span of untraced requests. Its methods allocate nothing.
   Span NONE =
       new Span() {
         @Override
@@ -44,24 +44,28 @@ public interface Span {
         }
       };
 
-  /// Begins a step within this one.
+  /// Starts a child span.
   Span child(String name);
 
-  /// Notes a fact about the step; answers the step itself.
+  /// Sets a string attribute and returns this span.
   Span with(String key, String value);
 
-  /// Notes a number; answers the step itself.
+  /// Sets a numeric attribute and returns this span.
   Span with(String key, long value);
 
-  /// Marks the step as failed, without ending it.
+  /// Marks this span as failed without ending it, and returns it.
   Span failed(Throwable cause);
 
-  /// The W3C trace context of the step, to go on from it elsewhere; empty when nothing is recorded.
+  /// Returns the W3C `traceparent` value that propagates this span, or an empty string if the trace
+  /// is not recorded.
   String traceparent();
 
+  /// Ends this span. Idempotent.
   void end();
 
-  /// Ends the step with `future`, failed if that fails; answers what completes after that.
+  /// Ends this span when `future` completes, recording its failure if there is one.
+  ///
+  /// @return a future with the same outcome that completes after the span has ended
   default <T> CompletableFuture<T> endAfter(CompletableFuture<T> future) {
     return future.whenComplete((_, failure) -> {
       if (failure != null) {

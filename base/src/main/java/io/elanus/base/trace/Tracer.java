@@ -2,8 +2,8 @@ package io.elanus.base.trace;
 
 import org.jspecify.annotations.Nullable;
 
-/// Begins traces, and goes on with those that began elsewhere or earlier. A trace is named by its
-/// W3C trace context, the text of the header `traceparent`.
+/// Starts traces and continues propagated ones. Spans are identified by the `traceparent` value of
+/// the W3C Trace Context specification.
 ///
 /// Thread-safe.
 public interface Tracer extends AutoCloseable {
@@ -21,15 +21,19 @@ public interface Tracer extends AutoCloseable {
         }
       };
 
-  /// Begins a request's first step here, in the trace of its caller when `traceparent` names one;
-  /// [Span#NONE] when this trace is not recorded. To be ended.
+  /// Starts the first span of a request in this process. The caller must end it.
+  ///
+  /// @param traceparent the remote parent, or null to start a new trace
+  /// @return [Span#NONE] if the trace is not sampled
   Span begin(String name, @Nullable String traceparent);
 
-  /// The step that `traceparent` names, so that others can begin within it, long after it ended and
-  /// in another process; [Span#NONE] when it names none. Not to be ended.
+  /// Returns a handle for starting children of a span that may have ended, possibly in another
+  /// process. The caller must not end it.
+  ///
+  /// @return [Span#NONE] if `traceparent` does not identify a span
   Span resume(String traceparent);
 
-  /// Sends what is recorded.
+  /// Flushes the recorded spans to the exporter.
   @Override
   default void close() {}
 }

@@ -1,5 +1,8 @@
-/// Where a request spends its time: [Tracer] begins a trace, [Span] is one step of it. The process
-/// that exports traces gives the tracer; without one nothing is recorded and nothing allocated.
+/// A minimal tracing API that keeps the OpenTelemetry SDK out of the roles.
+///
+/// A [Tracer] starts a trace, which consists of [Span]s; [RecordedSpan] also captures them in
+/// memory. The process that exports traces supplies the tracer. Without one, tracing records and
+/// allocates nothing.
 @NullMarked
 package io.elanus.base.trace;
 

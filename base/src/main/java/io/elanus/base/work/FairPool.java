@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class FairPool implements AutoCloseable {
   static final int SPARE_THREADS = 32;
 
+  /// The queued and running tasks of one key.
   private static final class Lane {
     final Object key;
     final SequencedSet<Task> queue = new LinkedHashSet<>();
@@ -44,7 +45,7 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
-  /// Threads, and how many of them have a task.
+  /// A thread pool and the number of its threads that are busy.
   private static final class Workers {
     final WorkPool pool;
     int busy;
@@ -165,7 +166,8 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
-  /// Returns the next task for a thread that finished one of `finished`, or null if it is idle now.
+  /// Returns the next task for a thread that completed a task of the lane `finished`, or null if
+  /// the thread becomes idle.
   private synchronized @Nullable Task next(Workers workers, Lane finished) {
     finished.running--;
     removeIfUnused(finished);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.schema.DataType;
 import org.junit.jupiter.api.Test;
 
+/// Tests the encoding of ARRAY values.
 final class ArrayRowsTest {
   @Test
   void roundTripsIntegersOfEveryWidth() {
@@ -54,6 +55,7 @@ final class ArrayRowsTest {
     assertThat(ArrayRows.length(DataType.VARCHAR, writer.finish(), 0, 4)).isZero();
   }
 
+  /// Prepends three bytes, so that the array is read at an unaligned offset.
   private static byte[] shifted(byte[] bytes) {
     byte[] moved = new byte[bytes.length + 3];
     System.arraycopy(bytes, 0, moved, 3, bytes.length);

@@ -8,10 +8,12 @@ import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.DataType;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests the binary encoding of batches and primary keys.
 class ColumnCodecTest {
   private static ColumnBatch batch() {
     ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 1);
@@ -64,7 +66,7 @@ class ColumnCodecTest {
   void rejectsTruncatedRecord() {
     ByteWriter out = new ByteWriter(16);
     ColumnCodec.write(batch(), out);
-    byte[] truncated = java.util.Arrays.copyOf(out.toArray(), out.size() - 9);
+    byte[] truncated = Arrays.copyOf(out.toArray(), out.size() - 9);
 
     assertThatThrownBy(() -> ColumnCodec.readBatch(new ByteReader(truncated), 0))
         .isInstanceOf(DbException.class)

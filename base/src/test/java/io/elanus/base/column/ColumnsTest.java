@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests slicing, concatenation and buffer growth of columns.
 class ColumnsTest {
   private static byte[] encoded(Column column) {
     ByteWriter out = new ByteWriter(16);

@@ -7,6 +7,7 @@ import io.elanus.base.random.Rng;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
+/// Compares quintile estimates with exact fractions on random data.
 class SegmentStatsTest {
   private final Rng rng = new Rng(11);
 

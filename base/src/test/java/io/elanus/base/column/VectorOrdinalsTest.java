@@ -11,8 +11,9 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/// Tests the mapping between rows and ordinals, including at word boundaries.
 final class VectorOrdinalsTest {
-  /// A column whose row `i` holds the vector `(i, -i)`, or none.
+  /// Builds a column whose row `i` is null or `(i, -i)`, and adds the non-null rows to `present`.
   private static Column column(
       SplittableRandom random, int rows, int presentTenths, List<Integer> present) {
     ColumnBuilder out = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 0);
@@ -41,7 +42,7 @@ final class VectorOrdinalsTest {
         assertThat(column.data().byteSize()).isEqualTo(8L * present.size());
         assertThat(column.ordinalAt(rows)).isEqualTo(present.size());
         assertThat(column.vectors().rows()).isEqualTo(present.size());
-        VectorOrdinals ordinals = column.ordinals(); // None when no row is null.
+        VectorOrdinals ordinals = column.ordinals(); // Null if the column has no nulls.
         for (int ordinal = 0; ordinal < present.size(); ordinal++) {
           int row = present.get(ordinal);
           assertThat(ordinals == null ? ordinal : ordinals.rowAt(ordinal)).isEqualTo(row);

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests defaults, aliases, units and range checks of configuration records.
 class ConfigBinderTest {
   record Sample(
       @Key(value = "common.gracefulTime", defaultValue = "5000", unit = "ms", doc = "Staleness.")

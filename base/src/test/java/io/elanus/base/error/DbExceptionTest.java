@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests that error messages have a bounded length.
 class DbExceptionTest {
   @Test
   void abbreviatesMiddleOfLongMessage() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests the naming scheme of virtual channels.
 class VChannelTest {
   private final PChannel pchannel = PChannel.of("by-dev-rootcoord-dml", 3);
 

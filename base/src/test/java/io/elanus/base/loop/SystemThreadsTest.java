@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests event loops and timers on real threads.
 class SystemThreadsTest {
   private final AtomicReference<Throwable> fault = new AtomicReference<>();
   private final SystemThreads threads =

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests admission order, headroom and deadlock resolution of memory pools.
 class MemoryPoolTest {
   private static final long MB = 1 << 20;
 

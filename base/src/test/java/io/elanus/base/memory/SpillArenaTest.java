@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests spilling to disk and the accounting of workspaces.
 class SpillArenaTest {
   private final MemoryBudget budget = new MemoryBudget(1 << 20, 1 << 20);
 

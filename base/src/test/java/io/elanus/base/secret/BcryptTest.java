@@ -6,10 +6,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests the compatibility and validation of password hashes.
 class BcryptTest {
   private static final String SALT = "abcdefghijklmnopqrstuu";
 
-  /// As `crypt(3)` of libxcrypt 4.4 answers.
+  /// The expected hashes come from `crypt(3)` of libxcrypt 4.4.
   @ParameterizedTest
   @CsvSource({
     "'', $2b$04, byCG3zY1GIXMyxfivm.ClDiInHzxjiq",

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests the parsing and formatting of ISO 8601 timestamps.
 final class TimestampTextTest {
   private static final ZoneId SHANGHAI = ZoneId.of("Asia/Shanghai");
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests in-memory span recording on a manual clock.
 class RecordedSpanTest {
   private long nanos;
   private final Clock clock =

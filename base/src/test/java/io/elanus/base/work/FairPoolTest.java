@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests fairness between keys, cancellation and task failures on real threads.
 class FairPoolTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

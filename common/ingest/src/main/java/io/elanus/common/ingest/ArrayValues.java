@@ -8,15 +8,15 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.util.Locale;
 
-/// Values of ARRAY fields on their way in: elements of the field's type, and no more or longer ones
-/// than it takes.
+/// Coerces and validates the values of ARRAY and ARRAY_OF_VECTOR fields. Invalid values fail with
+/// `PARAMETER_INVALID`.
 ///
 /// Thread-safe: stateless.
 final class ArrayValues {
   private ArrayValues() {}
 
-  /// The given column of an ARRAY field with elements of the field's type. INT8 and INT16 ones
-  /// arrive as INT32.
+  /// Converts an ARRAY column to the field's element type. gRPC clients send INT8 and INT16
+  /// elements as INT32.
   static Column coerceElements(FieldSchema field, NamedColumn input) {
     DataType expected = field.arrayElement();
     DataType actual = input.elementType();
@@ -30,10 +30,10 @@ final class ArrayValues {
     return narrow(expected, input.column());
   }
 
-  /// The given column of an ARRAY_OF_VECTOR field with vectors of the field's type.
+  /// Converts an ARRAY_OF_VECTOR column to the field's vector type.
   static Column coerceEmbeddingLists(FieldSchema field, NamedColumn input) {
     if (input.column().data().byteSize() == 0) {
-      return emptyLists(field, input.column()); // Which tells neither their type nor dimension.
+      return emptyLists(field, input.column()); // Empty lists carry no type or dimension.
     }
     DataType expected = field.arrayElement();
     DataType actual = input.elementType();
@@ -89,7 +89,7 @@ final class ArrayValues {
     return small ? "int" : element.wireName().toLowerCase(Locale.ROOT);
   }
 
-  /// Checks arrays of the field's element type.
+  /// Checks `max_capacity` and `max_length`. The elements must already have the field's type.
   static void check(FieldSchema field, Column column) {
     DataType element = field.arrayElement();
     int capacity = field.maxCapacity();
@@ -116,7 +116,7 @@ final class ArrayValues {
     }
   }
 
-  /// Checks how many vectors the lists of an ARRAY_OF_VECTOR field hold.
+  /// Checks `max_capacity` for an ARRAY_OF_VECTOR field.
   static void checkLengths(FieldSchema field, Column column) {
     for (int row = 0; row < column.rows(); row++) {
       checkLength(StructRows.length(field, column, row), field.maxCapacity(), row);

@@ -10,8 +10,8 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// Checks of the values of one column against its field (error contract, section 5): what a row may
-/// hold, not how many rows there are.
+/// Validates the values of a column against its field. Violations fail with `PARAMETER_INVALID` and
+/// Milvus's messages. [RowAssembler] checks row counts and nullability.
 ///
 /// Thread-safe: stateless.
 public final class ColumnValidator {
@@ -22,7 +22,8 @@ public final class ColumnValidator {
 
   private ColumnValidator() {}
 
-  /// Checks a column whose type is the field's already.
+  /// Checks lengths, capacities, JSON syntax and that numbers are finite. The column must already
+  /// have the field's type.
   public static void check(FieldSchema field, Column column, CollectionSchema schema) {
     switch (field.type()) {
       case FLOAT -> checkFinite(column.data());
@@ -67,7 +68,7 @@ public final class ColumnValidator {
     }
   }
 
-  /// Refuses NaN and infinities among query vectors too.
+  /// Rejects NaN and infinite values, for example in a query vector.
   public static void checkFinite(float[] values) {
     for (float value : values) {
       if ((Float.floatToRawIntBits(value) & FLOAT_EXPONENT) == FLOAT_EXPONENT) {
@@ -143,7 +144,7 @@ public final class ColumnValidator {
     }
   }
 
-  /// Refuses an integer that doesn't fit INT8 or INT16.
+  /// Rejects a value that overflows `type` if that is INT8 or INT16. `row` is used in the message.
   public static void checkIntegerRange(DataType type, long value, int row) {
     long min = type == DataType.INT8 ? Byte.MIN_VALUE : Short.MIN_VALUE;
     long max = type == DataType.INT8 ? Byte.MAX_VALUE : Short.MAX_VALUE;
@@ -157,7 +158,9 @@ public final class ColumnValidator {
     }
   }
 
-  /// The error of a column that holds another type than its field, or nothing (null).
+  /// Returns the error for a column whose type does not match its field.
+  ///
+  /// @param actual the supplied column, or null if it has no data
   public static DbException typeMismatch(FieldSchema field, @Nullable Column actual) {
     String kind =
         switch (field.type()) {

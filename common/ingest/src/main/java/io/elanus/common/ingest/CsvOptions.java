@@ -4,15 +4,18 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.Map;
 
-/// What the CSV files of an import look like: what stands between values, and which text of a
-/// nullable field is null.
+/// The CSV dialect of an import job.
 ///
 /// Immutable.
+///
+/// @param separator the delimiter between values
+/// @param nullText the string that represents null in a nullable field
 public record CsvOptions(char separator, String nullText) {
   private static final String ILLEGAL_SEPARATORS = "\0\n\r\"\uFFFD";
 
-  /// From the options `sep` and `nullkey` of an import; error 2100 for a separator that can't be
-  /// one.
+  /// Parses the import options `sep` (default: comma) and `nullkey` (default: empty).
+  ///
+  /// @throws DbException `IMPORT_FAILED` if the separator is not a single permitted character
   public static CsvOptions of(Map<String, String> options) {
     String separator = options.getOrDefault("sep", "");
     if (separator.isEmpty()) {

@@ -17,7 +17,7 @@ import tools.jackson.databind.util.RawValue;
 ///
 /// Thread-safe: stateless. The parser's limit on nesting bounds the recursion.
 public enum ExactJson {
-  /// Numbers keep their digits; the tree is only good for writing JSON again.
+  /// Preserves the digits of numbers. The resulting tree is only suitable for serialization.
   VERBATIM,
   FLOAT,
   DOUBLE;

@@ -5,8 +5,8 @@ import io.elanus.base.error.ErrorCode;
 import java.util.List;
 import java.util.Locale;
 
-/// Formats of files to import, told by the ends of their names. A unit of an import is one file, or
-/// several of NumPy, each of which is a column.
+/// The formats of import files, detected by file extension. The unit of an import is one file, or a
+/// group of NumPy files with one column each.
 ///
 /// Immutable.
 public enum ImportFileFormat {
@@ -26,7 +26,11 @@ public enum ImportFileFormat {
     this.extensions = List.of(extensions);
   }
 
-  /// The format of a unit's files; error 2100 when they are none.
+  /// Returns the format of the files of one unit.
+  ///
+  /// @param paths at least one path
+  /// @throws DbException `IMPORT_FAILED` if an extension is unknown, the formats differ, or a
+  ///   format other than NumPy has several files
   public static ImportFileFormat of(List<String> paths) {
     ImportFileFormat format = of(paths, paths.getFirst());
     for (String path : paths) {

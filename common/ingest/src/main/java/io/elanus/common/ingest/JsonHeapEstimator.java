@@ -1,8 +1,8 @@
 package io.elanus.common.ingest;
 
-/// What JSON takes in memory as parsed values, estimated from its bytes before it is parsed: some
-/// texts take fifty times their length (`{},{},…`). Braces within strings count too, so the
-/// estimate of text about JSON is too high, never too low.
+/// Estimates the heap size of a JSON tree before it is parsed. Input such as `{},{},...` expands
+/// fifty-fold. Structural characters inside strings are counted too, so the estimate errs on the
+/// high side.
 ///
 /// Thread-safe: stateless.
 public final class JsonHeapEstimator {
@@ -13,7 +13,8 @@ public final class JsonHeapEstimator {
 
   private JsonHeapEstimator() {}
 
-  /// The bytes that `json` from `offset` on adds to the values it belongs to. Whitespace is free.
+  /// Returns the estimate for `json[offset, offset + length)`, which may be one chunk of a
+  /// document. Whitespace is not counted.
   public static long estimateBytes(byte[] json, int offset, int length) {
     long bytes = 0;
     for (int i = offset; i < offset + length; i++) {

@@ -25,10 +25,14 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// JSON rows as columns of a schema. A field that no row names gives no column: the write decides
-/// whether it may be missing. Members that are no field go to the dynamic column.
+/// JSON rows from a REST request or an import file, converted to columns. Keys that are not schema
+/// fields go to the dynamic field.
 ///
 /// Immutable.
+///
+/// @param columns one column per field that occurs in the input; [RowAssembler] decides whether the
+///   others may be missing
+/// @param rows the row count of every column
 public record JsonRows(List<NamedColumn> columns, int rows) {
 
   /// The JDK's parsers would read `5d` and `5f` as 5.
@@ -36,16 +40,19 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
 
   private static final int MAX_QUOTED_CHARS = 256;
 
-  /// What the rows are for: an insert may not bring an automatic key; a partial update may leave
-  /// out any field; an import may bring the dynamic field under its own name, and members that
-  /// nothing takes are left out.
+  /// The operation that the rows belong to, which determines the parsing rules.
   public enum Mode {
+    /// Rows must not contain an auto-id primary key.
     INSERT,
+    /// Rows may contain an auto-id primary key.
     UPSERT,
+    /// Any field may be omitted, but all rows must have the same fields.
     PARTIAL,
+    /// Rows may contain `$meta` itself. Unknown keys are ignored if there is no dynamic field.
     IMPORT
   }
 
+  /// Converts a JSON array of rows, or a single row, like [#read(CollectionSchema, List, Mode)].
   public static JsonRows read(CollectionSchema schema, JsonNode data, Mode mode) {
     List<JsonNode> rows = new ArrayList<>();
     if (data.isArray()) {
@@ -56,7 +63,10 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return read(schema, rows, mode);
   }
 
-  /// Error 1804 for what does not fit.
+  /// Converts one JSON object per row.
+  ///
+  /// @throws DbException `INVALID_INSERT_DATA` if a row does not match the schema,
+  ///   `PARAMETER_INVALID` if the rows of a partial update have different fields
   public static JsonRows read(CollectionSchema schema, List<JsonNode> input, Mode mode) {
     for (JsonNode row : input) {
       if (!row.isObject()) {
@@ -82,7 +92,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
             "no need to pass pk field(" + key.name() + ") when autoid==true in insert");
       }
       if (isSupplied && rowsWithField < rows.size() && mode == Mode.PARTIAL) {
-        // The others would lose what is stored of it.
+        // Rows that omit the field would have their stored value overwritten.
         throw DbException.invalid(
             "a partial update names the same fields in all rows: column %s has length %d, expected %d"
                 .formatted(field.name(), rowsWithField, rows.size()));
@@ -97,8 +107,8 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return new JsonRows(columns, rows.size());
   }
 
-  /// The row with an array a member, under the name of its field, in place of each array of
-  /// structs.
+  /// Returns a copy of `row` in which each array of structs is replaced by one array per member,
+  /// keyed by the member's field name.
   private static JsonNode flattenStructs(CollectionSchema schema, JsonNode row) {
     ObjectNode out = JsonNodeFactory.instance.objectNode();
     row.properties().forEach(member -> out.set(member.getKey(), member.getValue()));
@@ -233,7 +243,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     }
   }
 
-  /// Files with types of their own give the bytes of a column's row as they are.
+  /// Returns a vector in column encoding. Binary file formats supply that encoding directly.
   private static byte[] parseVector(FieldSchema field, JsonNode value) {
     if (value.isBinary() && value.binaryValue().length == field.type().widthBytes(field.dim())) {
       return value.binaryValue();
@@ -268,7 +278,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return vector.array();
   }
 
-  /// Elements have to be of their type: unlike a scalar field's value, none is read from a text.
+  /// Appends an array. Unlike scalar values, elements are never parsed from strings.
   private static void addArray(FieldSchema field, JsonNode value, ColumnBuilder out) {
     if (!value.isArray()) {
       throw mismatch(field, value);
@@ -342,7 +352,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     dynamic.set(key, value);
   }
 
-  /// The dynamic field as an import file may give it: an object, or the JSON text of one.
+  /// Parses the `$meta` value of an import file: an object, or a string that contains one.
   private static ObjectNode parseDynamicField(JsonNode value) {
     JsonNode parsed = value;
     if (value.isString()) {
@@ -388,8 +398,8 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return text;
   }
 
-  /// `value` itself, unless it holds a number beyond the range of a double: that one would be
-  /// stored as something else.
+  /// Returns `value` after checking that no number in it overflowed a `double`, which would not
+  /// round-trip.
   private static JsonNode requireFinite(String name, JsonNode value) {
     if (value.isDouble() && Double.isInfinite(value.doubleValue())) {
       throw invalidData("field " + name + " holds a number beyond the range of a double");

@@ -12,11 +12,11 @@ import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// JSON as clients send it: values of JSON fields, dynamic rows, parameter objects.
+/// Validates and parses client-supplied JSON: field values, dynamic fields and parameter objects.
 ///
 /// Thread-safe: stateless.
 public final class JsonText {
-  /// Stored JSON is plain UTF-8: detection would let UTF-16 and byte order marks pass.
+  /// Stored JSON must be UTF-8; charset detection would also accept UTF-16 and byte order marks.
   private static final JsonFactory FACTORY =
       JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
 
@@ -24,7 +24,9 @@ public final class JsonText {
 
   private JsonText() {}
 
-  /// What is wrong with `json` as a value; null when nothing is.
+  /// Checks that `json` is exactly one UTF-8 JSON value whose numbers fit a `double`.
+  ///
+  /// @return the error message, or null if the value is valid
   public static @Nullable String findValueError(byte[] json) {
     try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), json)) {
       JsonToken first = parser.nextToken();
@@ -41,8 +43,8 @@ public final class JsonText {
     }
   }
 
-  /// Moves to the end of the value that begins here; answers what is wrong with it. Numbers that
-  /// are infinite as a double are: readers refuse the whole answer that holds one.
+  /// Skips the current value and returns an error message, or null. Numbers that overflow a
+  /// `double` are errors, because clients could not parse a response that contains one.
   private static @Nullable String skipValue(JsonParser parser) {
     int depth = 0;
     while (true) {
@@ -66,7 +68,10 @@ public final class JsonText {
     return !small && Double.isInfinite(Double.parseDouble(parser.getString()));
   }
 
-  /// What is wrong with `json` as a row of dynamic keys; null when nothing is.
+  /// Checks that `json` is a valid value of the dynamic field: an object with no key that is
+  /// `$meta` or the name of a field or struct.
+  ///
+  /// @return the error message, or null if the value is valid
   public static @Nullable String findDynamicFieldError(byte[] json, CollectionSchema schema) {
     if (json.length == 2 && json[0] == '{' && json[1] == '}') {
       return null;
@@ -95,7 +100,8 @@ public final class JsonText {
     }
   }
 
-  /// The members of a JSON object as JSON texts (`"a"` stays quoted); null when it is no object.
+  /// Returns the members of a JSON object with each value serialized as JSON, so strings keep their
+  /// quotes. Returns null if `json` is not an object.
   public static @Nullable Map<String, String> members(String json) {
     JsonNode node;
     try {
@@ -113,7 +119,7 @@ public final class JsonText {
     return members;
   }
 
-  /// A JSON text without the quotes of a string.
+  /// Returns the content of a JSON string literal, or any other input unchanged.
   public static String unquote(String json) {
     JsonNode node;
     try {
@@ -124,13 +130,14 @@ public final class JsonText {
     return node != null && node.isString() ? node.stringValue() : json;
   }
 
-  /// A number as a double: infinite when it is beyond the range of one, never an error.
+  /// Converts a numeric node to a `double`, overflowing to infinity instead of throwing.
   public static double toDouble(JsonNode number) {
     return number.isBigInteger() || number.isBigDecimal()
         ? number.numberValue().doubleValue()
         : number.doubleValue();
   }
 
+  /// Returns a shared mapper with Jackson's default settings.
   public static JsonMapper mapper() {
     return MAPPER;
   }

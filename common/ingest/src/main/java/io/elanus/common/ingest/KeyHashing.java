@@ -6,13 +6,14 @@ import io.elanus.base.column.PrimaryKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32;
 
-/// Hashes of keys (schema contract, "Hashing"): which shard a row's key belongs to, and which
-/// partition its partition key.
+/// The hash functions that route a primary key to its shard and a partition key to its partition.
+/// They match Milvus's and must never change, because they determine where existing rows are
+/// stored.
 ///
 /// | key | hash |
 /// | --- | --- |
-/// | INT64 | murmur3 (32 bits, seed 0) of its 8 little-endian bytes, sign bit cleared |
-/// | VARCHAR | CRC32 (IEEE) of its first 100 UTF-8 bytes |
+/// | INT64 | MurmurHash3 (x86, 32 bits, seed 0) of the 8 little-endian bytes, sign bit cleared |
+/// | VARCHAR | CRC-32 (IEEE) of the first 100 UTF-8 bytes |
 ///
 /// Thread-safe: stateless.
 public final class KeyHashing {
@@ -21,12 +22,12 @@ public final class KeyHashing {
 
   private KeyHashing() {}
 
-  /// Hash of an INT64 key, 0 .. 2^31-1.
+  /// Returns the hash of an INT64 key, in `[0, 2^31)`.
   public static int hashLong(long key) {
     return MURMUR3.hashLongToInt(key) & Integer.MAX_VALUE;
   }
 
-  /// Hash of a VARCHAR key, 0 .. 2^32-1.
+  /// Returns the hash of a VARCHAR key, in `[0, 2^32)`.
   public static long hashString(String key) {
     byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
     CRC32 crc = new CRC32();
@@ -34,7 +35,7 @@ public final class KeyHashing {
     return crc.getValue();
   }
 
-  /// The bucket in `0 .. buckets-1` of each key.
+  /// Returns each key's hash modulo `buckets`, in key order.
   public static int[] buckets(PrimaryKeys keys, int buckets) {
     int[] result = new int[keys.size()];
     if (buckets == 1) {

@@ -5,22 +5,26 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import org.jspecify.annotations.Nullable;
 
-/// A column by field name, as clients send and get it. `dynamic` marks the JSON column of dynamic
-/// keys (name empty or `$meta` on the way in). `type` is what the client sees: the column's, but
-/// for the fields of [StringEncodedTypes], whose values are texts here. `elementType` says what the
-/// arrays of an ARRAY column hold; it is null for other columns, and for one on its way in without
-/// any.
+/// A column of a client request or response, identified by field name.
 ///
 /// Immutable.
+///
+/// @param name the field name; in a request, the dynamic field's name is empty or `$meta`
+/// @param dynamic whether this is the JSON column of the dynamic field
+/// @param type the type reported to the client. It differs from the column's type for
+///   [StringEncodedTypes], whose values are strings here.
+/// @param column the values
+/// @param elementType the element type of an array column; null for other columns and for a request
+///   column without elements
 public record NamedColumn(
     String name, boolean dynamic, DataType type, Column column, @Nullable DataType elementType) {
 
-  /// A column of another type than ARRAY.
+  /// Creates a column that has no element type.
   public NamedColumn(String name, boolean dynamic, Column column) {
     this(name, dynamic, column.type(), column, null);
   }
 
-  /// Values of a field, in the stored form or as texts.
+  /// Creates the column of a field from stored or string-encoded values.
   public static NamedColumn of(FieldSchema field, Column column) {
     return new NamedColumn(
         field.name(), field.isDynamic(), field.type(), column, field.elementType());

@@ -13,7 +13,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 public final class RestValues {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-  /// From here on, a double may be the rounded value of another integer.
+  /// From this magnitude on, a `double` cannot represent every integer.
   private static final double INEXACT_INTEGERS = 0x1p53;
 
   /// Bounds the tree of a quoted value; enough for a vector of the largest dimension.

@@ -21,13 +21,13 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Makes complete rows of the columns that a client sent: one column a field of the schema, of the
-/// field's type, checked, with nulls and defaults filled in. Columns that are right already are
-/// taken as they are, without a copy.
+/// Assembles a client's columns into a complete, validated batch: one column per schema field,
+/// coerced to the field's type, with nulls and defaults filled in. Columns that need no change are
+/// not copied. Invalid input fails with `PARAMETER_INVALID`.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class RowAssembler {
-  /// The property of collections whose clients may give what functions would make, but for BM25's.
+  /// The collection property that lets clients supply the outputs of functions other than BM25.
   public static final String ALLOW_FUNCTION_OUTPUTS =
       "collection.function.allowInsertNonBM25FunctionOutputs";
 
@@ -38,8 +38,10 @@ public final class RowAssembler {
   private final Map<String, Column> supplied = new HashMap<>();
   private boolean storedDynamicKeys;
 
-  /// Looks columns up; error 1100 for unknown, doubled or misplaced ones. `rows` is what the client
-  /// claims.
+  /// Resolves the columns against the schema, rejecting unknown and duplicate fields and function
+  /// outputs that clients may not supply.
+  ///
+  /// @param rows the row count that the client declared, which [#checkRowCounts] verifies
   public RowAssembler(CollectionMeta collection, List<NamedColumn> columns, int rows) {
     this(
         collection.schema(),
@@ -54,7 +56,7 @@ public final class RowAssembler {
     this(schema, new Rules(zone, false), columns, rows);
   }
 
-  /// The zone of timestamps without an offset, and whether [#ALLOW_FUNCTION_OUTPUTS] is set.
+  /// The time zone of timestamps without an offset, and whether [#ALLOW_FUNCTION_OUTPUTS] is set.
   private record Rules(ZoneId zone, boolean allowOutputs) {}
 
   private RowAssembler(CollectionSchema schema, Rules rules, List<NamedColumn> columns, int rows) {
@@ -95,8 +97,8 @@ public final class RowAssembler {
     this.rows = rows;
   }
 
-  /// Returns an independent assembly of the rows at the ascending `indexes`. Call [#checkRowCounts]
-  /// first.
+  /// Returns an independent assembler of the rows at the ascending `indexes`. Call
+  /// [#checkRowCounts] first.
   public RowAssembler take(int[] indexes) {
     RowAssembler taken = new RowAssembler(schema, indexes.length);
     taken.supplied.putAll(supplied);
@@ -135,11 +137,12 @@ public final class RowAssembler {
     }
   }
 
+  /// Returns whether a column was supplied for `field`.
   public boolean has(FieldSchema field) {
     return supplied.containsKey(field.name());
   }
 
-  /// The column of a field as given, of the field's type; null when there is none.
+  /// Returns the supplied column coerced to the field's type, or null if there is none.
   public @Nullable Column column(FieldSchema field) {
     Column column = supplied.get(field.name());
     return column == null ? null : coerce(field, column);
@@ -150,8 +153,8 @@ public final class RowAssembler {
     supplied.put(field.name(), column);
   }
 
-  /// Refuses a claimed row count that the given columns don't have. Before this, nothing may be
-  /// made for every row: a few bytes can claim billions.
+  /// Coerces the supplied columns and verifies the declared row count. Call this before any per-row
+  /// allocation, because a tiny request can declare billions of rows.
   public void checkRowCounts() {
     for (FieldSchema field : schema.fields()) {
       Column column = supplied.get(field.name());
@@ -181,7 +184,7 @@ public final class RowAssembler {
     return column;
   }
 
-  /// Refuses a field that must be given but is not.
+  /// Checks that every required field was supplied.
   public void checkRequiredFields() {
     for (FieldSchema field : schema.fields()) {
       if (!has(field) && !canBeAbsent(field)) {
@@ -198,7 +201,8 @@ public final class RowAssembler {
         || field.flags().functionOutput();
   }
 
-  /// The rows, without the fields that functions have yet to compute of them.
+  /// Validates and returns the complete batch. Function outputs that are still to be computed are
+  /// omitted.
   public ColumnBatch build() {
     checkRequiredFields();
     checkRowCounts();
@@ -216,8 +220,8 @@ public final class RowAssembler {
     return batch;
   }
 
-  private Column completeColumn(FieldSchema field, Column supplied) {
-    Column column = supplied;
+  private Column completeColumn(FieldSchema field, Column input) {
+    Column column = input;
     if (column.hasNulls() && field.defaultValue() != null) {
       column = withDefaults(field, column);
     } else if (column.hasNulls() && field.isDynamic()) {
@@ -301,7 +305,7 @@ public final class RowAssembler {
         + rows / 8;
   }
 
-  /// Returns whether [#build] allocates the field's column instead of using the given one.
+  /// Returns whether [#build] allocates the field's column instead of reusing the supplied one.
   public boolean isFilledIn(FieldSchema field) {
     Column column = supplied.get(field.name());
     return column == null

@@ -17,8 +17,9 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Which shard and partition each row belongs to: the shard by its primary key, the partition by
-/// its partition key, or the one that was named.
+/// Groups rows by destination. The primary key selects the shard. The partition key, if the
+/// collection has one, selects the partition; otherwise the request does. Groups are numbered in
+/// shard-major order.
 ///
 /// Immutable.
 public final class RowPartitioner {
@@ -27,7 +28,7 @@ public final class RowPartitioner {
   private final @Nullable FieldSchema partitionKey;
   private final List<PartitionId> hashedPartitions;
 
-  /// The rows of one group.
+  /// The rows for one partition of one shard, in their original order.
   public record Group(VChannel vchannel, PartitionId partition, ColumnBatch rows) {}
 
   public RowPartitioner(CollectionMeta collection) {
@@ -41,7 +42,7 @@ public final class RowPartitioner {
             : collection.hashedPartitions().stream().map(PartitionMeta::id).toList();
   }
 
-  /// Null when partitions are named by the client.
+  /// Returns the partition key field, or null if the schema has none.
   public static @Nullable FieldSchema partitionKey(CollectionSchema schema) {
     for (FieldSchema field : schema.fields()) {
       if (field.flags().partitionKey()) {
@@ -51,8 +52,9 @@ public final class RowPartitioner {
     return null;
   }
 
-  /// The groups that have rows, in order of shard and partition. `partition` counts unless the
-  /// collection has a partition key.
+  /// Splits a batch into its non-empty groups, ordered by shard and then by partition.
+  ///
+  /// @param partition the target partition; ignored if the collection has a partition key
   public List<Group> split(ColumnBatch rows, PartitionId partition) {
     List<PartitionId> partitions = partitionKey == null ? List.of(partition) : hashedPartitions;
     int count = channels.size() * partitions.size();
@@ -100,6 +102,7 @@ public final class RowPartitioner {
     return channels.size() * Math.max(1, hashedPartitions.size());
   }
 
+  /// Returns the shard of a group.
   public VChannel vchannel(int group) {
     return channels.get(group / Math.max(1, hashedPartitions.size()));
   }
@@ -113,16 +116,17 @@ public final class RowPartitioner {
     return KeyHashing.buckets(PrimaryKeys.ofColumn(column(rows, field)), buckets);
   }
 
-  /// The column of a field that complete rows always have.
+  /// Returns the column of a field that the batch must contain.
   public static Column column(ColumnBatch rows, FieldSchema field) {
     Column column = rows.column(field.id());
     if (column == null) {
-      throw new InvariantViolation("rows without field " + field.name());
+      throw new InvariantViolation("batch has no column for field " + field.name());
     }
     return column;
   }
 
-  /// `count` automatic keys from `first` on, as the column of their field.
+  /// Returns the primary key column with the auto ids `[first, first + count)`, as decimal strings
+  /// for a VARCHAR key.
   public static Column autoIdColumn(FieldSchema key, long first, int count) {
     ColumnBuilder column = new ColumnBuilder(key.type(), 0, count);
     for (int i = 0; i < count; i++) {
@@ -135,7 +139,7 @@ public final class RowPartitioner {
     return column.build();
   }
 
-  /// A growing list of row indexes.
+  /// A growable list of row indexes. Not thread-safe.
   public static final class RowList {
     private int[] indexes = new int[16];
     private int size;

@@ -23,14 +23,20 @@ import org.locationtech.jts.io.WKBWriter;
 import org.locationtech.jts.io.WKTReader;
 import org.locationtech.jts.io.WKTWriter;
 
-/// Fields that clients write and read as texts and that are stored as something else: TIMESTAMPTZ
-/// as microseconds since 1970, GEOMETRY as well-known binary.
+/// Parses and formats the [string-encoded][DataType#isStringEncoded] data types:
+///
+/// | type | client form | stored form |
+/// | --- | --- | --- |
+/// | TIMESTAMPTZ | ISO 8601 | epoch microseconds |
+/// | GEOMETRY | well-known text (WKT) | well-known binary (WKB) |
+///
+/// Malformed input fails with `PARAMETER_INVALID`.
 ///
 /// Thread-safe: stateless.
 public final class StringEncodedTypes {
   private static final int MAX_DIMENSIONS = 3;
 
-  /// Lets a text keep every digit: the writer cuts small numbers after 16 places otherwise.
+  /// Preserves all digits. By default, JTS writes at most 16 decimal places.
   private static final PrecisionModel ALL_DIGITS =
       new PrecisionModel() {
         @Override
@@ -41,23 +47,27 @@ public final class StringEncodedTypes {
 
   private StringEncodedTypes() {}
 
-  /// The texts of such a field as they are stored; error 1100 for one that can't be read. A
-  /// timestamp without an offset is local time of `zone`.
+  /// Parses a VARCHAR column into the stored form of `field`.
+  ///
+  /// @param zone applies to timestamps without a UTC offset
   static Column parseColumn(FieldSchema field, Column strings, ZoneId zone) {
     ColumnBuilder out = new ColumnBuilder(field.type(), 0, strings.rows());
     for (int i = 0; i < strings.rows(); i++) {
       if (strings.isNull(i)) {
         out.addNull();
-      } else if (field.type() == DataType.TIMESTAMPTZ) {
-        out.addInteger(parseRowTimestamp(strings.stringAt(i), zone));
-      } else {
-        out.addBytes(wktToWkb(strings.stringAt(i)));
+        continue;
+      }
+      switch (field.type()) {
+        case TIMESTAMPTZ -> out.addInteger(parseRowTimestamp(strings.stringAt(i), zone));
+        case GEOMETRY -> out.addBytes(wktToWkb(strings.stringAt(i)));
+        default -> throw new IllegalStateException("no parser for " + field.type());
       }
     }
     return out.build();
   }
 
-  /// Clients know a refused row by the end of this text, whatever the fault.
+  /// Parses the timestamp of a row. Clients match on the end of Milvus's error message, which
+  /// mentions the time zone regardless of the cause.
   private static long parseRowTimestamp(String text, ZoneId zone) {
     try {
       return TimestampText.parseMicros(text, zone);
@@ -72,7 +82,7 @@ public final class StringEncodedTypes {
     }
   }
 
-  /// Microseconds of a client's timestamp; error 1100 when it is none.
+  /// Parses a timestamp to epoch microseconds; `zone` applies if it has no UTC offset.
   public static long parseTimestamp(String text, ZoneId zone) {
     try {
       return TimestampText.parseMicros(text, zone);
@@ -82,7 +92,7 @@ public final class StringEncodedTypes {
     }
   }
 
-  /// A client's shape as it is stored; error 1100 when it is none.
+  /// Converts WKT to little-endian WKB with up to three dimensions.
   public static byte[] wktToWkb(String text) {
     Geometry geometry;
     try {
@@ -96,16 +106,18 @@ public final class StringEncodedTypes {
     return new WKBWriter(MAX_DIMENSIONS, ByteOrderValues.LITTLE_ENDIAN).write(geometry);
   }
 
-  /// A stored column as texts for clients, timestamps with the time of `zone`.
+  /// Formats a stored column as a VARCHAR column for clients, with timestamps in `zone`.
   public static Column formatColumn(Column stored, ZoneId zone) {
     ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, stored.rows());
     for (int i = 0; i < stored.rows(); i++) {
       if (stored.isNull(i)) {
         out.addNull();
-      } else if (stored.type() == DataType.TIMESTAMPTZ) {
-        out.addString(TimestampText.format(stored.integerAt(i), zone));
-      } else {
-        out.addString(wkbToWkt(stored.bytesAt(i)));
+        continue;
+      }
+      switch (stored.type()) {
+        case TIMESTAMPTZ -> out.addString(TimestampText.format(stored.integerAt(i), zone));
+        case GEOMETRY -> out.addString(wkbToWkt(stored.bytesAt(i)));
+        default -> throw new IllegalStateException("no formatter for " + stored.type());
       }
     }
     return out.build();

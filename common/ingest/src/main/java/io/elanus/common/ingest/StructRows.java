@@ -11,25 +11,24 @@ import io.elanus.base.schema.StructSchema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Arrays of structs, which are stored as a column a member (see
-/// [io.elanus.base.schema.StructSchema]).
+/// Utilities for arrays of structs, which are stored as one column per member (see [StructSchema]).
 ///
 /// Thread-safe: stateless.
 public final class StructRows {
   private StructRows() {}
 
-  /// The struct of a column named `struct[member]`; null for other names.
+  /// Returns `struct` for a column name `struct[member]`, or null for any other name.
   public static @Nullable String structOf(String column) {
     int bracket = column.indexOf('[');
     return bracket < 0 ? null : column.substring(0, bracket);
   }
 
-  /// The member of a column named `struct[member]`.
+  /// Returns `member` for a column name `struct[member]`.
   public static String memberOf(String column) {
     return column.substring(column.indexOf('[') + 1, column.length() - 1);
   }
 
-  /// Elements in a row of a member's column.
+  /// Returns the number of elements in one row of a member's column.
   public static int length(FieldSchema member, Column column, int row) {
     if (member.type() == DataType.ARRAY_OF_VECTOR) {
       return column.lengthBytesAt(row) / member.arrayElement().widthBytes(member.dim());
@@ -38,8 +37,7 @@ public final class StructRows {
     return ArrayRows.length(member.arrayElement(), array, 0, array.length);
   }
 
-  /// Refuses rows in which the members of a struct have different numbers of elements, or only some
-  /// are null.
+  /// Rejects rows in which the members of a struct differ in length or are only partly null.
   static void check(CollectionSchema schema, ColumnBatch rows) {
     for (StructSchema struct : schema.structs()) {
       List<FieldSchema> members = schema.membersOf(struct);

@@ -12,13 +12,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/// Vectors in JSON that are not float32: of rows, of imported files and of queries.
+/// Parses JSON vectors of types other than float32, in rows, import files and search requests.
 ///
-/// | type | form |
+/// | type | accepted forms |
 /// | --- | --- |
-/// | BINARY_VECTOR | its bytes, as base64 or as numbers from 0 to 255 |
-/// | FLOAT16_VECTOR, BFLOAT16_VECTOR | its numbers, or its bytes as above |
-/// | INT8_VECTOR | its numbers, or its bytes as base64 |
+/// | BINARY_VECTOR | bytes, as base64 or as numbers from 0 to 255 |
+/// | FLOAT16_VECTOR, BFLOAT16_VECTOR | components, or bytes as above |
+/// | INT8_VECTOR | components, or bytes as base64 |
 /// | SPARSE_FLOAT_VECTOR | `{"indices":[3,7],"values":[0.5,1]}` or `{"3":0.5,"7":1}`, in any order |
 ///
 /// Thread-safe: stateless.
@@ -27,7 +27,8 @@ public final class VectorJson {
 
   private VectorJson() {}
 
-  /// The bytes of a column's row; null when the JSON is no vector of the field.
+  /// Returns the vector in column encoding, or null if `value` does not match the field's type and
+  /// dimension.
   public static byte @Nullable [] parse(FieldSchema field, JsonNode value) {
     if (field.type() == DataType.SPARSE_FLOAT_VECTOR) {
       return value.isObject() ? parseSparse(value) : null;
@@ -55,7 +56,7 @@ public final class VectorJson {
     }
   }
 
-  /// Numbers of a range of 256 that starts at `min`.
+  /// Parses integers in `[min, min + 255]`; returns null for any other element.
   private static byte @Nullable [] parseByteArray(JsonNode array, int min) {
     byte[] bytes = new byte[array.size()];
     for (int i = 0; i < bytes.length; i++) {
@@ -118,7 +119,7 @@ public final class VectorJson {
     }
   }
 
-  /// False for what is no entry, and for an index that is there already.
+  /// Adds a sparse entry. Returns false if it is invalid or its index is a duplicate.
   private static boolean put(Map<Long, Float> entries, long index, JsonNode value) {
     return index >= 0
         && index < MAX_INDEX

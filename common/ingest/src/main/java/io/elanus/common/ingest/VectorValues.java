@@ -8,7 +8,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// Vectors as clients and files bring them, to be stored or searched with.
+/// Validates and converts the vectors of writes, imports and searches. Invalid vectors fail with
+/// `PARAMETER_INVALID`.
 ///
 /// Thread-safe: stateless.
 public final class VectorValues {
@@ -22,13 +23,13 @@ public final class VectorValues {
   private static final int FLOAT16_EXPONENT = 0x7C00;
   private static final int BFLOAT16_EXPONENT = 0x7F80;
 
-  /// Index and value of a sparse vector's entry.
+  /// The size of a sparse entry: a uint32 index and a float32 value.
   private static final int ENTRY_BYTES = 8;
 
   private VectorValues() {}
 
-  /// Refuses numbers that are not finite, and sparse vectors that are not as
-  /// [io.elanus.base.column.Column] says.
+  /// Checks that all components are finite. Sparse vectors must also have non-negative values and
+  /// strictly ascending indices below `2^32 - 1`.
   public static void check(Column column) {
     switch (column.type()) {
       case FLOAT_VECTOR -> ColumnValidator.checkFinite(column.data());
@@ -73,7 +74,7 @@ public final class VectorValues {
     }
   }
 
-  /// What a client is told whose data is no whole number of vectors of `dim` dimensions.
+  /// Returns the error for data whose size is not a multiple of the vector size.
   public static DbException lengthMismatch(DataType type, long sizeBytes, long dim) {
     return DbException.invalid(
         switch (type) {
@@ -93,13 +94,12 @@ public final class VectorValues {
         });
   }
 
-  /// Whether float32 vectors may be given for a field of this type.
+  /// Returns whether `type` has 16-bit components. Such fields also accept float32 input.
   public static boolean isHalfPrecision(DataType type) {
     return type == DataType.FLOAT16_VECTOR || type == DataType.BFLOAT16_VECTOR;
   }
 
-  /// Float32 vectors as a column of the narrower `type`, each number rounded to the nearest one;
-  /// refuses those that are too large.
+  /// Rounds float32 vectors to the half-precision `type`, rejecting components that overflow.
   public static Column toHalfPrecision(Column floats, DataType type) {
     ColumnBuilder out =
         new ColumnBuilder(type, floats.dim(), floats.rows(), floats.data().byteSize() / 2);
@@ -115,7 +115,7 @@ public final class VectorValues {
     return rounded;
   }
 
-  /// [#toHalfPrecision] of lists of float32 vectors.
+  /// Applies [#toHalfPrecision] to every vector of an ARRAY_OF_VECTOR column.
   public static Column listsToHalfPrecision(Column lists, DataType type) {
     ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, lists.dim(), lists.rows());
     for (int row = 0; row < lists.rows(); row++) {

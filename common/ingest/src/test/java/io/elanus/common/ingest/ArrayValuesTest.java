@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Arrays on their way from clients and files to the log.
+/// Tests the conversion and validation of arrays from JSON and gRPC input.
 class ArrayValuesTest {
   private static final FieldSchema KEY =
       FieldSchema.of(100, "id", DataType.INT64)
           .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
 
-  /// A key and the field `a`, of at most 3 elements of at most 4 bytes.
+  /// Returns a schema with a primary key and the array `a`, limited to 3 elements of 4 bytes.
   private static CollectionSchema schema(DataType element) {
     FieldSchema array =
         new FieldSchema(
@@ -127,7 +127,7 @@ class ArrayValuesTest {
                 + " length: 6, max length: 4");
   }
 
-  /// A column as the gRPC edge gives it: small integers as INT32.
+  /// Assembles a column in the form that gRPC supplies, where small integers are INT32.
   private static Column fromGrpc(DataType field, DataType element, long... values) {
     ArrayRows.Writer writer = new ArrayRows.Writer(element);
     for (long value : values) {

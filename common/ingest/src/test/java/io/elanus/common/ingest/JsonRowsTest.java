@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
+/// Tests structs and partial updates in JSON rows.
 class JsonRowsTest {
   private static final FieldSchema.Flags NULLABLE = FieldSchema.Flags.NONE.nullable(true);
   private static final CollectionSchema SCHEMA =

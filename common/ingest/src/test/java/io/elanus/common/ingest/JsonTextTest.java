@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests the validation of JSON values and dynamic fields.
 class JsonTextTest {
   private static final CollectionSchema SCHEMA = new CollectionSchema("c", "", true, 0, List.of());
   private static final String LONG_INTEGER = "9".repeat(320);
@@ -25,7 +26,7 @@ class JsonTextTest {
         .isNull();
   }
 
-  /// Clients fail to read a whole answer that holds such a number.
+  /// Clients cannot parse a response that contains such a number.
   @Test
   void rejectsNumbersBeyondDoubleRange() {
     for (String number : List.of("1e400", "-1e309", LONG_INTEGER)) {

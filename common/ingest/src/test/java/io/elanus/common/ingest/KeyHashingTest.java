@@ -7,9 +7,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Pins the routing hashes. A change would send existing keys to other shards and partitions.
 class KeyHashingTest {
 
-  /// Computed with an implementation that gives the published vectors of murmur3-32.
+  /// The expected values come from an independent implementation that reproduces the published
+  /// MurmurHash3 test vectors.
   @ParameterizedTest
   @CsvSource({
     "0, 1669671676",

@@ -21,6 +21,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests defaults, type coercion and the error messages for invalid columns.
 class RowAssemblerTest {
   private static final FieldSchema.Flags NULLABLE =
       new FieldSchema.Flags(false, false, false, false, false, true, false);

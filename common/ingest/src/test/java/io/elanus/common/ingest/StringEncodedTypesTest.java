@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests the parsing and formatting of geometries and timestamps.
 final class StringEncodedTypesTest {
   private static final FieldSchema GEOMETRY_FIELD = FieldSchema.of(101, "place", DataType.GEOMETRY);
 
@@ -78,7 +79,7 @@ final class StringEncodedTypesTest {
             "got invalid timestamptz string '2025-04-31T00:00:00Z': invalid timezone name; must be");
   }
 
-  /// What reads a shape calls itself for each level, here and wherever the row is looked at later.
+  /// Geometry parsers are recursive, so such a row could overflow the stack in every later read.
   @Test
   void rejectsDeeplyNestedGeometry() {
     ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests the JSON forms, conversion and validation of vectors.
 class VectorValuesTest {
   private static FieldSchema field(DataType type, int dim) {
     Map<String, String> params = dim == 0 ? Map.of() : Map.of("dim", Integer.toString(dim));
