@@ -14,7 +14,8 @@ class TimeOfDayTest {
   @Test
   void onlyDocumentedFieldsUseThePhysicalPartOfATimestamp() {
     JavaClasses api =
-        new ClassFileImporter().importPackages("io.elanus.role.proxy", "io.elanus.server");
+        new ClassFileImporter()
+            .importPackages("io.elanus.frontend", "io.elanus.role.proxy", "io.elanus.server");
 
     Map<String, Long> conversions =
         api.stream()
@@ -29,8 +30,9 @@ class TimeOfDayTest {
 
     assertThat(conversions)
         .containsOnly(
-            Map.entry("CatalogCalls", 3L), // created_utc_timestamp(s)
-            Map.entry("OpsCalls", 1L), // coll_seal_times
+            Map.entry("CollectionCalls", 2L), // created_utc_timestamp(s)
+            Map.entry("PartitionCalls", 1L), // created_utc_timestamps
+            Map.entry("FlushCalls", 1L), // coll_seal_times
             Map.entry("ExplainPage", 2L), // a lag
             Map.entry("ClusterView", 1L)); // a lag
   }
