@@ -7,10 +7,10 @@
   <artifactId>elanus-bom</artifactId>
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
-  <name>Elanus versions</name>
+  <name>Elanus BOM</name>
   <description>
-    Versions of Elanus's modules and of the libraries that it shares with clients in the same JVM: a program that embeds
-    Elanus beside a Milvus client imports it, for the client brings an older protobuf and gRPC.
+    Versions of the Elanus modules and of the libraries that they share with the Milvus Java SDK. Applications that use
+    both import this BOM to override the older protobuf and gRPC versions of the SDK.
   </description>
   <licenses>
     <license><name>Apache-2.0</name></license>

@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Runs the Python and shell examples of the README and the guides: run_examples.py [PAGE...]
+
+Requires pymilvus 3, markdown-it-py, curl, openssl and the ports 19530 and 9091.
+DocumentationIT runs the Java examples.
+
+Each page runs from top to bottom in an empty directory, against a new server with default settings.
+
+- Python blocks share their variables. A shell block fails if a command fails or prints a REST error.
+- A `text` block that directly follows an example is its expected output.
+- A shell block that starts with `bin/elanus standalone` restarts the server with that command.
+- A comment before a block can be `<!-- example: stop the server -->`, `<!-- example: save as FILE -->`
+  or `<!-- example: skip, REASON -->`. Python and curl examples cannot be skipped.
+"""
+import contextlib
+import io
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from markdown_it import MarkdownIt
+
+ROOT = Path(__file__).resolve().parents[2]
+TIMEOUT_SECONDS = 300
+START = "bin/elanus standalone"
+NOT_EXECUTED_HERE = {"java", "json", "mermaid", "text", "xml", "yaml"}
+
+
+class Server:
+    """The standalone server of the current page."""
+
+    process = None
+
+    def start(self, command):
+        self.stop()
+        log = Path("server.log")
+        with log.open("w") as output:
+            self.process = subprocess.Popen(["bash", "-c", "exec " + command], stdout=output, stderr=output)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while "elanus ready" not in log.read_text():
+            assert self.process.poll() is None and time.monotonic() < deadline, log.read_text()
+            time.sleep(0.1)
+
+    def stop(self):
+        if self.process:
+            self.process.terminate()
+            self.process.wait(TIMEOUT_SECONDS)
+
+
+def code_blocks(page):
+    """Yields each fenced block with its directive and its expected output, or None."""
+    tokens = MarkdownIt().parse(page.read_text())
+    for before, block, after in zip(tokens, tokens[1:], tokens[2:] + [None]):
+        if block.type == "fence":
+            directive = re.match(r"<!-- example: (.*) -->", before.content)
+            has_output = after is not None and after.type == "fence" and after.info == "text"
+            yield block, directive[1] if directive else "", after.content if has_output else None
+
+
+def execute(block, variables):
+    """Runs a Python or shell block and returns its standard output."""
+    if block.info == "python":
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            exec(block.content, variables)
+        return output.getvalue()
+    assert block.info == "sh", f"unknown language '{block.info}'"
+    result = subprocess.run(["bash", "-euo", "pipefail", "-c", block.content],
+                            capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
+
+
+def run_block(block, directive, expected, server, variables):
+    """Returns whether the block was executed."""
+    if directive.startswith("skip, "):
+        assert block.info == "sh" and "curl " not in block.content, "this example cannot be skipped"
+        return False
+    if directive.startswith("save as "):
+        Path(directive.removeprefix("save as ")).write_text(block.content)
+        return False
+    if block.info in NOT_EXECUTED_HERE:
+        return False
+    if block.content.startswith(START):
+        server.start(block.content)
+        return True
+    if directive:
+        assert directive == "stop the server", f"unknown directive '{directive}'"
+        server.stop()
+    elif server.process is None:
+        server.start(START)
+    output = execute(block, variables)
+    if expected is None:
+        assert not re.search(r'"code":\s*[1-9]', output), output
+    else:
+        assert output.split() == expected.split(), f"expected:\n{expected}actual:\n{output}"
+    return True
+
+
+def run_page(page):
+    server, variables, executed = Server(), {}, 0
+    with tempfile.TemporaryDirectory() as directory:
+        os.chdir(directory)
+        Path("bin").mkdir()
+        Path("bin/elanus").symlink_to(os.environ.get("ELANUS", ROOT / "bin/elanus"))
+        try:
+            for block, directive, expected in code_blocks(page):
+                try:
+                    executed += run_block(block, directive, expected, server, variables)
+                except Exception as error:
+                    sys.exit(f"{page.relative_to(ROOT)}:{block.map[0] + 1}: {type(error).__name__}: {error}")
+        finally:
+            server.stop()
+    print(f"{page.relative_to(ROOT)}: {executed} examples passed")
+
+
+def main():
+    pages = [Path(name).resolve() for name in sys.argv[1:]]
+    pages = pages or [ROOT / "README.md", *sorted((ROOT / "docs/guides").glob("*.md"))]
+    if len(pages) == 1:
+        run_page(pages[0])
+    else:
+        # pymilvus caches connections and schemas per process.
+        failed = [page for page in pages if subprocess.call([sys.executable, __file__, page]) != 0]
+        sys.exit(1 if failed else 0)
+
+
+if __name__ == "__main__":
+    main()
