@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// docs/internals/broadcast.md shows the table of messages as the code has it.
+/// Checks that the message table in docs/internals/broadcast.md matches [MessageType].
 class MessageTableTest {
   @Test
   void documentedTableMatchesMessageTypes() throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -15,80 +16,105 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Every rule of docs/internals/spec names a test that exists, and the rules that this release
-/// promises are all there.
+/// Keeps docs/internals/spec and the design map consistent with the source tree.
 class SpecCoverageTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final Pattern ROW = Pattern.compile("^\\| ([A-Z]-\\d+) \\|.*$");
-  private static final Pattern TEST = Pattern.compile("`([A-Z]\\w+)\\.(\\w+)`");
+  private static final Pattern RULE =
+      Pattern.compile("(?ms)^### ([A-Z]-\\d+) [^\\n]*\\n(.*?)(?=^#|\\z)");
+  private static final Pattern LISTED_TEST = Pattern.compile("(?m)^- `([A-Z]\\w+\\.\\w+)`");
+  private static final Pattern CITATION = Pattern.compile("(?<![\\w-])([A-Z]-\\d\\d)\\b");
+  private static final Pattern TEST_METHOD = Pattern.compile("(?m)^  (?:final )?void (\\w+)\\(");
+  private static final Pattern SOURCE_LINK = Pattern.compile("(?m)^\\[\\w+]: (\\S+\\.java)$");
 
-  /// Rules that the standalone server promises.
-  private static final List<String> PROMISED =
-      List.of(
-          "T-01", "T-02", "T-03", "T-04", "W-01", "W-02", "W-03", "W-04", "W-05", "W-06", "W-07",
-          "W-08", "W-09", "W-10", "W-11", "C-01", "C-02", "C-03", "C-04", "C-05", "C-06", "C-07",
-          "B-01", "B-02", "B-03", "B-04", "B-05", "B-10", "B-11", "B-12", "B-13", "B-14", "B-15",
-          "B-26", "B-31", "B-32", "B-40", "R-12", "P-01", "P-02");
+  /// The only rules that may lack a test.
+  private static final Set<String> NOT_IMPLEMENTED =
+      Set.of("R-15", "R-24", "R-30", "R-31", "R-32", "R-33");
 
-  private static Map<String, List<String>> rules() throws IOException {
-    Map<String, List<String>> rules = new TreeMap<>();
-    try (Stream<Path> pages = Files.list(ROOT.resolve("docs/internals/spec"))) {
-      for (Path page : pages.filter(p -> p.toString().endsWith(".md")).sorted().toList()) {
-        for (String line : Files.readAllLines(page)) {
-          Matcher row = ROW.matcher(line);
-          if (row.matches()) {
-            List<String> tests = rules.computeIfAbsent(row.group(1), _ -> new ArrayList<>());
-            Matcher test = TEST.matcher(line);
-            while (test.find()) {
-              tests.add(test.group(1) + "." + test.group(2));
-            }
-          }
-        }
+  /// Build output is skipped also because parallel module builds change it during the walk.
+  private static final Set<String> SKIPPED_DIRECTORIES = Set.of("target", "node_modules");
+
+  @Test
+  void everyImplementedRuleHasAStatementAndATest() throws IOException {
+    Map<String, String> rules = rules();
+
+    assertThat(rules.keySet()).containsAll(NOT_IMPLEMENTED);
+    rules.forEach((rule, body) -> {
+      if (NOT_IMPLEMENTED.contains(rule)) {
+        assertThat(body).as("rule %s", rule).startsWith("**Not implemented.**");
+      } else {
+        assertThat(body).as("statement of rule %s", rule).doesNotStartWith("Tests:");
+        assertThat(findAll(LISTED_TEST, body)).as("tests of rule %s", rule).isNotEmpty();
+      }
+    });
+  }
+
+  @Test
+  void everyListedTestExists() throws IOException {
+    Set<String> missing = new TreeSet<>();
+    rules().values().forEach(body -> missing.addAll(findAll(LISTED_TEST, body)));
+    for (Path file : files(ROOT, ".java")) {
+      String className = String.valueOf(file.getFileName()).replace(".java", "");
+      for (String method : findAll(TEST_METHOD, Files.readString(file))) {
+        missing.remove(className + "." + method);
+      }
+    }
+
+    assertThat(missing).as("tests that the specification lists but that do not exist").isEmpty();
+  }
+
+  @Test
+  void everyCitedRuleIsStated() throws IOException {
+    Map<String, Path> citations = new TreeMap<>();
+    for (Path file : files(ROOT, ".java", ".md", ".py", ".xml")) {
+      findAll(CITATION, Files.readString(file)).forEach(rule -> citations.put(rule, file));
+    }
+    assertThat(citations).isNotEmpty();
+
+    citations.keySet().removeAll(rules().keySet());
+    assertThat(citations).as("cited rules that the specification does not state").isEmpty();
+  }
+
+  @Test
+  void linksToSourceFilesResolve() throws IOException {
+    for (Path page : files(ROOT.resolve("docs/internals"), ".md")) {
+      assertThat(findAll(SOURCE_LINK, Files.readString(page)))
+          .filteredOn(link -> !Files.exists(page.resolveSibling(link)))
+          .as("broken links in %s", page)
+          .isEmpty();
+    }
+  }
+
+  /// Returns the Markdown below each rule's heading, by rule number.
+  private static Map<String, String> rules() throws IOException {
+    Map<String, String> rules = new TreeMap<>();
+    for (Path page : files(ROOT.resolve("docs/internals/spec"), ".md")) {
+      Matcher rule = RULE.matcher(Files.readString(page));
+      while (rule.find()) {
+        String previous = rules.put(rule.group(1), rule.group(2).strip());
+        assertThat(previous).as("earlier statement of rule %s", rule.group(1)).isNull();
       }
     }
     return rules;
   }
 
-  @Test
-  void everyPromisedRuleHasATest() throws IOException {
-    Map<String, List<String>> rules = rules();
-
-    for (String rule : PROMISED) {
-      assertThat(rules.getOrDefault(rule, List.of())).as("tests of rule %s", rule).isNotEmpty();
-    }
+  private static List<String> findAll(Pattern pattern, String text) {
+    return pattern.matcher(text).results().map(match -> match.group(1)).toList();
   }
 
-  @Test
-  void everyTestNamedExists() throws IOException {
-    TreeSet<String> known = new TreeSet<>();
-    for (Path file : javaSources(ROOT)) {
-      String name = String.valueOf(file.getFileName()).replace(".java", "");
-      Matcher method =
-          Pattern.compile("(?m)^  (?:final )?void (\\w+)\\(").matcher(Files.readString(file));
-      while (method.find()) {
-        known.add(name + "." + method.group(1));
-      }
-    }
-
-    rules()
-        .forEach((rule, tests) ->
-            assertThat(known).as("tests named for rule %s", rule).containsAll(tests));
-  }
-
-  /// Skips build output, which modules that are built in parallel change during the walk.
-  private static List<Path> javaSources(Path directory) throws IOException {
-    List<Path> sources = new ArrayList<>();
+  private static List<Path> files(Path directory, String... suffixes) throws IOException {
+    List<Path> files = new ArrayList<>();
     try (Stream<Path> entries = Files.list(directory)) {
       for (Path entry : entries.toList()) {
-        if (entry.toString().endsWith(".java")) {
-          sources.add(entry);
+        String name = String.valueOf(entry.getFileName());
+        if (Stream.of(suffixes).anyMatch(name::endsWith)) {
+          files.add(entry);
         } else if (Files.isDirectory(entry)
-            && !entry.endsWith("target")
-            && !entry.endsWith(".git")) {
-          sources.addAll(javaSources(entry));
+            && !name.startsWith(".")
+            && !SKIPPED_DIRECTORIES.contains(name)) {
+          files.addAll(files(entry, suffixes));
         }
       }
     }
-    return sources;
+    return files;
   }
 }
