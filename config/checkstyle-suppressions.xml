@@ -7,7 +7,7 @@
   <!-- Registers of a kernel: an object around them costs more than the kernel. -->
   <suppress-xpath checks="ParameterNumber" files="SimdKernels\.java" query="//METHOD_DEF/IDENT[@text='dot4' or @text='squaredL2x4']"/>
   <!-- The columns of a table of cases. -->
-  <suppress-xpath checks="ParameterNumber" files="GuaranteeTsTest\.java" query="//METHOD_DEF/IDENT[@text='followsTheTable']"/>
+  <suppress-xpath checks="ParameterNumber" files="GuaranteeTsTest\.java" query="//METHOD_DEF/IDENT[@text='resolvesEachConsistencyLevel']"/>
   <!-- One switch over all expressions. -->
   <suppress-xpath checks="MethodLength" files="NaiveEvaluator\.java" query="//METHOD_DEF[./IDENT[@text='eval']]"/>
 </suppressions>

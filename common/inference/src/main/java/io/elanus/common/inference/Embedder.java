@@ -4,13 +4,17 @@ import io.elanus.base.time.Deadline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// A model that embeds texts, wherever it runs.
+/// A text embedding model, either local or remote.
 ///
 /// Thread-safe.
 interface Embedder {
-  /// Texts that one request may have.
+  /// Returns the maximum number of texts in one client request.
   int maxTexts();
 
-  /// A vector for each text; `areQueries` when they are searched by and not stored.
+  /// Returns one vector per text, in input order. Fails with DEADLINE_EXCEEDED or with the error of
+  /// the model.
+  ///
+  /// @param areQueries true for search queries and false for documents, which asymmetric models
+  ///   embed differently
   CompletableFuture<List<float[]>> embed(List<String> texts, boolean areQueries, Deadline deadline);
 }

@@ -5,14 +5,15 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 
-/// What a function says of the model that embeds its texts, and of the field that it fills.
+/// The parameters of a TextEmbedding function, together with the type of its output field.
 ///
 /// Immutable.
 final class EmbeddingParams extends ModelParams {
   private final boolean isInt8;
   private final int dim;
 
-  /// Error 1100 when the provider is disabled, or for another dimension than the field's.
+  /// Throws PARAMETER_INVALID if the provider is disabled or `dim` differs from the field's
+  /// dimension.
   EmbeddingParams(FunctionSchema function, FieldSchema output, ModelConfig config) {
     super(function.params(), config, config.embedding());
     this.isInt8 = output.type() == DataType.INT8_VECTOR;
@@ -31,17 +32,17 @@ final class EmbeddingParams extends ModelParams {
     return isInt8;
   }
 
-  /// The dimension that the function names, 0 for none.
+  /// Returns the `dim` parameter, or 0 if it is not set.
   int dim() {
     return dim;
   }
 
-  /// Put before a text by models that tell queries from what is stored; may be empty.
+  /// Returns the prefix for a query or a document, which may be empty.
   String prompt(boolean isQuery) {
     return get(isQuery ? "search_prompt" : "ingestion_prompt", "");
   }
 
-  /// Error 1100 when the field takes no floats.
+  /// Throws PARAMETER_INVALID if the output field is an INT8_VECTOR.
   void requireFloats() {
     if (isInt8) {
       throw DbException.invalid(

@@ -12,11 +12,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// How the service of one function is asked: where, by which headers, at most `batchSize` texts at
-/// a time, and in which words. Parameters of functions are Milvus'; whatever a user may name, only
-/// TEI takes its address from them.
+/// The HTTP protocol of a remote embedding provider, configured for one function. Parameter names
+/// follow Milvus. Only TEI (Text Embeddings Inference) takes its address from the function; other
+/// addresses come from the server's settings.
 ///
 /// Immutable.
+///
+/// @param headers the authentication headers, which must not be logged
+/// @param batchSize the maximum number of texts per call
 record EmbeddingProvider(
     URI uri,
     Map<String, String> headers,
@@ -25,17 +28,18 @@ record EmbeddingProvider(
     ResponseDecoder decoder) {
   private static final Set<String> INT8_PROVIDERS = Set.of("voyageai", "cohere");
 
-  /// The body for some texts, which are queries or stored.
+  /// Builds the request body for a batch of queries or documents.
   interface RequestEncoder {
     ObjectNode encode(List<String> texts, boolean isQuery);
   }
 
-  /// The vectors of an answer, in the order of the texts.
+  /// Extracts the vectors from a response, in input order.
   interface ResponseDecoder {
     List<JsonNode> vectors(JsonNode response);
   }
 
-  /// Error 1100 for parameters that can't be.
+  /// Returns the provider that `params` selects. Throws if it is unknown or its parameters are
+  /// invalid.
   static EmbeddingProvider of(EmbeddingParams params) {
     String provider = params.provider();
     EmbeddingProvider service =
@@ -70,7 +74,7 @@ record EmbeddingProvider(
     return body;
   }
 
-  /// `data[].embedding`, by `index`.
+  /// Decodes the OpenAI format: `data[].embedding`, ordered by `index`.
   private static List<JsonNode> data(JsonNode response) {
     return ModelHttpClient.sortByIndex(response.path("data"), "index").stream()
         .map(item -> item.path("embedding"))
@@ -157,7 +161,7 @@ record EmbeddingProvider(
         (texts, isQuery) -> {
           ObjectNode body = body(params.model(), "texts", texts).put("truncate", truncate);
           body.putArray("embedding_types").add(type);
-          if (!params.model().endsWith("v2.0")) { // These take no instruction.
+          if (!params.model().endsWith("v2.0")) { // v2.0 models have no input type.
             body.put("input_type", isQuery ? "search_query" : "search_document");
           }
           return params.dim() == 0 ? body : body.put("output_dimension", params.dim());

@@ -3,11 +3,13 @@ package io.elanus.common.inference;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.model.LocalModels;
 
-/// What models do for a process: services of others that it asks, and models that run in it.
+/// The embedding and reranking services of a process, and the local models that they share.
 ///
 /// Thread-safe.
 public record InferenceRuntime(TextEmbeddings embeddings, TextReranker reranker, LocalModels local)
     implements AutoCloseable {
+  /// Creates the runtime, which the caller must close. Models and HTTP clients are initialized
+  /// lazily.
   public static InferenceRuntime create(ModelConfig config, Threads threads) {
     LocalModels local = new LocalModels(config.localDirectory(), config.localThreads(), threads);
     return new InferenceRuntime(

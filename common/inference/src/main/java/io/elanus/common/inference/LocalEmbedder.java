@@ -5,13 +5,13 @@ import io.elanus.engine.model.LocalModels;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Runs a model of the server's own folder.
+/// Embeds texts with an ONNX model from the server's model directory.
 ///
 /// Thread-safe.
 record LocalEmbedder(LocalModels models, EmbeddingParams params) implements Embedder {
   @Override
   public int maxTexts() {
-    return Integer.MAX_VALUE; // Nobody else's limits: the request's own size and time bound it.
+    return Integer.MAX_VALUE; // Bounded only by the request's size and deadline.
   }
 
   @Override

@@ -8,9 +8,9 @@ import java.net.URI;
 import java.util.Arrays;
 import java.util.Map;
 
-/// Settings of models and of the services that run them, the latter under Milvus' documented names:
-/// each provider has `enable`, `credential` (a name below `credential`) and `url`; Azure has
-/// `resource_name` too.
+/// The settings for local models and remote providers. Provider keys follow Milvus's configuration:
+/// each provider has `enable`, `url` and `credential`, which names an entry under `credential.*`.
+/// Azure also has `resource_name`.
 ///
 /// Immutable.
 public record ModelConfig(
@@ -18,23 +18,25 @@ public record ModelConfig(
             value = "credential.*",
             defaultValue = "",
             doc =
-                "API keys of model services, as credential.NAME.apikey. A function can name a key only if"
-                    + " it is its provider's credential or credential.NAME.providers lists the provider.")
+                "API keys of model providers, as credential.NAME.apikey. A function may use a"
+                    + " key only if it is its provider's credential or credential.NAME.providers"
+                    + " lists the provider.")
         Map<String, String> credentials,
     @Key(
             value = "function.textEmbedding.providers.*",
             defaultValue = "",
             doc =
-                "Services that embed texts: PROVIDER.enable (true), PROVIDER.credential (the NAME of"
-                    + " an API key), PROVIDER.url (the provider's own), azure_openai.resource_name (for"
-                    + " its url). tei calls its function's endpoint, if allowed, and sends the key only to the"
-                    + " host of PROVIDER.url.")
+                "Embedding providers: PROVIDER.enable (default true), PROVIDER.credential"
+                    + " (the NAME of an API key), PROVIDER.url (overrides the default address) and"
+                    + " azure_openai.resource_name. The tei provider calls the function's endpoint"
+                    + " if it is allowed, and sends the key only to the origin of PROVIDER.url.")
         Map<String, String> embedding,
     @Key(
             value = "function.rerank.model.providers.*",
             defaultValue = "",
             doc =
-                "Services that rank hits by their texts, with the same settings; vllm is like tei.")
+                "Rerank providers, with the same keys as embedding providers. The vllm"
+                    + " provider handles endpoints as tei does.")
         Map<String, String> ranking,
     @Key(
             value = "elanus.model.allowedEndpoints",
@@ -47,20 +49,22 @@ public record ModelConfig(
             value = "elanus.model.folder",
             defaultValue = "",
             doc =
-                "Folder of models that run in proxies, and for imports in DataNodes (provider onnx), each"
-                    + " a folder as on Hugging Face's hub; without it there are none.")
+                "Directory of the models of the onnx provider, with one subdirectory per"
+                    + " model in Hugging Face layout. Proxies run them, as do DataNodes during"
+                    + " imports. If empty, local models are disabled.")
         String localDirectory,
     @Key(
             value = "elanus.model.threads",
             min = "0",
             max = "1024",
             defaultValue = "0",
-            doc = "Threads that run these models; 0 takes half the cores, at least one.")
+            doc =
+                "Number of threads that run local models; 0 uses half the cores, but at least one.")
         int localThreads) {
   public static final ModelConfig DEFAULT = ConfigBinder.defaults(ModelConfig.class);
 
   public ModelConfig {
-    OriginList.parse("elanus.model.allowedEndpoints", allowedEndpoints); // Fails at startup.
+    OriginList.parse("elanus.model.allowedEndpoints", allowedEndpoints); // Fail at startup.
   }
 
   boolean allowsEndpoint(URI endpoint) {
@@ -73,18 +77,18 @@ public record ModelConfig(
         .anyMatch(listed -> listed.strip().equalsIgnoreCase(provider));
   }
 
-  /// The API key of this name; error 1100 without one.
+  /// Returns the API key of a credential. Throws PARAMETER_INVALID if it is not configured.
   String apiKey(String name) {
     String key = credentials.get(name + ".apikey");
     if (key == null) {
       throw DbException.invalid(
           name + " is not a apikey crediential, can not find key: " + name + ".apikey");
     }
-    return key.strip(); // Keys from files end with a newline.
+    return key.strip(); // Keys read from files end with a newline.
   }
 
   @Override
   public String toString() {
-    return "ModelConfig[" + embedding + ", " + ranking + "]"; // Keys must not get into logs.
+    return "ModelConfig[" + embedding + ", " + ranking + "]"; // Omits the API keys.
   }
 }

@@ -27,9 +27,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Sends JSON to the services of models. What may pass by itself (no connection, 429, 5xx) is tried
-/// again, after pauses that double from a second on. Headers hold API keys: they are never logged
-/// and in no error.
+/// Posts JSON to model providers. Transient failures (I/O errors, timeouts, HTTP 429 and 5xx) are
+/// retried with exponential backoff starting at one second. Headers contain API keys and never
+/// appear in logs or errors.
 ///
 /// Thread-safe.
 final class ModelHttpClient implements AutoCloseable {
@@ -37,7 +37,7 @@ final class ModelHttpClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long MAX_RESPONSE_BYTES = 32L << 20;
 
-  /// An answer's size as parsed values.
+  /// Maximum estimated heap size of a parsed response.
   private static final long MAX_PARSED_BYTES = 128L << 20;
 
   private static final int DEFAULT_MAX_ATTEMPTS = 3;
@@ -54,20 +54,20 @@ final class ModelHttpClient implements AutoCloseable {
     this(threads, DEFAULT_MAX_ATTEMPTS);
   }
 
-  /// `maxAttempts` is how often a call may be sent.
+  /// Creates a client that sends each request at most `maxAttempts` times.
   ModelHttpClient(Threads threads, int maxAttempts) {
     this.maxAttempts = maxAttempts;
     this.threads = threads;
     this.executor = threads.blocking("proxy/models");
   }
 
-  /// Made when it is needed first: most servers call no model.
+  /// Creates the client lazily, because most servers never call a provider.
   private synchronized HttpClient client() {
     HttpClient current = client;
     if (current == null) {
       current =
           HttpClient.newBuilder()
-              .version(HttpClient.Version.HTTP_1_1) // Some services drop a body with an upgrade.
+              .version(HttpClient.Version.HTTP_1_1) // Some servers drop the body of an h2c upgrade.
               .followRedirects(HttpClient.Redirect.NEVER) // A redirect would bypass the allow-list.
               .connectTimeout(Duration.ofSeconds(10))
               .executor(executor)
@@ -77,8 +77,9 @@ final class ModelHttpClient implements AutoCloseable {
     return current;
   }
 
-  /// The answer to `body`; error 2 when the service can't be had, 2400 when it refuses. Nobody is
-  /// asked (again) once `deadline` has passed.
+  /// Sends `body` and returns the parsed response. Fails with SERVICE_UNAVAILABLE once the retries
+  /// are exhausted, with FUNCTION_FAILED if the provider rejects the request, or with
+  /// DEADLINE_EXCEEDED if an attempt would start after `deadline`.
   CompletableFuture<JsonNode> post(
       URI uri, Map<String, String> headers, JsonNode body, Deadline deadline) {
     HttpRequest.Builder request =
@@ -87,7 +88,7 @@ final class ModelHttpClient implements AutoCloseable {
             .POST(HttpRequest.BodyPublishers.ofString(body.toString()));
     try {
       headers.forEach(request::header);
-    } catch (IllegalArgumentException _) { // Its message has the key.
+    } catch (IllegalArgumentException _) { // Not chained: its message contains the key.
       throw DbException.invalid("the API key of the model service can't be sent in a header");
     }
     return send(request.build(), deadline, 1);
@@ -124,8 +125,8 @@ final class ModelHttpClient implements AutoCloseable {
         });
   }
 
-  /// Bounded in time, to the answer's last byte, and in size. Ends on the executor: the client
-  /// itself would end it on a pool that the whole process shares.
+  /// Makes one attempt, with limits on the response size and on the time to its last byte. The
+  /// result completes on the executor instead of the JDK's common pool.
   private CompletableFuture<HttpResponse<byte[]>> exchange(HttpRequest request, Deadline deadline) {
     CompletableFuture<HttpResponse<byte[]>> exchange =
         client()
@@ -146,7 +147,7 @@ final class ModelHttpClient implements AutoCloseable {
                   result.completeExceptionally(
                       DbException.described(
                           ErrorCode.SERVICE_UNAVAILABLE,
-                          "call service failed: no answer within " + timeout.toSeconds() + " s"));
+                          "call service failed: no response within " + timeout.toSeconds() + " s"));
                   exchange.cancel(true);
                 });
     exchange.whenCompleteAsync(
@@ -162,7 +163,8 @@ final class ModelHttpClient implements AutoCloseable {
     return result;
   }
 
-  /// The items of an array by the number that each has under `index`; without one as they stand.
+  /// Sorts the items of an array by their numeric member `index`. The sort is stable, and a missing
+  /// member counts as 0.
   static List<JsonNode> sortByIndex(JsonNode array, String index) {
     List<JsonNode> items = new ArrayList<>();
     array.forEach(items::add);
@@ -186,7 +188,7 @@ final class ModelHttpClient implements AutoCloseable {
     }
     if (JsonHeapEstimator.estimateBytes(bytes, 0, bytes.length) > MAX_PARSED_BYTES) {
       throw DbException.of(
-          ErrorCode.FUNCTION_FAILED, "call service failed, the answer is too large");
+          ErrorCode.FUNCTION_FAILED, "call service failed, the response is too large");
     }
     try {
       return JSON.readTree(bytes);

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The parameters of a function that asks a model, by lower-case names, with the settings of its
-/// provider. Methods throw error 1100 for values that can't be.
+/// The case-insensitive parameters of an embedding or rerank function, combined with the settings
+/// of its provider. Accessors throw PARAMETER_INVALID for a malformed value.
 ///
 /// Immutable.
 class ModelParams {
@@ -20,7 +20,8 @@ class ModelParams {
   private final Map<String, String> providers;
   private final String provider;
 
-  /// `providers` are the settings of all providers for this use, as PROVIDER.NAME.
+  /// Creates the parameters. `providers` holds the embedding or rerank settings, keyed by
+  /// `PROVIDER.NAME`.
   ModelParams(Map<String, String> params, ModelConfig config, Map<String, String> providers) {
     params.forEach((key, value) -> values.put(key.toLowerCase(Locale.ROOT), value));
     this.config = config;
@@ -32,12 +33,12 @@ class ModelParams {
     return provider;
   }
 
-  /// Whether the model runs in this process.
+  /// Returns whether the model runs in this process.
   final boolean isLocal() {
     return provider.equals("onnx");
   }
 
-  /// A setting of the provider; null when there is none.
+  /// Returns a setting of the provider, or null if it is absent or blank.
   final @Nullable String setting(String name) {
     String value = providers.get(provider + "." + name);
     return value == null || value.isBlank() ? null : value.strip();
@@ -84,7 +85,7 @@ class ModelParams {
     return text.equals("true");
   }
 
-  /// Texts that one call may have.
+  /// Returns the maximum number of texts per call.
   final int batchSize(int defaultValue) {
     long batchSize = getLong("max_client_batch_size", defaultValue);
     if (batchSize < 1) {
@@ -94,7 +95,7 @@ class ModelParams {
     return (int) Math.min(batchSize, 100_000);
   }
 
-  /// The end at which TEI cuts long texts; empty for its own choice.
+  /// Returns the side from which TEI truncates long input; empty for its default.
   final String truncationDirection() {
     String direction = get("truncation_direction", "");
     if (!List.of("", "Left", "Right").contains(direction)) {
@@ -106,13 +107,13 @@ class ModelParams {
     return direction;
   }
 
-  /// The provider's address.
+  /// Returns the configured URL of the provider, or `defaultValue`.
   final URI url(String defaultValue) {
     String configured = setting("url");
     return parseHttpUri(configured == null ? defaultValue : configured);
   }
 
-  /// Returns `path` at the endpoint that the user names, which the operator must have allowed.
+  /// Resolves `path` against the function's `endpoint`, which the operator must have allowed.
   final URI endpoint(String path) {
     URI endpoint = parseHttpUri(get("endpoint", ""));
     if (!isProviderOrigin(endpoint) && !config.allowsEndpoint(endpoint)) {
@@ -131,7 +132,8 @@ class ModelParams {
     return url != null && OriginList.isSameOrigin(parseHttpUri(url), endpoint);
   }
 
-  /// By the function's credential, the provider's, or the environment variable; null for none.
+  /// Returns the API key from the function's credential, the provider's credential or the
+  /// environment variable, in that order; null if there is none.
   private @Nullable String apiKey(String variable) {
     String name = values.getOrDefault("credential", setting("credential"));
     if (name == null || name.isEmpty()) {
@@ -161,8 +163,8 @@ class ModelParams {
     return Map.of("Authorization", "Bearer " + requiredKey(variable));
   }
 
-  /// For an endpoint that the user names: no key may go there unless the provider's setting `url`
-  /// names the same host, for whoever may search could collect it.
+  /// Returns the headers for a user-supplied endpoint. The API key is sent only if the endpoint has
+  /// the origin of the provider's `url` setting; otherwise any user who may search could steal it.
   final Map<String, String> bearerOfEndpoint(String variable) {
 
     URI endpoint = endpoint("/");
@@ -172,7 +174,7 @@ class ModelParams {
     }
     if (!get("credential", "").isEmpty()) {
       throw DbException.invalid(
-          "no credential may go to ["
+          "cannot send a credential to ["
               + endpoint
               + "], which is not the configured url of the provider "
               + provider);
@@ -192,13 +194,13 @@ class ModelParams {
       if (isHttp && uri.getHost() != null) {
         return uri;
       }
-      if (isHttp && uri.getRawAuthority() != null) { // Like 192.168.999.999.
+      if (isHttp && uri.getRawAuthority() != null) { // For example, 192.168.999.999.
         throw DbException.described(
             ErrorCode.SERVICE_UNAVAILABLE,
             "call service failed: no such host: " + uri.getRawAuthority());
       }
     } catch (IllegalArgumentException e) {
-      // Told below.
+      // Reported below.
     }
     throw DbException.invalid("endpoint: [" + address + "] is not a valid http/https link");
   }

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.JsonNode;
 
-/// Asks a service for vectors, one call after another, so that it sees no bursts.
+/// Embeds texts through a remote provider. Batches are sent sequentially to avoid bursts.
 ///
 /// Thread-safe.
 record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implements Embedder {
-  /// Calls that one request may make of a service.
+  /// Maximum number of provider calls per client request.
   private static final int MAX_CALLS = 5;
 
   @Override

@@ -7,27 +7,30 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// How the service is asked that ranks texts for one search: where, by which headers, at most
-/// `batchSize` texts at a time, and in which words.
+/// The HTTP protocol of a remote rerank provider, configured for one search.
 ///
 /// Immutable.
+///
+/// @param headers the authentication headers, which must not be logged
+/// @param batchSize the maximum number of documents per call
 record RerankProvider(
     URI uri,
     Map<String, String> headers,
     int batchSize,
     RequestEncoder encoder,
     ResponseDecoder decoder) {
-  /// The body that asks how well texts answer `query`.
+  /// Builds the request body that scores a batch of documents against `query`.
   interface RequestEncoder {
     ObjectNode encode(String query, List<String> texts);
   }
 
-  /// Where the answer has its items, and the name under which each has its score.
+  /// Locates the scores in a response. `items` is the JSON pointer of the result array, and `score`
+  /// is the member that holds each score.
   record ResponseDecoder(String items, String score) {
     private static final ResponseDecoder RESULTS =
         new ResponseDecoder("/results", "relevance_score");
 
-    /// A score for each text.
+    /// Returns the scores in input order.
     List<Float> scores(JsonNode response) {
       return ModelHttpClient.sortByIndex(response.at(items), "index").stream()
           .map(item -> item.path(score))
@@ -37,7 +40,8 @@ record RerankProvider(
     }
   }
 
-  /// Error 1100 for parameters that can't be.
+  /// Returns the provider that `params` selects. Throws if it is unknown or its parameters are
+  /// invalid.
   static RerankProvider of(ModelParams params) {
     return switch (params.provider()) {
       case "tei" -> tei(params);
@@ -106,7 +110,8 @@ record RerankProvider(
     return body;
   }
 
-  /// `numericParams` are parameters that the service takes as they are.
+  /// Configures a provider with a Cohere-style API. `numericParams` are passed through if they are
+  /// set.
   private static RerankProvider hosted(
       ModelParams params,
       String address,

@@ -25,12 +25,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Runs functions of type TextEmbedding: their vectors come from services, or from models that run
-/// here.
+/// Evaluates TextEmbedding functions with remote providers or local models.
+///
+/// Invalid function parameters or input are rejected with PARAMETER_INVALID, possibly by throwing.
+/// A future fails with SERVICE_UNAVAILABLE if the provider is unreachable, and with FUNCTION_FAILED
+/// if it rejects the call or returns the wrong dimension.
 ///
 /// Thread-safe.
 public final class TextEmbeddings implements AutoCloseable {
-  /// Over two minutes: an import that gives up asks for all vectors again.
+  /// Retries for over two minutes, because a failed import task has to embed all its rows again.
   private static final int IMPORT_MAX_ATTEMPTS = 8;
 
   private final ModelConfig config;
@@ -38,7 +41,7 @@ public final class TextEmbeddings implements AutoCloseable {
   private final ModelHttpClient importHttp;
   private final LocalModels local;
 
-  /// `local` is closed by whoever made it.
+  /// Creates the service. The caller retains ownership of `local`.
   public TextEmbeddings(ModelConfig config, Threads threads, LocalModels local) {
     this.config = config;
     this.local = local;
@@ -46,7 +49,7 @@ public final class TextEmbeddings implements AutoCloseable {
     this.importHttp = new ModelHttpClient(threads, IMPORT_MAX_ATTEMPTS);
   }
 
-  /// The function that fills a field by embedding texts; null when none does.
+  /// Returns the TextEmbedding function that produces `output`, or null if there is none.
   public static @Nullable FunctionSchema functionOf(CollectionSchema schema, FieldSchema output) {
     FunctionSchema function = schema.functionOf(output);
     return function != null && function.type() == FunctionType.TEXT_EMBEDDING ? function : null;
@@ -58,7 +61,8 @@ public final class TextEmbeddings implements AutoCloseable {
         .toList();
   }
 
-  /// Asks the service of each function for one vector, which has to fit its field.
+  /// Embeds a probe string with each function of the schema, to verify that the model is available
+  /// and matches the output field.
   public CompletableFuture<Void> check(CollectionSchema schema) {
     CompletableFuture<Void> checked = CompletableFuture.completedFuture(null);
     for (FunctionSchema function : functions(schema)) {
@@ -84,14 +88,16 @@ public final class TextEmbeddings implements AutoCloseable {
     return Objects.requireNonNull(schema.field(function.outputs().getFirst()));
   }
 
-  /// `rows` with the vectors of their texts, but for vectors that they have already.
+  /// Returns `rows` with the output column of each embedding function added, unless it is already
+  /// present.
   public CompletableFuture<ColumnBatch> complete(
       CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
     return complete(
         schema, rows, (function, output, texts) -> embed(function, output, texts, false, deadline));
   }
 
-  /// The same for an import: any number of rows, and services may be away for some minutes.
+  /// Adds the embeddings for an import. Unlike [#complete], it accepts any number of rows and
+  /// tolerates a provider outage of about two minutes.
   public CompletableFuture<ColumnBatch> completeImported(
       CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
     return complete(
@@ -144,7 +150,11 @@ public final class TextEmbeddings implements AutoCloseable {
     return out.build();
   }
 
-  /// The vectors of texts, in the bytes of their field; for a search when they are queries.
+  /// Embeds texts with one function.
+  ///
+  /// @param texts non-empty strings; for a remote provider, at most five batches
+  /// @param areQueries true for search queries and false for documents
+  /// @return one vector per text, as little-endian float32 or int8 values according to `output`
   public CompletableFuture<List<byte[]>> embed(
       FunctionSchema function,
       FieldSchema output,

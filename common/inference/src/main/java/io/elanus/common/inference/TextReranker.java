@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Asks services of models, or models that run here, how well texts answer queries.
+/// Scores the relevance of documents to queries with remote providers or local cross-encoders.
 ///
 /// Thread-safe.
 public final class TextReranker implements AutoCloseable {
@@ -22,16 +22,21 @@ public final class TextReranker implements AutoCloseable {
   private final ModelHttpClient http;
   private final LocalModels local;
 
-  /// `local` is closed by whoever made it.
+  /// Creates the service. The caller retains ownership of `local`.
   public TextReranker(ModelConfig config, Threads threads, LocalModels local) {
     this.config = config;
     this.local = local;
     this.http = new ModelHttpClient(threads);
   }
 
-  /// The scores of the texts of each query, larger is better; `params` are those of the rerank
-  /// function. One call after another, so that services see no bursts; none once `deadline` has
-  /// passed or the request is cancelled.
+  /// Scores the documents of each query. Batches run sequentially to avoid bursts, and none starts
+  /// after the deadline or a cancellation.
+  ///
+  /// @param params the parameters of the rerank function
+  /// @param texts one list of documents per query
+  /// @return scores in the shape of `texts`; larger is better. Fails with SERVICE_UNAVAILABLE or
+  ///   FUNCTION_FAILED if the model does.
+  /// @throws DbException PARAMETER_INVALID or PARAMETER_MISSING for invalid `params`
   public CompletableFuture<List<List<Float>>> scores(
       Map<String, String> params,
       List<String> queries,
@@ -74,7 +79,7 @@ public final class TextReranker implements AutoCloseable {
     return done.thenApply(_ -> scores);
   }
 
-  /// A model that ranks, wherever it runs.
+  /// A reranking model, either local or remote.
   private interface Ranker {
     CompletableFuture<List<Float>> scores(String query, List<String> texts);
   }

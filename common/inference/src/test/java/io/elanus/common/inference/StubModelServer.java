@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 
-/// A service of models on this machine, which answers what a test says.
+/// A loopback HTTP server that acts as a model provider. It records requests and returns scripted
+/// responses.
 final class StubModelServer implements AutoCloseable {
   record RecordedRequest(String path, String authorization, String body) {}
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests embedding functions against a stub provider and a tiny local model.
 class TextEmbeddingsTest {
   private static final FieldSchema TEXT = FieldSchema.of(101, "text", DataType.VARCHAR);
   private static final FieldSchema VECTOR =
@@ -267,7 +268,7 @@ class TextEmbeddingsTest {
               Deadline.NONE);
 
       assertThatThrownBy(() -> manual.await(vectors, Duration.ofMinutes(2)))
-          .hasMessageContaining("call service failed: no answer within 30 s");
+          .hasMessageContaining("call service failed: no response within 30 s");
     }
   }
 
@@ -364,7 +365,7 @@ class TextEmbeddingsTest {
     FunctionSchema function =
         function("onnx", Map.of("model_name", "embedder", "search_prompt", "b "));
     assertThatThrownBy(() -> vector(function, "a", false))
-        .hasMessageContaining("the setting elanus.model.folder names no folder");
+        .hasMessageContaining("elanus.model.folder is not set");
 
     TinyModels.copy("embedder", directory);
     settings.put("elanus.model.folder", directory.toString());

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests reranking against a stub provider and a tiny local model.
 class TextRerankerTest {
   private static final String RESULTS =
       "[{\"index\":1,\"relevance_score\":0.25},{\"index\":0,\"relevance_score\":0.5}]";

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
 
-/// The texts of one request on their way through a pool, a few at a time on each of its threads:
-/// before the next ones, whoever else waits has a turn.
+/// Runs the inputs of one request on a pool in small batches. After each batch the task rejoins the
+/// end of the queue, so a large request cannot starve the others.
 ///
 /// Thread-safe.
 final class FairBatchRunner<T> {
@@ -35,7 +35,7 @@ final class FairBatchRunner<T> {
     this.remaining = new AtomicInteger(batchCount);
   }
 
-  /// The results of all texts, in their order, or the first failure.
+  /// Starts the work. The future yields all results in input order, or the first failure.
   CompletableFuture<List<T>> start() {
     if (texts.isEmpty()) {
       return CompletableFuture.completedFuture(List.of());
@@ -47,7 +47,7 @@ final class FairBatchRunner<T> {
     return done;
   }
 
-  /// Ends the request, unless it has ended; what runs is thrown away.
+  /// Fails the request unless it has completed. The results of running batches are discarded.
   void fail(Throwable cause) {
     done.completeExceptionally(cause);
   }

@@ -16,8 +16,11 @@ import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The models of one folder, each loaded when it is first asked for and kept until the server
-/// stops. They run on a pool of their own; large requests take turns on it with others.
+/// Runs the ONNX models of one directory on a dedicated pool, which concurrent requests share
+/// fairly. Each model is loaded lazily and stays in memory until [#close].
+///
+/// A call fails with PARAMETER_INVALID if the model is missing or unusable, with FUNCTION_FAILED if
+/// inference fails, with TOO_MANY_REQUESTS if the queue is full, or with DEADLINE_EXCEEDED.
 ///
 /// Thread-safe.
 public final class LocalModels implements AutoCloseable {
@@ -31,7 +34,10 @@ public final class LocalModels implements AutoCloseable {
   private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosing;
 
-  /// `directory` is empty when there are no models; `threads` 0 takes half the cores.
+  /// Creates the pool without loading any model or native library.
+  ///
+  /// @param directory the model directory; if it is empty, every call throws PARAMETER_INVALID
+  /// @param threads the pool size, or 0 for half the cores
   public LocalModels(String directory, int threads, Threads source) {
     this.rootDirectory = directory;
     this.clock = source.clock();
@@ -39,13 +45,18 @@ public final class LocalModels implements AutoCloseable {
     this.pool = source.pool("models", threads > 0 ? threads : half, QUEUE_CAPACITY);
   }
 
-  /// A vector for each text. Error 1100 for a model that isn't there or can't be run.
+  /// Returns one embedding per text, in input order. Input beyond the model's token limit is
+  /// truncated.
+  ///
+  /// @param model the path of the model relative to the model directory
   public CompletableFuture<List<float[]>> embed(
       String model, List<String> texts, Deadline deadline) {
     return run(model, texts, deadline, (loaded, batch) -> loaded.embed(batch));
   }
 
-  /// How well each text answers the query, from 0 to 1.
+  /// Returns the relevance of each text to `query`, between 0 and 1.
+  ///
+  /// @param model the path of a cross-encoder relative to the model directory
   public CompletableFuture<List<Float>> scores(
       String model, String query, List<String> texts, Deadline deadline) {
     return run(model, texts, deadline, (loaded, batch) -> loaded.scores(query, batch));
@@ -57,8 +68,7 @@ public final class LocalModels implements AutoCloseable {
       Deadline deadline,
       BiFunction<Transformer, List<String>, List<T>> work) {
     if (rootDirectory.isEmpty()) {
-      throw DbException.invalid(
-          "the server has no models of its own: the setting elanus.model.folder names no folder");
+      throw DbException.invalid("local models are disabled: elanus.model.folder is not set");
     }
     FairBatchRunner<T> runner =
         new FairBatchRunner<>(
@@ -78,7 +88,7 @@ public final class LocalModels implements AutoCloseable {
   }
 
   private static DbException shuttingDown() {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server stops");
+    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
   }
 
   private Transformer model(String name) {
@@ -96,21 +106,21 @@ public final class LocalModels implements AutoCloseable {
           });
     } catch (LinkageError e) {
       throw DbException.invalid(
-              "models can't run in this process, which needs com.microsoft.onnxruntime:onnxruntime"
-                  + " and ai.djl.huggingface:tokenizers with native code for its platform ("
+              "local models require com.microsoft.onnxruntime:onnxruntime and"
+                  + " ai.djl.huggingface:tokenizers with native code for this platform ("
                   + e
                   + ")")
           .causedBy(e);
     }
   }
 
-  /// What waits fails, what runs ends first.
+  /// Fails pending requests and unloads the models once their running batches have finished.
   @Override
   public void close() {
     isClosing = true;
     pool.close();
     inFlight.forEach(runner -> runner.fail(shuttingDown()));
-    for (Transformer model : loaded.values()) { // A method reference would need the libraries.
+    for (Transformer model : loaded.values()) { // A method reference would load optional libraries.
       model.close();
     }
   }

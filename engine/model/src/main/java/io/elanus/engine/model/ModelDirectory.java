@@ -12,22 +12,23 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
-/// A model's files, as repositories of Hugging Face's hub have them: `model.onnx` or
-/// `onnx/model.onnx`, `tokenizer.json`, and what sentence-transformers says of its use. Without the
-/// latter, the tokens' mean is taken and normalized, which fits most models.
+/// The files and configuration of a model in Hugging Face layout: `model.onnx` or
+/// `onnx/model.onnx`, `tokenizer.json`, and optionally the sentence-transformers configuration.
+/// Without the latter, embeddings are mean-pooled and normalized, which suits most models.
 ///
 /// Immutable.
 ///
-/// @param maxTokens longer texts are cut
+/// @param maxTokens the length at which input is truncated
 record ModelDirectory(
     Path onnx, Path tokenizer, Pooling pooling, boolean normalizes, int maxTokens) {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final int DEFAULT_MAX_TOKENS = 512;
 
-  /// Tokens of one run, and so of the longest text: its memory grows with their square.
+  /// Maximum tokens per inference call, and therefore per input. Attention memory grows
+  /// quadratically with length.
   static final int MAX_BATCH_TOKENS = 4096;
 
-  /// Beyond this, a tokenizer's limit is none: some write 10³⁰.
+  /// A larger `model_max_length` means that no limit is declared; some tokenizers write 10³⁰.
   private static final int NO_LIMIT = 1_000_000;
 
   private static final Map<String, Pooling> MODES =
@@ -37,16 +38,17 @@ record ModelDirectory(
           "pooling_mode_max_tokens", Pooling.MAX,
           "pooling_mode_lasttoken", Pooling.LAST_TOKEN);
 
-  /// The folder of a model below `root`; error 1100 when there is none or its name leads elsewhere.
+  /// Returns the directory of a model. Throws PARAMETER_INVALID if it does not exist or is outside
+  /// `root`.
   static Path find(Path root, String name) {
     Path directory = resolveWithin(root, name);
     if (directory == null || !Files.isDirectory(directory)) {
-      throw DbException.invalid("model [" + name + "] is not in the server's folder of models");
+      throw DbException.invalid("model [" + name + "] was not found in the model directory");
     }
     return directory;
   }
 
-  /// Error 1100 when files are missing or ask for what isn't done here.
+  /// Reads the configuration. Throws PARAMETER_INVALID for a missing file or an unsupported module.
   static ModelDirectory read(Path directory, String name) {
     Path onnx = resolveWithin(directory, "model.onnx");
     if (onnx == null) {
@@ -69,7 +71,8 @@ record ModelDirectory(
           case "Transformer" -> {}
           case "Pooling" -> pooling = module.path("path").asString(pooling);
           case "Normalize" -> normalizes = true;
-          default -> throw DbException.invalid("model [" + name + "] needs a " + type);
+          default ->
+              throw DbException.invalid("model [" + name + "] uses an unsupported module: " + type);
         }
       }
     }
@@ -88,7 +91,7 @@ record ModelDirectory(
         Pooling mode = MODES.get(setting.getKey());
         if (mode == null || found != null) {
           throw DbException.invalid(
-              "model [" + name + "] needs a pooling that is not supported: " + setting.getKey());
+              "model [" + name + "] uses an unsupported pooling mode: " + setting.getKey());
         }
         found = mode;
       }
@@ -106,7 +109,7 @@ record ModelDirectory(
     return (int) Math.min(max, MAX_BATCH_TOKENS);
   }
 
-  /// A missing node when the file isn't there.
+  /// Returns the parsed file, or a missing node if it does not exist.
   private static JsonNode readJson(Path directory, String file) {
     Path path = resolveWithin(directory, file);
     if (path == null) {
@@ -119,8 +122,8 @@ record ModelDirectory(
     }
   }
 
-  /// The real path of a name below `root`; null when nothing is there, or when `..` or a link leads
-  /// out of it.
+  /// Returns the real path of `name`, or null if it does not exist or escapes `root` through `..`
+  /// or a symbolic link.
   private static @Nullable Path resolveWithin(Path root, String name) {
     try {
       Path real = root.toRealPath();

@@ -2,15 +2,15 @@ package io.elanus.engine.model;
 
 import java.nio.FloatBuffer;
 
-/// How the vectors of a text's tokens become one, as sentence-transformers names it.
+/// The sentence-transformers pooling modes, which reduce token embeddings to one vector.
 enum Pooling {
   MEAN,
   CLS,
   MAX,
   LAST_TOKEN;
 
-  /// `out` from the vectors of the first `tokens` tokens, which begin at `start` of `values`,
-  /// row-major.
+  /// Pools the row-major matrix of `tokens` by `out.length` floats at offset `start` of `values`.
+  /// `out` must be zeroed.
   void pool(FloatBuffer values, int start, int tokens, float[] out) {
     switch (this) {
       case CLS -> values.get(start, out);

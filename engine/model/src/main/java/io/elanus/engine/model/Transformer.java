@@ -23,18 +23,20 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 
-/// One model in memory. Texts are run on the calling thread alone, several in one go.
+/// A loaded ONNX model with its tokenizer. Inference is batched and runs entirely on the calling
+/// thread.
 ///
-/// Thread-safe; closing waits for what runs.
+/// Thread-safe. Closing waits for running calls.
 final class Transformer implements AutoCloseable {
-  /// Outputs that embed, the best first: some exports have the pooled vector too.
+  /// The outputs that hold embeddings, in order of preference. Some exports include the pooled
+  /// vector.
   private static final List<String> EMBEDDINGS =
       List.of("sentence_embedding", "last_hidden_state", "token_embeddings");
 
   private static final Set<String> INPUTS = Set.of("input_ids", "attention_mask", "token_type_ids");
 
   static {
-    // Else the tokenizer's library reports to its maker where it runs on Amazon's machines.
+    // Disables the telemetry that DJL sends when it runs on AWS.
     System.setProperty("OPT_OUT_TRACKING", "true");
   }
 
@@ -57,11 +59,12 @@ final class Transformer implements AutoCloseable {
     this.outputs = List.copyOf(session.getOutputNames());
   }
 
-  /// Error 1100 when the files are no model that can be run here.
+  /// Loads a model. Throws PARAMETER_INVALID if its files are corrupt or it needs inputs other than
+  /// tokens.
   static Transformer load(String name, ModelDirectory files) {
     HuggingFaceTokenizer tokenizer = tokenizer(name, files);
     try (SessionOptions options = new SessionOptions()) {
-      options.setIntraOpNumThreads(1); // The caller's.
+      options.setIntraOpNumThreads(1); // Use only the calling thread.
       options.setInterOpNumThreads(1);
       OrtSession session =
           OrtEnvironment.getEnvironment().createSession(files.onnx().toString(), options);
@@ -69,7 +72,7 @@ final class Transformer implements AutoCloseable {
       if (!INPUTS.containsAll(session.getInputNames())) {
         model.close();
         throw DbException.invalid(
-            "model [%s] has other inputs than texts: %s".formatted(name, session.getInputNames()));
+            "model [%s] has unsupported inputs: %s".formatted(name, session.getInputNames()));
       }
       return model;
     } catch (OrtException e) {
@@ -90,14 +93,14 @@ final class Transformer implements AutoCloseable {
           .optMaxLength(files.maxTokens())
           .optPadding(false)
           .build();
-    } catch (IOException | RuntimeException e) { // The native code has no type of its own.
+    } catch (IOException | RuntimeException e) { // The native code throws plain RuntimeExceptions.
       throw DbException.invalid(
               "tokenizer of model [" + name + "] can't be loaded: " + e.getMessage())
           .causedBy(e);
     }
   }
 
-  /// A vector for each text.
+  /// Returns one embedding per text.
   List<float[]> embed(List<String> texts) {
     return run(
         texts,
@@ -126,7 +129,7 @@ final class Transformer implements AutoCloseable {
     return vector;
   }
 
-  /// How well each text answers the query, from 0 to 1.
+  /// Returns the relevance of each text to `query`: the sigmoid of the cross-encoder's logit.
   List<Float> scores(String query, List<String> texts) {
     return run(
         texts,
@@ -134,31 +137,32 @@ final class Transformer implements AutoCloseable {
         outputs.getFirst(),
         (values, shape, row, _) -> {
           if (shape.length != 2 || shape[1] != 1) {
-            throw DbException.invalid("model [" + name + "] gives no scores: it does not rerank");
+            throw DbException.invalid(
+                "model [" + name + "] is not a reranker: it does not output one score per text");
           }
           return (float) (1 / (1 + Math.exp(-values.get(row))));
         });
   }
 
-  /// A text at its place in the request.
+  /// A tokenized input and its index in the request.
   private record Text(int index, Encoding tokens) {
     int length() {
       return Math.max(1, tokens.getIds().length);
     }
   }
 
-  /// Reads what the model gave for one text.
+  /// Extracts the result for one input from the output tensor.
   private interface Reader<T> {
     T read(FloatBuffer values, long[] shape, int row, int tokens);
   }
 
-  /// Texts of like length share a run, so that little of it is padding.
+  /// Batches inputs of similar length to minimize padding.
   private <T> List<T> run(
       List<String> texts, Function<String, Encoding> encoder, String output, Reader<T> reader) {
     lock.readLock().lock();
     try {
       if (isClosed) {
-        throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server stops");
+        throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
       }
       List<Text> encoded = new ArrayList<>();
       for (String text : texts) {

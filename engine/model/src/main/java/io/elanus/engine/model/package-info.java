@@ -1,7 +1,8 @@
-/// Transformers that run in this process: texts become vectors, or scores against a query.
+/// Runs transformer models in process with ONNX Runtime, to embed or rerank text (decision 0013).
 ///
-/// Start at [LocalModels], which shares the models of a folder; a [ModelDirectory] tells how one is
-/// to be run, a [Transformer] runs it. The native libraries are loaded with the first model.
+/// Start at [LocalModels]. `ModelDirectory` reads the configuration of a model and `Transformer`
+/// runs it. The native libraries are optional dependencies and are loaded only with the first
+/// model. Model names cannot refer to files outside the model directory.
 @NullMarked
 package io.elanus.engine.model;
 

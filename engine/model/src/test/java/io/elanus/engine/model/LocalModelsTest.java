@@ -27,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests loading and running tiny ONNX models whose outputs can be computed by hand.
 class LocalModelsTest {
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
   @TempDir private Path directory;
@@ -100,7 +101,7 @@ class LocalModelsTest {
     assertThat(read.normalizes()).isFalse();
     Files.writeString(pooling, "{\"pooling_mode_weightedmean_tokens\": true}");
     assertThatThrownBy(() -> ModelDirectory.read(embedder, "embedder"))
-        .hasMessageContaining("a pooling that is not supported: pooling_mode_weightedmean_tokens");
+        .hasMessageContaining("unsupported pooling mode: pooling_mode_weightedmean_tokens");
   }
 
   @Test
@@ -119,7 +120,7 @@ class LocalModelsTest {
     assertThat(scores.get(0)).isEqualTo(0.5f);
     assertThat(scores.get(2)).isCloseTo(0.99753f, within(1e-5f));
     assertThatThrownBy(() -> models.scores("embedder", "a", List.of("a"), Deadline.NONE).join())
-        .hasMessageContaining("model [embedder] gives no scores: it does not rerank");
+        .hasMessageContaining("model [embedder] is not a reranker");
   }
 
   @Test
@@ -128,7 +129,7 @@ class LocalModelsTest {
     Files.createSymbolicLink(
         embedder.resolveSibling("link"), directory.resolve("secret").resolve("embedder"));
 
-    String message = "] is not in the server's folder of models";
+    String message = "] was not found in the model directory";
     assertRejected("../secret/embedder", message);
     assertRejected(directory.resolve("secret/embedder").toString(), message);
     assertRejected("link", message);
@@ -170,7 +171,7 @@ class LocalModelsTest {
 
   @Test
   void closeFailsPendingRequests() {
-    embed("embedder", List.of("a")); // Loads it.
+    embed("embedder", List.of("a")); // Loads the model.
     CompletableFuture<List<float[]>> vectors =
         models.embed("embedder", Collections.nCopies(100_000, "a b c"), Deadline.NONE);
 
@@ -183,11 +184,11 @@ class LocalModelsTest {
   void rejectsRequestsWithoutModelDirectory() {
     try (LocalModels none = new LocalModels("", 1, threads)) {
       assertThatThrownBy(() -> none.embed("embedder", List.of("a"), Deadline.NONE))
-          .hasMessageContaining("the setting elanus.model.folder names no folder");
+          .hasMessageContaining("elanus.model.folder is not set");
     }
   }
 
-  /// Version 1.29 of the runtime does on Linux, and reads the process's command line for it.
+  /// ONNX Runtime 1.29 sends telemetry on Linux, and reads the process's command line to do so.
   @Test
   void nativeLibrariesSendNoTelemetry() throws IOException {
     try (InputStream library =

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class Caller {
-  /// Of internal work, and of all requests while authorization is disabled. It has no privileges.
+  /// The caller of internal work, and of all requests while authorization is disabled. It has no
+  /// privileges.
   public static final Caller NONE = new Caller("", Operation.UNKNOWN, "");
 
   /// The id bound to a name that resolved to nothing.
@@ -24,6 +25,8 @@ public final class Caller {
   /// A collection name or alias; with a null `collection`, the name of the database itself.
   public record Name(String database, @Nullable String collection) {}
 
+  /// Creates a caller without bindings.
+  ///
   /// @param database the database that the client is connected to
   public Caller(String user, Operation operation, String database) {
     this.user = user;

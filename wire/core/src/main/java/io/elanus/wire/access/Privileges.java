@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The documented privileges (rbac.md, sections 5 and 6), by the names that clients say: those of
-/// [ObjectPrivilege] without `Privilege` or `PrivilegeGroup` in front.
+/// Milvus's privileges and built-in privilege groups. Names are those that clients use: the
+/// constants of [ObjectPrivilege] without the `Privilege` or `PrivilegeGroup` prefix.
 ///
 /// Thread-safe: stateless.
 public final class Privileges {
@@ -19,7 +19,7 @@ public final class Privileges {
   public static final String USER = "User";
   public static final List<String> OBJECT_TYPES = List.of(COLLECTION, GLOBAL, USER);
 
-  /// Everything in a database.
+  /// The privilege that includes all others within a database.
   public static final String ALL = "All";
 
   public static final String RENAME_COLLECTION = "RenameCollection";
@@ -28,7 +28,7 @@ public final class Privileges {
   public static final List<String> PUBLIC_DEFAULTS =
       List.of("DescribeCollection", "ListAliases", "IndexDetail");
 
-  /// A group holds privileges of one level only.
+  /// The scope of a privilege. A built-in group contains privileges of one level only.
   public enum Level {
     CLUSTER,
     DATABASE,
@@ -38,7 +38,7 @@ public final class Privileges {
   private static final String PREFIX = "Privilege";
   private static final String GROUP_PREFIX = "PrivilegeGroup";
 
-  /// What newer clients know besides.
+  /// Privileges that newer clients use but the Milvus 2.6 protos lack.
   private static final List<String> ADDED_AFTER_2_6 =
       words(
           """
@@ -107,7 +107,7 @@ public final class Privileges {
           UpdateReplicateConfiguration ExportSnapshot RestoreExternalSnapshot\
           """);
 
-  /// What the settings may change, in the documented order.
+  /// The default members of the built-in groups, in Milvus's order. Settings can override them.
   public static final List<PrivilegeGroupMeta> BUILT_IN =
       List.of(
           new PrivilegeGroupMeta("ClusterReadOnly", CLUSTER_READS),
@@ -172,24 +172,24 @@ public final class Privileges {
     return name.substring((name.startsWith(GROUP_PREFIX) ? GROUP_PREFIX : PREFIX).length());
   }
 
-  /// Every privilege and group of the contract, by name.
+  /// Returns the names of all privileges and built-in groups.
   public static Set<String> known() {
     return NAMES;
   }
 
-  /// Whether the contract knows the privilege or group.
+  /// Returns whether `name` is a privilege or a built-in group.
   public static boolean isKnown(String name) {
     return NAMES.contains(name);
   }
 
-  /// The type of the objects that a privilege is about; `Global` for names that aren't known.
+  /// Returns the object type that a privilege applies to; `Global` for an unknown name.
   public static String typeOf(String privilege) {
     return COLLECTION_SCOPED.contains(privilege)
         ? COLLECTION
         : USER_SCOPED.contains(privilege) ? USER : GLOBAL;
   }
 
-  /// Null for what is of no level.
+  /// Returns the level of a privilege, or null if no built-in group contains it.
   public static @Nullable Level levelOf(String privilege) {
     if (CLUSTER_ADMIN.contains(privilege)) {
       return Level.CLUSTER;
@@ -200,7 +200,8 @@ public final class Privileges {
     return COLLECTION_ADMIN.contains(privilege) ? Level.COLLECTION : null;
   }
 
-  /// Whether a privilege is about no database. Renaming is about the collection's.
+  /// Returns whether a privilege is independent of any database. `RenameCollection` is not, despite
+  /// its level: it applies in the collection's database.
   public static boolean isClusterWide(String privilege) {
     return levelOf(privilege) == Level.CLUSTER && !privilege.equals(RENAME_COLLECTION);
   }
@@ -213,7 +214,7 @@ public final class Privileges {
         || privilege.equals(RENAME_COLLECTION);
   }
 
-  /// What is granted along with a privilege.
+  /// Returns the privileges that are granted implicitly with `privilege`.
   public static List<String> impliedBy(String privilege) {
     return switch (privilege) {
       case "Load" -> List.of("GetLoadState", "GetLoadingProgress");
@@ -222,8 +223,8 @@ public final class Privileges {
     };
   }
 
-  /// Members of the groups `ReadOnly`, `ReadWrite` and `Admin` of the first version, which hold
-  /// privileges of all levels; null for every other name.
+  /// Returns the members of the v1 group `ReadOnly`, `ReadWrite` or `Admin`, which mix levels.
+  /// Returns null for any other name.
   public static @Nullable List<String> legacyGroup(String name) {
     return switch (name) {
       case "ReadOnly" -> LEGACY_READS;

@@ -1,6 +1,6 @@
 package io.elanus.wire.access;
 
-/// Kinds of requests with a quota of their own (rpcs.md, section 8).
+/// A class of operations that share a rate limit, corresponding to Milvus's `RateType`.
 ///
 /// Immutable.
 public enum RateClass {
@@ -20,7 +20,7 @@ public enum RateClass {
       "DQLSearch", Kind.READ, "database.force.deny.reading", "collection.searchRate.max.vps"),
   DQL_QUERY("DQLQuery", Kind.READ, "database.force.deny.reading", "collection.queryRate.max.qps");
 
-  /// What is denied together.
+  /// The category that determines which force-deny switches apply.
   public enum Kind {
     DDL,
     DATABASE,
@@ -42,7 +42,8 @@ public enum RateClass {
     this.rateProperty = rateProperty;
   }
 
-  /// Units of its cost in a unit of its settings: those of writes are in MB, their cost in bytes.
+  /// Returns the factor from a configured rate to request cost. Write rates are configured in MiB
+  /// and charged in bytes.
   public double unit() {
     return kind == Kind.WRITE ? 1 << 20 : 1;
   }

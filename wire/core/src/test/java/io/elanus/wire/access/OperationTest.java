@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Checks the operation table and the privilege groups against Milvus's protos.
 class OperationTest {
   @Test
   void mapsMethodsToPrivileges() {

@@ -9,11 +9,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// What the coordinator knows of users and their rights, asked for once and again after each
-/// [#clear]. As in the cache of collections, a fill that was under way then serves nobody who comes
-/// later.
+/// Caches the coordinator's users and grants. They are loaded lazily, and again after each
+/// [#clear]. A load that is in flight during a clear serves only the requests already waiting for
+/// it.
 ///
-/// Thread-safe: by the one reference.
+/// Thread-safe.
 final class AccessCache {
   private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
 
@@ -36,7 +36,7 @@ final class AccessCache {
     if (!current.compareAndSet(null, pending)) {
       return get(context);
     }
-    // Others join this fill, so it gets time of its own, not what one caller has left.
+    // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
     load(loadContext)
@@ -59,8 +59,8 @@ final class AccessCache {
     }
   }
 
-  /// Returns whether no change was announced since [#get] returned `snapshot`.
-  @SuppressWarnings("ReferenceEquality") // Each fill has its own future.
+  /// Returns whether the cache has not been cleared since [#get] returned `snapshot`.
+  @SuppressWarnings("ReferenceEquality") // Each load has its own future.
   boolean isCurrent(CompletableFuture<RbacSnapshot> snapshot) {
     return snapshot == current.get();
   }

@@ -3,50 +3,51 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.config.Key;
 import java.util.Arrays;
 
-/// Settings of logins, under Milvus' documented names.
+/// The settings for authentication and RBAC. Keys follow Milvus's configuration.
 ///
 /// Immutable.
 public record AccessConfig(
     @Key(
             value = "common.security.authorizationEnabled",
             defaultValue = "false",
-            doc = "Whether clients must log in.")
+            doc = "Whether clients must authenticate and are subject to RBAC.")
         boolean authorizationEnabled,
     @Key(
             value = "common.security.superUsers",
             defaultValue = "",
-            doc = "Users, with commas between them, who may set any password without the old one.")
+            doc =
+                "Comma-separated users who may change any password without supplying the old one.")
         String superUsers,
     @Key(
             value = "common.security.rootShouldBindRole",
             defaultValue = "false",
-            doc = "Whether the user root may do only what its roles allow, as others.")
+            doc = "Whether root is limited to the privileges of its roles, like other users.")
         boolean rootShouldBindRole,
     @Key(
             value = "proxy.maxUsernameLength",
             defaultValue = "32",
-            doc = "Length of a user's name at most.")
+            doc = "Maximum length of a user name, in bytes.")
         int maxNameLength,
     @Key(
             value = "proxy.minPasswordLength",
             defaultValue = "6",
-            doc = "Length of a password at least.")
+            doc = "Minimum length of a password, in bytes.")
         int minPasswordLength,
     @Key(
             value = "proxy.maxPasswordLength",
             max = "72",
             defaultValue = "72",
-            doc = "Length of a password at most.")
+            doc = "Maximum length of a password, in bytes.")
         int maxPasswordLength,
     @Key(
             value = "proxy.maxUserDescriptionLength",
             defaultValue = "1024",
-            doc = "Length of a user's description at most.")
+            doc = "Maximum length of a user description, in bytes.")
         int maxDescriptionLength,
     @Key(
             value = "proxy.maxRoleDescriptionLength",
             defaultValue = "1024",
-            doc = "Length of a role's description at most.")
+            doc = "Maximum length of a role description, in bytes.")
         int maxRoleDescriptionLength) {
   boolean isSuperUser(String user) {
     return !user.isEmpty()

@@ -22,8 +22,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Checks logins against what the coordinator knows of users, and makes the hashes that it stores:
-/// passwords go no further than here.
+/// Authenticates clients against the coordinator's user records and hashes new passwords. Plaintext
+/// passwords never leave the proxy.
 ///
 /// Thread-safe.
 public final class AccessManager implements Authenticator, AutoCloseable {
@@ -35,6 +35,8 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   private final CatalogService catalog;
   private final BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl;
 
+  /// Creates the manager. It submits credential changes through `ddl`, which must not authorize
+  /// them again.
   public AccessManager(
       CatalogService catalog,
       Threads threads,
@@ -69,12 +71,12 @@ public final class AccessManager implements Authenticator, AutoCloseable {
         : proxy;
   }
 
-  /// Makes what was cached of users useless for every later request.
+  /// Discards the cached users and grants, so that later requests reload them.
   public void invalidate() {
     users.clear();
   }
 
-  /// Implements [ProxyApi#createUser].
+  /// Implements [io.elanus.role.proxy.api.AdminApi#createUser].
   public CompletableFuture<DdlReply> createUser(
       CallContext context, Credentials user, String description) {
     String name = user.user().strip();
@@ -87,7 +89,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
         hash -> new DdlRequest.CreateCredential(name, hash, description));
   }
 
-  /// Implements [ProxyApi#updateUser].
+  /// Implements [io.elanus.role.proxy.api.AdminApi#updateUser].
   public CompletableFuture<DdlReply> updateUser(CallContext context, UserUpdate update) {
     String name = update.current().user().strip();
     String description = update.description();
@@ -95,7 +97,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
     checkDescription(description == null ? "" : description);
     if (password == null) {
       if (description == null) {
-        // Nothing to change: an empty password is what was asked for.
+        // A request that changes nothing is rejected as setting an empty password.
         checkPassword("");
       }
       return ddl.apply(context, new DdlRequest.UpdateCredential(name, null, description));
@@ -107,8 +109,9 @@ public final class AccessManager implements Authenticator, AutoCloseable {
     if (config.isSuperUser(context.caller().user())) {
       return store(context, newCredentials, change);
     }
-    // The key comes first: after the original request, a retry's old password is no longer valid.
-    // It is looked up again on failure, because the original may have completed in between.
+    // The idempotency key is checked first, because a retry's old password is no longer valid once
+    // the original request has succeeded. It is checked again on failure, because the original may
+    // have completed in between.
     DdlRequest replay = DdlRequest.UpdateCredential.replayOnly(name, description);
     Supplier<CompletableFuture<DdlReply>> reject =
         () ->

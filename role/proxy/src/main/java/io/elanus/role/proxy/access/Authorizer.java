@@ -41,7 +41,7 @@ final class Authorizer {
   private final CollectionCache collections;
   private final CatalogService catalog;
 
-  /// A lookup's result, and the caller's rights that were in force throughout the lookup.
+  /// The result of a lookup, and the privileges that the caller held throughout it.
   record Lookup<T>(EffectivePrivileges privileges, T found) {}
 
   Authorizer(
@@ -66,9 +66,10 @@ final class Authorizer {
         : rbacCache.get(context).thenApply(snapshot -> snapshot.privilegesOf(caller.user()));
   }
 
-  /// Runs a catalog lookup, again if grants changed meanwhile. Grants are stored by name and move
-  /// with renames and drops, so they must not be compared with the names of another time. A name
-  /// can be reused only after the DDL that freed it has invalidated this proxy's caches.
+  /// Runs a catalog lookup, and repeats it if grants changed concurrently. Grants are stored by
+  /// name and follow renames and drops, so they must be compared with names from the same point in
+  /// time. A name can be reused only after the DDL that freed it has invalidated this proxy's
+  /// caches.
   <T> CompletableFuture<Lookup<T>> lookUp(
       CallContext context, Supplier<CompletableFuture<T>> lookup) {
     return isRoot(context.caller())
@@ -95,7 +96,7 @@ final class Authorizer {
         });
   }
 
-  /// Requires `rule` of the caller's rights; a denial names `database`.
+  /// Requires the caller's privileges to satisfy `rule`. A denial reports `database`.
   CompletableFuture<Void> require(
       CallContext context, String database, Predicate<EffectivePrivileges> rule) {
     return privileges(context)
@@ -210,13 +211,14 @@ final class Authorizer {
         });
   }
 
-  /// Edges continue with the name in a description, which must lead to the same collection.
+  /// Frontends make follow-up calls with the collection's own name, which must resolve to the same
+  /// collection.
   private static void bindOwnName(Caller caller, CollectionMeta meta) {
     caller.bind(new Caller.Name(meta.owner().databaseName(), meta.name()), meta.id().value());
   }
 
-  /// Returns whether the operation is allowed on the collection with an id. What remains of a
-  /// dropped collection, such as its jobs, requires the privilege in all databases.
+  /// Returns whether the operation is allowed on the collection with `id`. The remains of a dropped
+  /// collection, such as its jobs, require the privilege in all databases.
   CompletableFuture<Boolean> allows(CallContext context, CollectionId id) {
     Caller caller = context.caller();
     return lookUp(
@@ -235,7 +237,7 @@ final class Authorizer {
         });
   }
 
-  /// Requires what [#allows] returns. The denial does not reveal the collection's database.
+  /// Fails unless [#allows] is true. The denial does not reveal the collection's database.
   CompletableFuture<Void> requireCollectionById(CallContext context, CollectionId id) {
     return allows(context, id)
         .thenAccept(allowed -> check(context, context.caller().database(), allowed));

@@ -37,10 +37,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// The only [io.elanus.role.proxy.api.ProxyApi] that the gRPC and REST edges reach when
-/// authorization is enabled. Each method authorizes its objects for the caller's
-/// [io.elanus.wire.access.Operation] before it delegates, or filters the result. A denied request
-/// consumes no quota.
+/// The [ProxyApi] decorator through which the gRPC and REST frontends call when authorization is
+/// enabled. Each method either authorizes its objects for the caller's [Operation] before
+/// delegating, or filters the result. A denied request consumes no quota.
 ///
 /// Thread-safe: stateless.
 final class AuthorizingProxy implements ProxyApi {
@@ -333,7 +332,8 @@ final class AuthorizingProxy implements ProxyApi {
   public CompletableFuture<DataCoordService.FlushState> flushState(
       CallContext context, DataCoordService.FindFlushState request) {
     String database = context.caller().database();
-    // Old clients name segments only, and learn no more than whether they are flushed.
+    // Legacy clients send only segment ids. The response reveals no more than whether those are
+    // flushed.
     CompletableFuture<Void> authorized =
         request.collectionId().value() == 0
             ? authorizer.require(

@@ -39,7 +39,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
           if (attempt == MAX_ATTEMPTS) {
             throw DbException.described(
                     ErrorCode.SERVICE_UNAVAILABLE,
-                    "the names of the request keep changing; retry it")
+                    "the names in the request keep being reassigned; retry the request")
                 .causedBy(error)
                 .asRetriable();
           }

@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What one user may do and see: the grants of all roles, with groups and wildcards written out, so
-/// that a check is a few look-ups.
+/// The privileges and catalog visibility of one user. The grants of all roles are merged and
+/// privilege groups are expanded in advance, so that a check takes a few hash lookups.
 ///
 /// Immutable.
 final class EffectivePrivileges {
   private static final String ANY = GrantMeta.ANY;
 
-  /// Of who passes every check.
+  /// The privileges of an administrator, who passes every check.
   static final EffectivePrivileges ALL = new EffectivePrivileges(Set.of(RoleMeta.ADMIN));
 
   static final EffectivePrivileges NONE = new EffectivePrivileges(Set.of());
@@ -31,7 +31,8 @@ final class EffectivePrivileges {
   private final Set<String> roles;
   private final Set<Permission> permissions = new HashSet<>();
 
-  /// Without the default grants of `public`, which do not let anybody discover collections.
+  /// The permissions without the default grants of `public`, which must not allow discovering
+  /// collections.
   private final Set<Permission> explicit = new HashSet<>();
 
   private final Set<String> heldAnywhere = new HashSet<>();
@@ -79,9 +80,9 @@ final class EffectivePrivileges {
     return roles.contains(role);
   }
 
-  /// A cluster-wide privilege counts everywhere when it was granted by its own name: whoever has
-  /// everything in one database is no administrator of the cluster. The default database is the
-  /// exception: a grant that names none lies there, and clients mean the whole server by it.
+  /// Expands a grant. A cluster-wide privilege applies everywhere if it is granted by name, but not
+  /// as part of `All` on one database. The default database is the exception: a grant without a
+  /// database is stored there, and clients use it to mean the whole server.
   private void add(GrantMeta grant, AccessMeta access) {
     String name = grant.privilege();
     GrantMeta.Scope scope = grant.scope();
@@ -94,7 +95,7 @@ final class EffectivePrivileges {
             new Permission(privilege, isEverywhere ? ANY : scope.database(), scope.object()));
       }
     } else if (name.equals(ANY)) {
-      // Users are in no database.
+      // Users do not belong to a database.
       String database = scope.objectType().equals(Privileges.USER) ? ANY : scope.database();
       for (String privilege : Privileges.known()) {
         if (Privileges.typeOf(privilege).equals(scope.objectType())) {
@@ -110,8 +111,8 @@ final class EffectivePrivileges {
     }
   }
 
-  /// `visitedGroups` are those that this one is a member of: groups may contain each other. What a
-  /// group on a collection holds for databases counts in the collection's.
+  /// Expands a privilege group recursively; `visitedGroups` breaks cycles. If the group is granted
+  /// on a collection, its database-level privileges apply to that collection's database.
   private void addMember(
       String name, GrantMeta.Scope scope, AccessMeta access, Set<String> visitedGroups) {
     PrivilegeGroupMeta group = access.group(name);
@@ -129,7 +130,7 @@ final class EffectivePrivileges {
     }
   }
 
-  /// A collection is seen by who has a grant on it, or one for everything in its database.
+  /// A collection is visible to users with a grant on it or on everything in its database.
   private void addVisibility(GrantMeta grant, AccessMeta access) {
     GrantMeta.Scope scope = grant.scope();
     String privilege = grant.privilege();
@@ -144,7 +145,7 @@ final class EffectivePrivileges {
   }
 
   boolean permits(String privilege, String database, String object) {
-    // The database of a cluster-wide call is only where its client happens to be connected.
+    // The database that the client is connected to is irrelevant for a cluster-wide privilege.
     return isAdmin()
         || has(
             permissions, privilege, Privileges.isClusterWide(privilege) ? ANY : database, object);

@@ -29,7 +29,8 @@ final class LoginFailureRecorder {
     this.nextLogNanos = new AtomicLong(clock.nanoTime());
   }
 
-  /// `user` is null for an unknown name, which is not logged: it may be a misplaced password.
+  /// Records a failure. `user` is null for an unknown name, which is not logged because it may be a
+  /// password typed into the wrong field.
   void record(@Nullable UserMeta user, Peer peer) {
     counter.increment();
     long now = clock.nanoTime();

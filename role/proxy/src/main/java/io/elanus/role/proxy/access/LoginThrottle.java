@@ -32,7 +32,7 @@ final class LoginThrottle {
           new Limit(Source::user, 30, 2),
           new Limit(Source::network, 60, 3));
 
-  /// For sources that have logged in before. No other source can spend their tokens.
+  /// A separate allowance for sources that have authenticated before. No other source can spend it.
   private final Limit reserve = new Limit(source -> source, 10, 1);
 
   LoginThrottle(Clock clock) {
@@ -52,7 +52,7 @@ final class LoginThrottle {
     limits.forEach(limit -> limit.take(source, -1));
   }
 
-  /// Takes a token from the reserve of a source that has logged in before.
+  /// Takes a token from the reserve of a source that has authenticated before.
   boolean tryAcquireReserve(Source source) {
     if (!reserve.hasToken(source)) {
       return false;

@@ -3,8 +3,9 @@ package io.elanus.role.proxy.access;
 import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// A bounded map that evicts its least recently used entry. Unlike a frequency-based cache it
-/// always admits a new entry, which a rate limiter depends on.
+/// An access-ordered [LinkedHashMap] with a size limit. Caffeine is unsuitable here: its
+/// frequency-based policy may evict a recent entry in favor of older ones, which would let an
+/// attacker reset a rate limit.
 ///
 /// Not thread-safe.
 final class LruMap<K, V> {

@@ -39,13 +39,13 @@ final class PasswordVerifier implements AutoCloseable {
 
   private record Connection(String user, Peer peer) {}
 
-  /// Includes the source, so that nobody learns which passwords others have tried.
+  /// Includes the source, so that a client cannot detect which passwords others have tried.
   private record Attempt(Source source, ByteBuffer digest) {}
 
   /// One thread, so that guessing cannot take more than one core.
   private final WorkPool verifierPool;
 
-  /// Separate, so that a flood of password changes cannot delay logins.
+  /// A separate pool, so that a flood of password changes cannot delay logins.
   private final WorkPool hasherPool;
 
   private final LoginFailureRecorder invalid;
@@ -152,8 +152,8 @@ final class PasswordVerifier implements AutoCloseable {
             ErrorCode.RATE_LIMIT, "too many failed login attempts, try again later"));
   }
 
-  /// `matches` is null if the queue was full. The tokens stay spent then, because the attempt has
-  /// been compared with the cache.
+  /// Settles an attempt. `matches` is null if the queue was full; the tokens are not refunded then,
+  /// because the password has already been compared with the cache.
   private synchronized void finish(Attempt attempt, @Nullable Boolean matches) {
     if (matches == null) {
       attempts.remove(attempt);
@@ -164,7 +164,8 @@ final class PasswordVerifier implements AutoCloseable {
   }
 
   private static boolean matches(Credentials credentials, String hash) {
-    // Bcrypt ignores excess bytes. Only root's initial password, a setting, can have any.
+    // Bcrypt ignores bytes beyond its limit. Only root's configured initial password may be that
+    // long.
     boolean validLength =
         credentials.user().equals(UserMeta.ROOT)
             || credentials.password().getBytes(StandardCharsets.UTF_8).length <= Bcrypt.MAX_BYTES;

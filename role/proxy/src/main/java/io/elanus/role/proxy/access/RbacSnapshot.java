@@ -7,9 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
-/// One state of users and grants, with the rights of each user who has made a call since.
+/// A snapshot of all users and grants. The effective privileges of each user are computed lazily
+/// and cached.
 ///
-/// Thread-safe: by the concurrent map.
+/// Thread-safe.
 final class RbacSnapshot {
   private final AccessMeta access;
   private final ConcurrentMap<String, EffectivePrivileges> privilegesByUser =
@@ -23,7 +24,7 @@ final class RbacSnapshot {
     return access.users().get(name);
   }
 
-  /// Those of a user who is gone are nobody's.
+  /// Returns the privileges of a user; an unknown user has none.
   EffectivePrivileges privilegesOf(String name) {
     UserMeta user = user(name);
     return user == null

@@ -1,6 +1,9 @@
-/// Authentication and authorization. [AccessManager] verifies passwords and wraps the proxy in
-/// `AuthorizingProxy`, through which every client request passes. `Authorizer` resolves names,
-/// decides by the user's `EffectivePrivileges`, and binds the authorized ids to the request.
+/// Authentication and RBAC.
+///
+/// [AccessManager] verifies passwords and wraps the API in `AuthorizingProxy`. Its `Authorizer`
+/// resolves names, checks the user's `EffectivePrivileges` and binds the authorized ids to the
+/// request, so that a concurrent rename cannot redirect it. Access is denied by default. Processes
+/// without a proxy use [PollingAuthenticator].
 @NullMarked
 package io.elanus.role.proxy.access;
 

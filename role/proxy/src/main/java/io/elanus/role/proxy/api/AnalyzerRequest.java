@@ -2,11 +2,15 @@ package io.elanus.role.proxy.api;
 
 import java.util.List;
 
-/// Texts to analyse, by an analyzer's parameters or as a field of a collection does it; the latter
-/// when `collection` is not empty. `analyzerNames` pick from a field's several analyzers, one for
-/// all texts or one each.
+/// A request to tokenize strings, either with explicit analyzer parameters or with the analyzer of
+/// a field.
 ///
 /// Immutable.
+///
+/// @param params the analyzer definition as JSON; must be empty if `collection` is set
+/// @param collection the collection that contains `field`; empty to use `params`
+/// @param analyzerNames selects among the analyzers of a multi-analyzer field: one name for all
+///   strings, or one per string
 public record AnalyzerRequest(
     String params,
     String database,

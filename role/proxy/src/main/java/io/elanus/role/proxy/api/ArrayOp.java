@@ -11,15 +11,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// What an upsert does with the stored array of a row, other than replace it.
+/// An operation with which a partial upsert modifies a stored array instead of replacing it.
 public enum ArrayOp {
-  /// The given elements follow the stored ones.
+  /// Appends the supplied elements to the stored ones.
   APPEND,
-  /// Every stored element that equals a given one goes.
+  /// Removes every stored element that equals a supplied one.
   REMOVE;
 
-  /// What an upsert asks for, a pair of field and operation each time, as the contract names it;
-  /// `REPLACE` is what it does anyway. Refuses a field that is named twice, or not at all.
+  /// Parses the per-field operations of an upsert.
+  ///
+  /// @param requested pairs of a field name and `REPLACE`, `ARRAY_APPEND` or `ARRAY_REMOVE`
+  /// @return the operations by field name, without `REPLACE`, which is the default
+  /// @throws DbException PARAMETER_MISSING for an empty field name, PARAMETER_INVALID for a
+  ///   duplicate field or an unknown operation
   public static Map<String, ArrayOp> byField(List<Map.Entry<String, String>> requested) {
     Map<String, ArrayOp> ops = new TreeMap<>();
     Set<String> seenFields = new HashSet<>();
@@ -42,7 +46,7 @@ public enum ArrayOp {
     return ops;
   }
 
-  /// The new array, of [io.elanus.base.column.ArrayRows]' bytes as both others.
+  /// Applies the operation. Both arrays and the result are in the encoding of [ArrayRows].
   public byte[] apply(DataType element, byte[] stored, byte[] operand) {
     ArrayRows.Writer out = new ArrayRows.Writer(element);
     List<ByteBuffer> operands = ArrayRows.elements(element, operand);

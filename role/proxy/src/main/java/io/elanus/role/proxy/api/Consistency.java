@@ -2,16 +2,20 @@ package io.elanus.role.proxy.api;
 
 import io.elanus.base.schema.ConsistencyLevel;
 
-/// What the client said about consistency: use the collection's level, or this level with the
-/// guarantee timestamp it sent (0 = none; old clients put markers there, rule C-03). `lowerBound`
-/// is a timestamp that the read must include whatever its level, 0 for none: REST clients state it
-/// explicitly, whereas gRPC SDKs fill in `guaranteeTimestamp` even for levels that ignore it.
+/// The consistency parameters of a read, as sent by the client (rules C-02 and C-03).
 ///
 /// Immutable.
+///
+/// @param useDefault whether the collection's level applies instead of `level`
+/// @param guaranteeTimestamp a hybrid timestamp, or 0 for none. Legacy clients send the markers 1
+///   (Eventually) and 2 (Bounded).
+/// @param lowerBound a timestamp that the read must include at any level, or 0 for none. REST
+///   clients set it explicitly, whereas gRPC SDKs fill in `guaranteeTimestamp` even for levels that
+///   ignore it.
 public record Consistency(
     boolean useDefault, ConsistencyLevel level, long guaranteeTimestamp, long lowerBound) {
 
-  /// Creates one without a lower bound.
+  /// Creates parameters without a lower bound.
   public Consistency(boolean useDefault, ConsistencyLevel level, long guaranteeTimestamp) {
     this(useDefault, level, guaranteeTimestamp, 0);
   }

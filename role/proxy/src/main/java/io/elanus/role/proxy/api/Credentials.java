@@ -2,12 +2,12 @@ package io.elanus.role.proxy.api;
 
 import org.jspecify.annotations.Nullable;
 
-/// What a client logs in with.
+/// A user name and a plaintext password.
 ///
 /// Immutable.
 public record Credentials(String user, String password) {
-  /// From `user:password`; null when there is no colon: then it is an API key, of which none is
-  /// known here.
+  /// Parses a `user:password` token. Returns null if there is no colon; such a token is an API key,
+  /// which Elanus does not support.
   public static @Nullable Credentials parse(String token) {
     int colon = token.indexOf(':');
     return colon < 0
@@ -17,6 +17,6 @@ public record Credentials(String user, String password) {
 
   @Override
   public String toString() {
-    return user; // The password must not get into logs.
+    return user; // Keeps the password out of logs.
   }
 }

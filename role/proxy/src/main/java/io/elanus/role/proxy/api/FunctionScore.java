@@ -3,13 +3,16 @@ package io.elanus.role.proxy.api;
 import java.util.List;
 import java.util.Map;
 
-/// Functions that change the scores of hits, and how they work together; unchecked.
+/// The `function_score` of a search: boosts and at most one reranker, not yet validated.
 ///
 /// Immutable.
+///
+/// @param params `boost_mode` and `function_mode`, which define how boosts are combined
 public record FunctionScore(List<Function> functions, Map<String, String> params) {
   public static final FunctionScore NONE = new FunctionScore(List.of(), Map.of());
 
-  /// `type` is `Rerank`, as the wire names it; `inputs` and `outputs` are fields.
+  /// A scoring function. `type` must be `Rerank`, `inputs` and `outputs` are field names, and the
+  /// parameter `reranker` selects the algorithm.
   public record Function(
       String type, List<String> inputs, List<String> outputs, Map<String, String> params) {}
 }

@@ -3,11 +3,15 @@ package io.elanus.role.proxy.api;
 import java.util.List;
 import java.util.Map;
 
-/// Several searches whose results are fused. `rankParams` hold `limit`, `offset`, `strategy`,
-/// `params`; a reranker in `functionScore` takes the place of `strategy`. The sub searches' own
-/// targets give filter and partitions; output fields come from `target`.
+/// A hybrid search: several searches of one collection whose hits are fused into one ranking.
 ///
 /// Immutable.
+///
+/// @param target the collection, the output fields, and the partitions of every sub-search that
+///   names none
+/// @param searches the sub-searches, each with its own filter and partitions
+/// @param rankParams `limit`, `offset`, `strategy`, `params` and the grouping options
+/// @param functionScore boosts and an optional reranker, which overrides `strategy`
 public record HybridSearchRequest(
     ReadTarget target,
     List<SearchRequest> searches,
@@ -15,7 +19,7 @@ public record HybridSearchRequest(
     Consistency consistency,
     FunctionScore functionScore) {
 
-  /// A search ranked by `strategy`.
+  /// Creates a request that is ranked by the `strategy` in `rankParams`.
   public HybridSearchRequest(
       ReadTarget target,
       List<SearchRequest> searches,
@@ -24,6 +28,7 @@ public record HybridSearchRequest(
     this(target, searches, rankParams, consistency, FunctionScore.NONE);
   }
 
+  /// Returns a copy with different sub-searches.
   public HybridSearchRequest withSearches(List<SearchRequest> newSearches) {
     return new HybridSearchRequest(target, newSearches, rankParams, consistency, functionScore);
   }

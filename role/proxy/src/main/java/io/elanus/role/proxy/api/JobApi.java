@@ -37,7 +37,8 @@ public interface JobApi {
 
   /// Starts a manual compaction.
   ///
-  /// @param major the `majorCompaction` flag of the Milvus request
+  /// @param major whether to run a clustering compaction, which fails with
+  ///   COMPACTION_CLUSTERING_UNSUPPORTED if the collection has no clustering key
   /// @return the id to pass to [#compactionStatus] and the number of plans; the id is -1 if there
   ///   is nothing to compact
   CompletableFuture<DataCoordService.CompactionStarted> compact(

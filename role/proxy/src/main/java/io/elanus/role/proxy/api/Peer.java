@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// @param address the client's IP address in the form of `InetAddress.getHostAddress()`
 /// @param connection distinguishes the connections of one address; null if there is none
 public record Peer(String address, @Nullable String connection) {
-  /// The source of a password in the body of a request by `caller`, such as the old password of a
-  /// password change. All such attempts by one caller share a limit, whatever their address.
+  /// Returns the source for a password in the body of a request by `caller`, such as the old
+  /// password of a password change. All such attempts by one caller share a limit, whatever their
+  /// address.
   public static Peer ofCaller(String caller) {
     return new Peer("user " + caller, null);
   }

@@ -5,11 +5,15 @@ import io.elanus.common.ingest.NamedColumn;
 import io.elanus.wire.service.ReadReply;
 import java.util.List;
 
-/// Rows as columns, ordered by primary key; for `count(*)` one INT64 column of one row. `sessionTs`
-/// is the read timestamp of an iterator's first page, zero otherwise; `longestWait` is the longest
-/// wait of a shard.
+/// The result of a query, in columnar form.
 ///
 /// Immutable.
+///
+/// @param columns columns of equal length; for `count(*)`, one INT64 column with one row
+/// @param outputNames the requested output fields, with `*` expanded
+/// @param primaryField the name of the primary key field
+/// @param sessionTs the read timestamp on the first page of an iterator, and zero otherwise
+/// @param longestWait the longest time that a shard waited for the guarantee timestamp
 public record QueryReply(
     String collection,
     List<NamedColumn> columns,

@@ -2,9 +2,10 @@ package io.elanus.role.proxy.api;
 
 import java.util.Map;
 
-/// A scalar query. `params` are the key-value pairs of `query_params` (`limit`, `offset`,
-/// `iterator`, ...), unchecked.
+/// A query that retrieves rows by filter.
 ///
 /// Immutable.
+///
+/// @param params the unvalidated `query_params`, such as `limit`, `offset` and `iterator`
 public record QueryRequest(
     ReadTarget target, Map<String, String> params, Consistency consistency) {}

@@ -3,10 +3,15 @@ package io.elanus.role.proxy.api;
 import java.util.List;
 import java.util.Map;
 
-/// What a search or query reads: partitions by name (empty = all), filter text and its templates,
-/// and the output fields asked for (names, `*`, `count(*)`, dynamic keys).
+/// The rows and fields that a search or query reads.
 ///
 /// Immutable.
+///
+/// @param collection a collection name or alias
+/// @param partitions partition names; empty for all loaded partitions
+/// @param filter a boolean expression; empty to match every row
+/// @param templates the values of the `{name}` placeholders in `filter`
+/// @param outputFields field names, dynamic keys, `*` or, in a query, aggregates such as `count(*)`
 public record ReadTarget(
     String database,
     String collection,

@@ -8,11 +8,12 @@ import io.elanus.wire.service.ReadReply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Hits of all queries one after another, best first; query `i` has `counts[i]`. `fields` are
-/// aligned with `keys`. `sessionTs` is the read timestamp of an iterator's first page, zero
-/// otherwise.
+/// The result of a search. The hits of all queries are concatenated in query order; `keys`,
+/// `scores` and the columns of `fields` have one entry per hit.
 ///
-/// Immutable.
+/// Immutable. Callers must not modify the arrays.
+///
+/// @param counts the number of hits of each query; its length is `nq`
 public record SearchReply(
     String collection,
     int[] counts,
@@ -22,15 +23,22 @@ public record SearchReply(
     Stats stats,
     Paging paging) {
 
-  /// The same hits, divided among the queries in another way.
+  /// Returns the same hits with different per-query counts, whose sum must be unchanged.
   public SearchReply withCounts(int[] newCounts) {
     return new SearchReply(collection, newCounts, keys, scores, fields, stats, paging);
   }
 
-  /// Output columns, the names the client asked for, the primary key's name, the most hits that one
-  /// query got, the fields that made the group of each hit when they are grouped, which element of
-  /// its row's structs it is when they are elements, and highlights when they are asked for.
-  /// `buckets` has those of each query instead of hits, or is empty.
+  /// The data returned in addition to keys and scores.
+  ///
+  /// @param outputNames the requested output fields, with `*` expanded
+  /// @param primaryField the name of the primary key field
+  /// @param topK the largest number of hits of any query
+  /// @param groups one column per group-by field; empty without grouping
+  /// @param elements the index of each hit within its struct array, or null unless the search is
+  ///   element-level
+  /// @param highlights one entry per highlighted field
+  /// @param buckets the buckets of each query, which a search aggregation returns instead of hits;
+  ///   otherwise empty
   public record Fields(
       List<NamedColumn> columns,
       List<String> outputNames,
@@ -41,12 +49,19 @@ public record SearchReply(
       List<Highlight> highlights,
       List<List<Bucket>> buckets) {}
 
-  /// The fragments of a text field that show why each hit is one.
+  /// The highlighted fragments of one text field, with one list per hit.
   public record Highlight(String field, List<List<String>> fragments) {}
 
-  /// Visible rows in what was searched, and the longest wait of a shard.
+  /// Execution statistics.
+  ///
+  /// @param searchedRows the number of visible rows in the searched segments
+  /// @param longestWait the longest time that a shard waited for the guarantee timestamp
   public record Stats(long searchedRows, ReadReply.Wait longestWait) {}
 
-  /// `token` and `lastBound` only for iterator v2.
+  /// The state that an iterator sends with its next page.
+  ///
+  /// @param sessionTs the read timestamp on the first page of an iterator, and zero otherwise
+  /// @param token the id of a v2 iterator, and null otherwise
+  /// @param lastBound the score after which the next page of a v2 iterator starts
   public record Paging(HybridTs sessionTs, @Nullable String token, float lastBound) {}
 }

@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A vector search. `params` are the key-value pairs of `search_params` (`anns_field`, `topk`,
-/// `params` JSON, `metric_type`, `offset`, iterator keys ...), unchecked. With `keys` the vectors
-/// stored under them are the queries. `highlighter` holds the parameters of a lexical one, null for
-/// none; `buckets` say how hits are summed up, null to answer them.
+/// A vector or full-text search.
 ///
 /// Immutable.
+///
+/// @param params the unvalidated `search_params`, such as `anns_field`, `topk`, `offset`,
+///   `metric_type` and the JSON object `params`
+/// @param keys primary keys whose stored vectors replace `queries`, or null
+/// @param highlighter the parameters of a lexical highlighter, or null for none
+/// @param buckets a search aggregation, or null to return hits
 public record SearchRequest(
     ReadTarget target,
     Queries queries,
@@ -22,29 +25,33 @@ public record SearchRequest(
     @Nullable Map<String, String> highlighter,
     @Nullable BucketRequest buckets) {
 
-  /// A search by vectors whose hits keep their scores.
+  /// Creates a plain search without reranking, highlighting or aggregation.
   public SearchRequest(
       ReadTarget target, Queries queries, Map<String, String> params, Consistency consistency) {
     this(target, queries, params, consistency, FunctionScore.NONE, null, null, null);
   }
 
-  /// The same search by vectors.
+  /// Returns a copy that searches with `newQueries` and has no primary keys.
   public SearchRequest withQueries(Queries newQueries) {
     return new SearchRequest(
         target, newQueries, params, consistency, functionScore, null, highlighter, buckets);
   }
 
-  /// The query vectors: `type` as the placeholder says (FLOAT_VECTOR, VARCHAR for texts ...), one
-  /// blob a query; `elementType` is the vectors' type when it is ARRAY_OF_VECTOR. `declaredCount`
-  /// is the request's `nq`, 0 when it said none.
+  /// The queries of a search, corresponding to Milvus's placeholder group.
+  ///
+  /// @param type a vector type, or VARCHAR for query strings
+  /// @param elementType the vector type of an ARRAY_OF_VECTOR query; null to assume that of the
+  ///   field
+  /// @param values one encoded vector, embedding list or UTF-8 string per query
+  /// @param declaredCount the `nq` of the request, or 0 if it is not set
   public record Queries(
       DataType type, @Nullable DataType elementType, List<byte[]> values, long declaredCount) {
-    /// Queries that are no lists.
+    /// Creates queries without an element type.
     public Queries(DataType type, List<byte[]> values, long declaredCount) {
       this(type, null, values, declaredCount);
     }
 
-    /// For searches by keys.
+    /// The placeholder for a search by primary keys.
     public static final Queries NONE = new Queries(DataType.FLOAT_VECTOR, List.of(), 0);
   }
 }

@@ -3,9 +3,12 @@ package io.elanus.role.proxy.api;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
 
-/// What a write did. `keys` are the primary keys of inserted rows (empty for delete by expression);
-/// `timestamp` is the largest tick over the VChannels, which Session consistency uses (rule T-03).
+/// The result of a write.
 ///
 /// Immutable.
+///
+/// @param keys the primary keys of the written rows in request order; empty for a delete
+/// @param timestamp the largest time tick over the written VChannels. Clients use it as the
+///   guarantee timestamp of Session reads (rule T-03).
 public record WriteReply(
     PrimaryKeys keys, long inserted, long deleted, long upserted, HybridTs timestamp) {}

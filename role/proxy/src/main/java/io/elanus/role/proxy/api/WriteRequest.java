@@ -4,19 +4,25 @@ import io.elanus.common.ingest.NamedColumn;
 import java.util.List;
 import java.util.Map;
 
-/// Writes as clients ask for them. `partition` is empty for the default one. `schemaTimestamp` is
-/// the `updateTs` of the schema the client used, 0 when it sent none (else error 109 on a
-/// mismatch).
+/// An insert, upsert or delete, not yet validated.
 ///
 /// Immutable.
 public sealed interface WriteRequest {
+  /// Returns the name of the database.
   String database();
 
+  /// Returns the name or an alias of the collection.
   String collection();
 
+  /// Returns the partition name. An empty name means the default partition for an insert or upsert,
+  /// and all partitions for a delete. It must be empty if the collection has a partition key.
   String partition();
 
-  /// `rowCount` is what the client claims; every column is checked against it.
+  /// Inserts rows.
+  ///
+  /// @param rowCount the declared number of rows, which every column must have
+  /// @param schemaTimestamp the `updateTs` of the schema that the client used, or 0 to skip the
+  ///   check
   record Insert(
       String database,
       String collection,
@@ -26,8 +32,7 @@ public sealed interface WriteRequest {
       long schemaTimestamp)
       implements WriteRequest {}
 
-  /// With `partial`, columns that are not named keep their stored values, and `arrayOps` change the
-  /// stored arrays of fields by name.
+  /// Replaces rows by primary key. `columns` and `rowCount` are as in [Insert].
   record Upsert(
       String database,
       String collection,
@@ -36,14 +41,21 @@ public sealed interface WriteRequest {
       int rowCount,
       Options options)
       implements WriteRequest {
+    /// The options of an upsert.
+    ///
+    /// @param schemaTimestamp as in [Insert]
+    /// @param partial whether omitted fields keep their stored values
+    /// @param arrayOps the operations that a partial upsert applies to stored arrays, by field name
     public record Options(long schemaTimestamp, boolean partial, Map<String, ArrayOp> arrayOps) {
-      /// Without any `arrayOps`.
+      /// Creates options without array operations.
       public Options(long schemaTimestamp, boolean partial) {
         this(schemaTimestamp, partial, Map.of());
       }
     }
   }
 
+  /// Deletes the rows that match `expression`, whose `{name}` placeholders are bound by
+  /// `templates`.
   record Delete(
       String database,
       String collection,

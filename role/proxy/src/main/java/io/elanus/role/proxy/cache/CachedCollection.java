@@ -16,9 +16,9 @@ import io.elanus.wire.service.CatalogService;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A collection as this proxy knows it, with what requests need of its schema at hand.
+/// One version of a collection's metadata, with the derived data that requests need precomputed.
 ///
-/// Thread-safe: immutable but for its filter plans, which guard themselves.
+/// Thread-safe: immutable except for its filter cache.
 public final class CachedCollection {
   private final CatalogService.CollectionView view;
   private final FieldSchema primaryKey;
@@ -73,12 +73,12 @@ public final class CachedCollection {
     return vectorFields;
   }
 
-  /// Partitions of a collection with a partition key, in the order in which hashes name them.
+  /// Returns the partitions indexed by partition key hash; empty if there is no partition key.
   public List<PartitionMeta> hashedPartitions() {
     return hashedPartitions;
   }
 
-  /// Where its rows go.
+  /// Returns the mapping of rows to shards and partitions.
   public RowPartitioner groups() {
     return groups;
   }
@@ -91,11 +91,12 @@ public final class CachedCollection {
     return functions;
   }
 
-  /// Whether texts may block: their analyzers load dictionaries or files.
+  /// Returns whether analyzing text may block to load a dictionary or a file resource.
   public boolean mayBlockOnAnalyzers() {
     return readsFiles || !functions.isEmpty();
   }
 
+  /// Returns whether a collection property equals `value`, ignoring case.
   public boolean hasProperty(String key, String value) {
     return value.equalsIgnoreCase(meta().options().properties().get(key));
   }
@@ -105,7 +106,7 @@ public final class CachedCollection {
     return Booleans.isTrue(meta().options().properties().get(property));
   }
 
-  /// A partition by name; error 200 when there is none.
+  /// Returns the id of a partition. Throws PARTITION_NOT_FOUND if it does not exist.
   public PartitionId partitionId(String name) {
     PartitionMeta partition = meta().partition(name);
     if (partition == null) {

@@ -11,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
-/// Collections by name (or alias) and by id, filled on a miss.
+/// Caches collections by name, alias and id, loading them from the coordinator on a miss. Failures
+/// are not cached.
 ///
-/// The map holds the fills themselves, not their results. Invalidating takes away every entry of
-/// the collection and every fill that is still under way; what such a fill brings serves the
-/// requests that wait for it already, which started before, and nobody else. So a stale answer
-/// can't come back after an invalidation, however late it arrives.
+/// The maps hold futures rather than results. An invalidation removes every entry of the collection
+/// and every load in flight. Such a load serves only the requests already waiting for it, which
+/// began before the invalidation, so a late response cannot restore stale metadata (rule R-11).
 ///
-/// Thread-safe: by the concurrent maps.
+/// Thread-safe.
 public final class CollectionCache {
   private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
 
@@ -32,7 +32,7 @@ public final class CollectionCache {
 
   private record Name(String database, String name) {}
 
-  /// Hears of hits and misses.
+  /// Receives cache hits and misses.
   public interface Stats {
     Stats NONE = hit -> {};
 
@@ -45,7 +45,8 @@ public final class CollectionCache {
     this.stats = stats;
   }
 
-  /// The collection of this name or alias; fails with 800 or 100.
+  /// Returns the collection with a name or alias. Fails with DATABASE_NOT_FOUND or
+  /// COLLECTION_NOT_FOUND.
   public CompletableFuture<CachedCollection> byName(
       CallContext context, String database, String name) {
     return find(
@@ -55,6 +56,7 @@ public final class CollectionCache {
         CatalogService.FindCollection.byName(database, name));
   }
 
+  /// Returns the collection with an id. Fails with COLLECTION_NOT_FOUND.
   public CompletableFuture<CachedCollection> byId(CallContext context, CollectionId id) {
     return find(byId, id, context, CatalogService.FindCollection.byId(id));
   }
@@ -74,7 +76,7 @@ public final class CollectionCache {
     if (raced != null) {
       return raced;
     }
-    // Others may join this fill, so it gets time of its own, not what one caller has left.
+    // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
     CompletableFuture<CatalogService.CollectionView> response;
@@ -99,8 +101,7 @@ public final class CollectionCache {
     return pending;
   }
 
-  /// Forgets a collection under all its names: `names` of `database`, and any other name under
-  /// which the id is known.
+  /// Evicts `names`, every other entry that resolves to `id`, and all loads in flight.
   public void invalidate(String database, List<String> names, CollectionId id) {
     for (String name : names) {
       byName.remove(new Name(database, name));
@@ -110,7 +111,7 @@ public final class CollectionCache {
     byId.entrySet().removeIf(entry -> mayReferTo(entry.getValue(), id));
   }
 
-  /// Forgets all, fills that are under way too.
+  /// Evicts all entries, including loads in flight.
   public void clear() {
     byName.clear();
     byId.clear();
@@ -120,8 +121,8 @@ public final class CollectionCache {
     return !entry.isDone() || entry.isCompletedExceptionally() || entry.join().id().equals(id);
   }
 
-  /// Entries held, for tests and metrics.
-  public int size() {
+  /// Returns the number of entries. Visible for testing.
+  int size() {
     return byName.size() + byId.size();
   }
 }

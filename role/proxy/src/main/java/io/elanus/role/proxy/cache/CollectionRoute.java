@@ -11,7 +11,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Who serves reads of a loaded collection, and the indexes of its fields, which give the metric.
+/// The shard leaders, loaded partitions and indexes of a loaded collection. The indexes supply the
+/// metric of a search.
 ///
 /// Immutable.
 public record CollectionRoute(
@@ -24,6 +25,7 @@ public record CollectionRoute(
     indexes = new TreeMap<>(indexes);
   }
 
+  /// Returns the index of a field, or null if it has none.
   public @Nullable IndexMeta index(FieldId field) {
     return indexes.get(field);
   }

@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
-/// Routes of loaded collections, filled on a miss, forgotten on an invalidation and whenever a
-/// shard answers that it isn't there. Fills race with invalidations as in [CollectionCache].
+/// Caches the routes of loaded collections. An entry is loaded on a miss and evicted after a DDL or
+/// a routing error. Loads that race with an invalidation are handled as in [CollectionCache].
 ///
-/// Thread-safe: by the concurrent map.
+/// Thread-safe.
 public final class RouteCache {
   private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
 
@@ -35,7 +35,8 @@ public final class RouteCache {
     this.clock = clock;
   }
 
-  /// Fails with 101 when the collection is not loaded, 103 while it is loading.
+  /// Returns the route of a collection. Fails with COLLECTION_NOT_LOADED, or with
+  /// COLLECTION_NOT_FULLY_LOADED while it is loading.
   public CompletableFuture<CollectionRoute> get(CallContext context, CollectionId id) {
     CompletableFuture<CollectionRoute> cached = routes.get(id);
     if (cached != null) {
@@ -81,7 +82,7 @@ public final class RouteCache {
     return new CollectionRoute(shards.shards(), Set.copyOf(shards.loadedPartitions()), byField);
   }
 
-  /// Forgets `stale`, but not a newer one that took its place.
+  /// Evicts `stale` unless a different route has already replaced it.
   public void invalidateIfSame(CollectionId id, CollectionRoute stale) {
     CompletableFuture<CollectionRoute> cached = routes.get(id);
     if (cached != null
@@ -92,11 +93,12 @@ public final class RouteCache {
     }
   }
 
+  /// Evicts the route of a collection, or its load in flight.
   public void invalidate(CollectionId id) {
     routes.remove(id);
   }
 
-  /// Forgets all, fills that are under way too.
+  /// Evicts all entries, including loads in flight.
   public void clear() {
     routes.clear();
   }

@@ -6,25 +6,26 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.wire.service.ReadRequest;
 import java.time.Duration;
 
-/// What a client said about consistency, as a guarantee and a read timestamp (rules C-02 to C-05).
+/// Translates a consistency level into a guarantee timestamp and a read timestamp (rules C-02 to
+/// C-05). In the table, `now` is a timestamp allocated for the request.
 ///
-/// | level that counts | guarantee | read timestamp |
+/// | Effective level | Guarantee timestamp | Read timestamp |
 /// | --- | --- | --- |
-/// | Strong | tMax | tMax |
-/// | Bounded | tMax - gracefulTime | each shard's own |
-/// | Session | as given by the client | each shard's own |
-/// | Session without a timestamp | tMax | tMax |
-/// | Eventually | 1 | each shard's own |
-/// | Customized | as given | each shard's own |
-/// | iterator, first page | tMax | tMax |
-/// | iterator, later pages | as given | as given |
+/// | Strong | `now` | `now` |
+/// | Bounded | `now - gracefulTime` | chosen by each shard |
+/// | Session | from the client | chosen by each shard |
+/// | Session without a timestamp | `now` | `now` |
+/// | Eventually | 1 | chosen by each shard |
+/// | Customized | from the client | chosen by each shard |
+/// | Iterator, first page | `now` | `now` |
+/// | Iterator, later pages | from the client | from the client |
 ///
-/// The guarantee, never the read timestamp, is raised to the collection's update timestamp. An
-/// explicit lower bound raises the guarantee of every level.
+/// The guarantee timestamp, but never the read timestamp, is raised to the collection's update
+/// timestamp. An explicit lower bound raises the guarantee of every level.
 ///
 /// Immutable.
 public final class GuaranteeTs {
-  /// Markers that old clients put in place of a timestamp.
+  /// Legacy clients send these markers instead of a timestamp.
   private static final long MARKER_STRONG = 0;
 
   private static final long MARKER_EVENTUALLY = 1;
@@ -32,12 +33,12 @@ public final class GuaranteeTs {
 
   private final Duration gracefulTime;
 
-  /// `gracefulTime` is how old Bounded reads may be.
+  /// Creates a resolver whose Bounded reads are at most `gracefulTime` stale.
   public GuaranteeTs(Duration gracefulTime) {
     this.gracefulTime = gracefulTime;
   }
 
-  /// What a read asks for, before the timestamp that it may need is known.
+  /// The rule for a read's timestamps, determined before any timestamp is allocated.
   private enum Mode {
     NOW,
     BOUNDED,
@@ -79,7 +80,7 @@ public final class GuaranteeTs {
     };
   }
 
-  /// Whether [#guarantee] needs a fresh timestamp; when not, none has to be asked for.
+  /// Returns whether [#guarantee] uses `now`. If not, the TSO call can be skipped.
   public static boolean needsFreshTimestamp(
       Consistency requested, ConsistencyLevel collectionLevel, boolean iterator) {
     return switch (mode(requested, collectionLevel, iterator)) {
@@ -88,8 +89,10 @@ public final class GuaranteeTs {
     };
   }
 
-  /// The guarantee of a read. `now` is the request's begin timestamp (any value when
-  /// [#needsFreshTimestamp] said no); `schemaTs` the collection's update timestamp.
+  /// Returns the guarantee of a read.
+  ///
+  /// @param now a timestamp allocated for the request; ignored unless [#needsFreshTimestamp]
+  /// @param schemaTs the collection's update timestamp
   public ReadRequest.Guarantee guarantee(
       Consistency requested,
       ConsistencyLevel collectionLevel,
@@ -108,7 +111,7 @@ public final class GuaranteeTs {
     };
   }
 
-  /// A read at exactly `readTs`, whatever the client said.
+  /// Returns a guarantee that reads exactly at `readTs`.
   public static ReadRequest.Guarantee at(HybridTs readTs, HybridTs schemaTs) {
     return new ReadRequest.Guarantee(HybridTs.max(readTs, schemaTs), readTs);
   }

@@ -21,8 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/// The file resources that analyzers name: which ones they are now, and what they hold, which the
-/// coordinator tells to proxies without access to the object store.
+/// Resolves and reads the file resources that analyzers refer to, such as dictionaries and stop
+/// word lists. The contents come from the coordinator, because a proxy has no access to the object
+/// store.
 ///
 /// Thread-safe.
 public final class AnalyzerFiles implements FileResourceCache.Source {
@@ -38,8 +39,8 @@ public final class AnalyzerFiles implements FileResourceCache.Source {
     this.executor = executor;
   }
 
-  /// New fields with the files that their analyzers use, which are read to see whether they fit;
-  /// error 1100 when not.
+  /// Binds new fields to the current contents of their analyzers' files, which are parsed to
+  /// validate them. Fails with PARAMETER_INVALID for an unknown or malformed file.
   public CompletableFuture<List<FieldSchema>> bindFiles(
       CallContext context, List<FieldSchema> fields) {
     List<FileResourceRef> uses =
@@ -65,7 +66,7 @@ public final class AnalyzerFiles implements FileResourceCache.Source {
     return bound;
   }
 
-  /// Where the contents of these files lie, by the names of their resources.
+  /// Returns the object store path of each file, by resource name.
   public CompletableFuture<Map<String, String>> resolveContentPaths(
       CallContext context, Collection<FileResourceRef> uses) {
     if (uses.isEmpty()) {
@@ -101,8 +102,7 @@ public final class AnalyzerFiles implements FileResourceCache.Source {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
       while (true) {
-        CallContext context =
-            new CallContext(Deadline.after(clock, PART_TIMEOUT), "file of an analyzer");
+        CallContext context = new CallContext(Deadline.after(clock, PART_TIMEOUT), "analyzer file");
         CatalogService.FilePart part =
             catalog.readFile(context, new CatalogService.ReadFile(path, bytes.size())).join();
         bytes.writeBytes(part.bytes());

@@ -10,7 +10,7 @@ import io.elanus.role.proxy.quota.QuotaConfig;
 import io.elanus.role.proxy.validation.ReadLimits;
 import java.time.Duration;
 
-/// Settings of the proxy, under Milvus' documented names.
+/// The settings of the proxy. Keys follow Milvus's configuration.
 ///
 /// Immutable.
 public record ProxyConfig(
@@ -31,81 +31,82 @@ public record ProxyConfig(
           QuotaConfig.DEFAULT,
           ModelConfig.DEFAULT);
 
-  /// What a schema may hold.
+  /// Limits on a collection schema.
   public record Schema(
       @Key(
               value = "proxy.maxFieldNum",
               defaultValue = "64",
-              doc = "Fields of a collection at most.")
+              doc = "Maximum number of fields in a collection.")
           int maxFields,
       @Key(
               value = "proxy.maxVectorFieldNum",
               defaultValue = "10",
-              doc = "Vector fields of a collection at most.")
+              doc = "Maximum number of vector fields in a collection.")
           int maxVectorFields,
       @Key(
               value = "proxy.maxDimension",
               min = "2",
               defaultValue = "32768",
-              doc = "Dimension of a vector field at most.")
+              doc = "Maximum dimension of a vector field.")
           int maxDimension,
       @Key(
               value = "proxy.maxVarCharLength",
               max = "65535",
               defaultValue = "65535",
-              doc = "Bytes that max_length of a VARCHAR field may ask for.")
+              doc = "Upper limit for the max_length of a VARCHAR field, in bytes.")
           int maxVarCharLength,
       @Key(
               value = "proxy.maxShardNum",
               defaultValue = "16",
-              doc = "Shards of a collection at most.")
+              doc = "Maximum number of shards in a collection.")
           int maxShards,
       @Key(
               value = "rootCoord.maxPartitionNum",
               defaultValue = "1024",
-              doc = "Partitions of a collection at most.")
+              doc = "Maximum number of partitions in a collection.")
           int maxPartitions) {}
 
-  /// What one request may ask for.
+  /// Limits on a single request.
   public record Requests(
       @Key(
               value = "quotaAndLimits.limits.nq",
               defaultValue = "16384",
-              doc = "Query vectors of a search at most.")
+              doc = "Maximum number of query vectors in a search.")
           long maxNq,
       @Key(
               value = "quotaAndLimits.limits.topK",
               defaultValue = "16384",
-              doc = "Hits of a query vector at most; also bounds the offset.")
+              doc = "Maximum topk of a search, including its offset.")
           long maxTopK,
       @Key(
               value = "quotaAndLimits.limits.maxQueryResultWindow",
               defaultValue = "16384",
-              doc = "Offset + limit of a query at most.")
+              doc = "Maximum offset plus limit of a query or hybrid search.")
           long maxQueryWindow,
       @Key(
               value = "quotaAndLimits.limits.maxGroupSize",
               defaultValue = "10",
-              doc = "Hits of a group at most in a grouping search.")
+              doc = "Maximum number of hits per group in a grouping search.")
           long maxGroupSize,
       @Key(
               value = "common.groupBy.maxGroups",
               defaultValue = "100000",
-              doc = "Groups at most that a query may make of its rows.")
+              doc = "Maximum number of groups in a query with group_by_fields.")
           int maxGroups,
       @Key(
               value = "quotaAndLimits.limits.maxInsertSize",
               min = "-1",
               defaultValue = "-1",
               unit = "bytes",
-              doc = "Bytes of one insert or upsert at most; -1 for no limit.")
+              doc = "Maximum size of an insert or upsert request; -1 for no limit.")
           long maxInsertBytes,
       @Key(
               value = "quotaAndLimits.limits.maxOutputSize",
               defaultValue = "104857600",
               unit = "bytes",
               doc =
-                  "Bytes that a search or query may answer; a hit that a search may have counts as 32.")
+                  "Maximum size of a search or query result. Each potential hit of a search"
+                      + " counts as 32 bytes.")
           long maxOutputBytes) {}
 
   /// Settings of the REST API.
@@ -117,27 +118,27 @@ public record ProxyConfig(
                   "Whether REST returns INT64 values as JSON numbers rather than strings. The header Accept-Type-Allow-Int64 overrides it.")
           boolean int64AsNumber) {}
 
-  /// Times.
+  /// Timeouts and time thresholds.
   public record Timing(
       @Key(
               value = "common.gracefulTime",
               min = "0",
               defaultValue = "5000",
               unit = "ms",
-              doc = "How old the data of a Bounded read may be.")
+              doc = "Maximum staleness of a read with Bounded consistency.")
           Duration gracefulTime,
       @Key(
               value = "proxy.slowQuerySpanInSeconds",
               min = "0",
               defaultValue = "1",
               unit = "s",
-              doc = "Searches and queries that take longer are logged and counted as slow.")
+              doc = "Latency above which a search or query is logged and counted as slow.")
           Duration slowQuery,
       @Key(
               value = "proxy.requestTimeout",
               defaultValue = "600",
               unit = "s",
-              doc = "Time for a request whose client set no deadline.")
+              doc = "Timeout of a request for which the client set no deadline.")
           Duration defaultTimeout) {}
 
   /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.

@@ -17,9 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// What the tasks of one proxy share.
+/// The services, caches and executors that all tasks of a proxy share.
 ///
-/// Immutable.
+/// Thread-safe.
+///
+/// @param conversionPool runs row conversion and text analysis, fairly among collections
 public record ProxyDeps(
     ProxyServices services,
     Caches caches,
@@ -33,10 +35,12 @@ public record ProxyDeps(
 
   private static final long INLINE_BYTES = 1 << 20;
 
+  /// The metadata caches, which the coordinator invalidates after a DDL.
   public record Caches(CollectionCache collections, RouteCache routes) {}
 
-  /// The collection of a name or alias; a missing name blames the caller, who wrote it. A name that
-  /// was authorized keeps leading to the same collection for the rest of the request.
+  /// Resolves a collection name or alias. A name that was authorized resolves to the same
+  /// collection for the rest of the request. Fails with DATABASE_NOT_FOUND or COLLECTION_NOT_FOUND,
+  /// attributed to the client.
   public CompletableFuture<CachedCollection> resolveCollection(
       CallContext context, String database, String name) {
     CompletableFuture<CachedCollection> found = resolve(context, database, name);
@@ -57,7 +61,8 @@ public record ProxyDeps(
     if (bound != Caller.ABSENT) {
       return collections.byId(context, new CollectionId(bound));
     }
-    // The lookup tells a missing database from a missing collection; what it finds is too new.
+    // The lookup only distinguishes a missing database from a missing collection. A collection that
+    // it finds appeared after authorization and must not be used.
     return collections
         .byName(context, database, name)
         .thenApply(_ -> {
@@ -66,7 +71,7 @@ public record ProxyDeps(
         });
   }
 
-  /// The name of the collection that is called so, or the given one when there is none.
+  /// Returns the name of the collection that `name` refers to, or `name` itself if there is none.
   public CompletableFuture<String> resolveAlias(CallContext context, String database, String name) {
     return caches
         .collections()
@@ -81,8 +86,8 @@ public record ProxyDeps(
         });
   }
 
-  /// Runs small work here, large work and that of functions on the pool: event loops stay free, and
-  /// the first text of an analyzer may load a dictionary.
+  /// Runs `work` on the calling thread if it processes at most 1 MiB and cannot block on an
+  /// analyzer. Otherwise runs it on the conversion pool, to keep event loops responsive.
   public <T> CompletableFuture<T> runInlineOrOnPool(
       CallContext context,
       CachedCollection collection,
@@ -129,7 +134,8 @@ public record ProxyDeps(
         : reserved.thenCompose(_ -> runOnPool(context, collection, work));
   }
 
-  /// Marks errors about a name that the caller gave as the caller's.
+  /// Classifies a failure, attributing an unknown database, collection, alias or partition to the
+  /// client's input.
   public static DbException blameUnknownName(Throwable failure) {
     DbException error = WireStatus.classify(failure);
     ErrorCode code = error.code();

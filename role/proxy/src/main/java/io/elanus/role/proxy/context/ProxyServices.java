@@ -8,9 +8,12 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 
-/// The other roles, as a proxy needs them. `streaming` routes to the owner of a channel.
+/// The services of other roles that a proxy calls.
 ///
 /// Immutable.
+///
+/// @param streaming routes each call to the StreamingNode that owns the channel
+/// @param delegators the shard delegators, by QueryNode
 public record ProxyServices(
     TsoService tso,
     CatalogService catalog,

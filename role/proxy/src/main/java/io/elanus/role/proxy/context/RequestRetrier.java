@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Repeats calls whose channel or node has moved, or whose answer is not yet yes, with growing
-/// pauses, until the request's deadline. The one place in the proxy that retries.
+/// Retries the proxy's calls to other roles. Delays grow exponentially from 5 to 500 ms, and no
+/// delay extends past the request's deadline.
 ///
 /// Thread-safe.
 public final class RequestRetrier {
@@ -25,8 +25,8 @@ public final class RequestRetrier {
   private static final int MAX_STALE_SNAPSHOT_ATTEMPTS = 4;
   private static final int MAX_MEMORY_RETRIES = 10;
 
-  /// A read is not repeated this close to its deadline, so that the client gets the retriable
-  /// error.
+  /// A read is not retried this close to its deadline, so that the client receives the retriable
+  /// error instead of a timeout.
   private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(2);
 
   private static final Duration MAX_RETRY_TIME = Duration.ofSeconds(60);
@@ -44,7 +44,8 @@ public final class RequestRetrier {
     return threads.clock();
   }
 
-  /// Whether an error means "not here (any more), ask again who has it".
+  /// Returns whether a failure indicates that a channel or segment has moved or its node is
+  /// unreachable.
   public static boolean isRoutingError(Throwable failure) {
     ErrorCode code = WireStatus.classify(failure).code();
     return code == ErrorCode.CHANNEL_NOT_AVAILABLE
@@ -54,14 +55,14 @@ public final class RequestRetrier {
         || code == ErrorCode.SEGMENT_NOT_LOADED;
   }
 
-  /// Calls until it answers something else than "moved" or time is up; then the last error counts.
+  /// Retries `call` after routing errors.
   public <T> CompletableFuture<T> onRoutingError(
       CallContext context, Supplier<CompletableFuture<T>> call) {
     return onError(context, RequestRetrier::isRoutingError, call);
   }
 
-  /// The same for reads of clients. They also wait a while for a collection that is being loaded,
-  /// so that a client may ask for that and read at once.
+  /// Retries `call` after routing errors, and for up to 10 seconds while the collection is loading.
+  /// This lets a client read immediately after requesting a load.
   public <T> CompletableFuture<T> onRoutingErrorOrLoading(
       CallContext context, Supplier<CompletableFuture<T>> call) {
     long until = threads.clock().nanoTime() + MAX_LOAD_WAIT.toNanos();
@@ -70,13 +71,13 @@ public final class RequestRetrier {
         error ->
             isRoutingError(error)
                 || (error.code() == ErrorCode.COLLECTION_NOT_FULLY_LOADED
-                    && error.isRetriable() // Damaged data stays so.
+                    && error.isRetriable() // False if the data is corrupt.
                     && threads.clock().nanoTime() - until < 0),
         call);
   }
 
-  /// Calls until it succeeds, fails with an error that is not `retriable`, or time is up; then the
-  /// last error counts.
+  /// Retries `call` while its error is `retriable`. Fails with the last error at the deadline or
+  /// after 60 seconds.
   public <T> CompletableFuture<T> onError(
       CallContext context, Predicate<DbException> retriable, Supplier<CompletableFuture<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -85,8 +86,8 @@ public final class RequestRetrier {
     return result;
   }
 
-  /// Runs a client's read as [#onStaleSnapshot] does, and again when it had to give its memory up
-  /// to other requests halfway. A failed attempt releases everything that it reserved.
+  /// Runs a client's read as [#onStaleSnapshot] does, and also retries it if it had to yield its
+  /// memory to other requests. A failed attempt releases everything that it reserved.
   public <T> CompletableFuture<T> runRead(
       CallContext context, Supplier<CompletableFuture<T>> read) {
     Reservation memory = context.memory();
@@ -109,8 +110,9 @@ public final class RequestRetrier {
         () -> onStaleSnapshot(attempt));
   }
 
-  /// Runs a read anew, with a fresh timestamp, when a compaction overtook the one that it had. A
-  /// read whose timestamp the client chose fails the same way again, and then for good.
+  /// Repeats `read` without delay if a compaction has overtaken its read timestamp, so that it can
+  /// take a fresh one. After four attempts the error becomes non-retriable, which always happens if
+  /// the client fixed the timestamp.
   public <T> CompletableFuture<T> onStaleSnapshot(Supplier<CompletableFuture<T>> read) {
     return onStaleSnapshot(read, MAX_STALE_SNAPSHOT_ATTEMPTS);
   }
@@ -166,7 +168,7 @@ public final class RequestRetrier {
     });
   }
 
-  /// Asks until the answer is yes; error 10001 when time is up before.
+  /// Polls until `condition` is true. Fails with DEADLINE_EXCEEDED if the deadline comes first.
   public CompletableFuture<Void> pollUntil(
       CallContext context, Supplier<CompletableFuture<Boolean>> condition) {
     return pollUntil(context, condition, 0);

@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Fresh timestamps, one grant for all requests that wait at the same time (rule T-03). Every
-/// timestamp is granted after its request came, so Strong stays strong.
+/// Allocates timestamps with one TSO call for all requests that are waiting (rule T-03). Nothing is
+/// prefetched: each timestamp is allocated after its request arrived, as Strong consistency
+/// requires.
 ///
-/// Thread-safe: waiters are guarded by `this`; no grant is asked for or handed out under the lock.
+/// Thread-safe. The waiters are guarded by `this`; the TSO is called and futures are completed
+/// outside the lock.
 public final class TimestampBatcher {
   private static final int MAX_BATCH = 1 << 14;
 
@@ -23,12 +25,13 @@ public final class TimestampBatcher {
 
   private record Waiter(CallContext context, CompletableFuture<HybridTs> timestamp) {}
 
-  /// `batchSizes` hears how many requests shared each grant.
+  /// Creates a batcher that records the number of requests per TSO call in `batchSizes`.
   public TimestampBatcher(TsoService tso, DistributionSummary batchSizes) {
     this.tso = tso;
     this.batchSizes = batchSizes;
   }
 
+  /// Returns a unique timestamp that is allocated after this call begins.
   public CompletableFuture<HybridTs> next(CallContext context) {
     CompletableFuture<HybridTs> timestamp = new CompletableFuture<>();
     synchronized (this) {
@@ -42,8 +45,9 @@ public final class TimestampBatcher {
     return timestamp;
   }
 
-  /// Asks until nobody waits any more. Grants that are there at once, as within one process, are
-  /// handed out in this loop, not by recursion; a later one goes on from where it arrives.
+  /// Allocates until no request is waiting. Allocations that complete synchronously, as in
+  /// standalone mode, are handled by the loop to avoid unbounded recursion; an asynchronous one
+  /// resumes the loop from its callback.
   private void drain() {
     while (true) {
       List<Waiter> batch = takeBatch();
@@ -62,7 +66,7 @@ public final class TimestampBatcher {
     }
   }
 
-  /// A grant for all of them, in the name of the one that can wait longest.
+  /// Allocates for the whole batch, using the context with the latest deadline.
   private CompletableFuture<TsoService.TimestampRange> allocate(List<Waiter> batch) {
     batchSizes.record(batch.size());
     CallContext context =
@@ -81,8 +85,7 @@ public final class TimestampBatcher {
     return first.deadline().earlier(second.deadline()).equals(second.deadline()) ? first : second;
   }
 
-  /// Those who wait, at most one grant's worth; empty, and nobody asking any more, when there are
-  /// none.
+  /// Removes up to [#MAX_BATCH] waiters. If there are none, clears `inFlight`.
   private synchronized List<Waiter> takeBatch() {
     if (waiting.isEmpty()) {
       inFlight = false;

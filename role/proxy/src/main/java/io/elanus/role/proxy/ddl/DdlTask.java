@@ -26,12 +26,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Checks the form of DDLs and passes them on; what depends on the catalog's state is checked by
-/// the coordinator, under its locks.
+/// Validates DDL requests, fills in their defaults and forwards them to the coordinator. Checks
+/// that must be atomic with the change are made by the coordinator under its locks.
 ///
 /// Thread-safe.
 public final class DdlTask {
-  /// It is stored with each broadcast and copied to every channel.
+  /// The length is limited because the key is stored with the broadcast and copied to every
+  /// channel.
   private static final int MAX_IDEMPOTENCY_KEY = 256;
 
   private final ProxyDeps deps;
@@ -55,6 +56,7 @@ public final class DdlTask {
     this.functionValidator = new FunctionDdlValidator(deps, schemaValidator);
   }
 
+  /// Implements [io.elanus.role.proxy.api.CatalogApi#ddl].
   public CompletableFuture<CatalogService.DdlReply> run(CallContext context, DdlRequest request) {
     if (context.idempotencyKey().length() > MAX_IDEMPOTENCY_KEY) {
       throw DbException.invalid(
@@ -73,7 +75,7 @@ public final class DdlTask {
                 }));
   }
 
-  /// The request after its checks, completed where the proxy has to.
+  /// Returns the validated and normalized request.
   private CompletableFuture<DdlRequest> prepare(CallContext context, DdlRequest request) {
     return switch (request) {
       case DdlRequest.CreateIndex create -> prepareCreateIndex(context, create);
@@ -90,7 +92,7 @@ public final class DdlTask {
     };
   }
 
-  /// Services of models are tried, unless the client says not to.
+  /// Also probes the model of each embedding function, unless `disable_func_runtime_check` is set.
   private CompletableFuture<DdlRequest> prepareCreateCollection(
       CallContext context, DdlRequest.CreateCollection create) {
     DdlRequest.CreateCollection prepared = validateAndApplyDefaults(create);
@@ -110,8 +112,7 @@ public final class DdlTask {
                 prepared.options()));
   }
 
-  /// 16 partitions when a partition key asks for no number, one shard when the client asks for
-  /// none.
+  /// The defaults are one shard and, with a partition key, 16 partitions.
   private DdlRequest.CreateCollection validateAndApplyDefaults(DdlRequest.CreateCollection create) {
     CollectionSchema schema = create.schema();
     Map<String, String> properties = create.options().properties();
@@ -142,7 +143,7 @@ public final class DdlTask {
         create.options());
   }
 
-  /// With its names trimmed.
+  /// Strips whitespace from the input and output field names.
   static FunctionSchema normalize(FunctionSchema function) {
     return new FunctionSchema(
         function.id(),
@@ -154,8 +155,8 @@ public final class DdlTask {
         function.params());
   }
 
-  /// With its name trimmed and the default value in the stored form: a timestamp without an offset
-  /// is local time of `zone`.
+  /// Strips the field name and converts the default value to its stored form. A timestamp without
+  /// an offset is interpreted in `zone`.
   private static FieldSchema normalize(FieldSchema field, ZoneId zone) {
     FieldSchema.DefaultValue value = field.defaultValue();
     if (field.type() == DataType.TIMESTAMPTZ
@@ -210,14 +211,14 @@ public final class DdlTask {
         .thenApply(collection -> resolveIndex(create, collection.schema()));
   }
 
-  /// With the parameters that the client left out.
+  /// Returns the request with validated user parameters and complete build parameters.
   static DdlRequest.CreateIndex resolveIndex(
       DdlRequest.CreateIndex create, CollectionSchema schema) {
     NameValidator.checkIndex(create.indexName());
     Map<String, String> params = new TreeMap<>(create.userParams());
     FieldSchema field = schema.field(create.field());
     if (field == null) {
-      // An unknown name may be a key of the dynamic field: an index on that path of it.
+      // An unknown name is treated as a key of the dynamic field and indexed as a JSON path.
       field = schema.dynamicField();
       if (field == null) {
         throw DbException.invalid("cannot create index on non-exist field: " + create.field());

@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Checks changes of functions against the collection, and new ones at their model's service.
+/// Validates requests that add, alter or drop a function against the collection's schema, and
+/// probes the model of a new or altered embedding function.
 ///
 /// Thread-safe.
 final class FunctionDdlValidator {

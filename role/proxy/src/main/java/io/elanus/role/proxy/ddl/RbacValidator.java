@@ -14,7 +14,7 @@ import io.elanus.wire.service.DdlRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 
-/// Checks the form of requests about users, roles and grants, and completes them.
+/// Validates and normalizes requests that change users, roles and grants.
 ///
 /// Thread-safe: stateless.
 final class RbacValidator {
@@ -123,7 +123,7 @@ final class RbacValidator {
     }
   }
 
-  /// A grant that names no database is on the default one.
+  /// A grant without a database applies to the default database.
   private static GrantMeta withDefaultDatabase(GrantMeta grant) {
     GrantMeta.Scope scope = grant.scope();
     return scope.database().isEmpty()
@@ -135,7 +135,8 @@ final class RbacValidator {
         : grant;
   }
 
-  /// Grants are on collections, not on their aliases. Where nobody has to log in, `root` grants.
+  /// Resolves an alias, because grants are stored under the collection's own name. The grantor is
+  /// `root` if authentication is disabled.
   private CompletableFuture<DdlRequest> resolveGrant(
       CallContext context, DdlRequest.OperatePrivilege request) {
     GrantMeta grant = withDefaultDatabase(request.grant());

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/// Look-ups that resolve names first.
+/// Serves the metadata requests that have to resolve collection and partition names to ids first.
 ///
 /// Thread-safe: stateless.
 record CollectionLookup(ProxyDeps deps) {

@@ -11,7 +11,7 @@ import io.elanus.wire.service.CatalogService;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/// Finds grants of a role.
+/// Lists the grants of a role, optionally restricted to a database or an object.
 ///
 /// Thread-safe: stateless.
 record GrantLookup(ProxyDeps deps) {

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// Numbers of the proxy under Milvus' names (`milvus_proxy_*`), and the slow log. Meters are made
-/// once per operation and looked up without a lock afterwards.
+/// Records the `milvus_proxy_*` request metrics and writes the slow query log. Meters are
+/// registered once per operation and then looked up without locking.
 ///
 /// Thread-safe.
 final class ProxyMetrics {
@@ -45,7 +45,7 @@ final class ProxyMetrics {
 
   private Counter cacheCounter(String state) {
     return Counter.builder("milvus_proxy_cache_hit_count")
-        .description("Look-ups of collections in the proxy's cache.")
+        .description("Lookups in the proxy's collection cache.")
         .tag("cache_name", "collection")
         .tag("cache_state", state)
         .register(registry);
@@ -55,10 +55,10 @@ final class ProxyMetrics {
     (hit ? cacheHits : cacheMisses).increment();
   }
 
-  /// How many requests shared one grant of timestamps.
+  /// Returns the distribution of the number of requests per timestamp allocation.
   DistributionSummary timestampBatches() {
     return DistributionSummary.builder("milvus_proxy_timestamp_batch_size")
-        .description("Requests that shared one grant of the timestamp oracle.")
+        .description("Number of requests served by one timestamp allocation.")
         .register(registry);
   }
 
@@ -74,7 +74,7 @@ final class ProxyMetrics {
   private Meters register(String operation) {
     Timer latency =
         Timer.builder("milvus_proxy_req_latency")
-            .description("Time from a request's arrival to its answer.")
+            .description("Time from the arrival of a request to its response.")
             .tag("function_name", operation)
             .register(registry);
     return new Meters(
@@ -87,28 +87,27 @@ final class ProxyMetrics {
 
   private Counter requestCounter(String operation, String status) {
     return Counter.builder("milvus_proxy_req_count")
-        .description("Requests by operation and outcome; rejected ones are the caller's mistakes.")
+        .description("Requests by operation and outcome. Client errors count as rejected.")
         .tag("function_name", operation)
         .tag("status", status)
         .register(registry);
   }
 
-  /// Counts rows: `insert_vectors_count`, `search_vectors_count` and kin.
+  /// Adds to a row counter such as `insert_vectors_count` or `search_vectors_count`.
   void recordRows(String meter, long rows) {
     if (rows > 0) {
       registry.counter("milvus_proxy_" + meter).increment((double) rows);
     }
   }
 
-  /// Runs an operation and measures it. What it throws becomes a failed future; every failure is a
-  /// [DbException].
+  /// Runs and measures an operation. A thrown exception becomes a failed future, and every failure
+  /// is converted to a [DbException].
   <T> CompletableFuture<T> measure(
       String operation, CallContext context, Supplier<CompletableFuture<T>> work) {
     return measure(operation, context, work, (_, _, _) -> {});
   }
 
-  /// The same for a read, which is logged when it is slow, with the wait that `longestWait` finds
-  /// in its answer.
+  /// Measures a read, and logs it with its longest shard wait if it is slow.
   <T> CompletableFuture<T> measureRead(
       String operation,
       CallContext context,
@@ -130,7 +129,7 @@ final class ProxyMetrics {
         });
   }
 
-  /// Hears how an operation ended.
+  /// Receives the outcome of an operation.
   @FunctionalInterface
   private interface CompletionListener<T> {
     void onCompletion(Duration elapsed, @Nullable T response, @Nullable Throwable failure);
@@ -165,8 +164,8 @@ final class ProxyMetrics {
     });
   }
 
-  /// One line that says where the time went, as far as the shards tell: of a read that failed for
-  /// want of time, its error names the guarantee.
+  /// Logs the latency and the part of it spent waiting for the guarantee timestamp. If the read
+  /// timed out, its error message contains that timestamp.
   private void logSlowRequest(
       String operation,
       CallContext context,

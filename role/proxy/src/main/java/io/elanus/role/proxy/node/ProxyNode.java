@@ -38,10 +38,10 @@ import io.elanus.wire.service.ProxyCacheService;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.CompletableFuture;
 
-/// The proxy of one process: checks requests, keeps what it knows of collections, and carries
-/// operations out on the other roles. It holds no truth; any number of proxies serve a cluster.
+/// Assembles the proxy role and owns its caches and thread pools. A proxy has no persistent state,
+/// so any number of them can serve a cluster.
 ///
-/// Thread-safe: tasks share only caches, which guard themselves.
+/// Thread-safe.
 public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private static final int CONVERSION_QUEUE_CAPACITY = 1024;
 
@@ -52,7 +52,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private final RequestDispatcher dispatcher;
   private final FileResourceCache.Registration fileReading;
 
-  /// What a proxy takes from its process, which closes `models`.
+  /// The resources that the host process provides. The process, not the proxy, closes them.
   public record Environment(
       Threads threads,
       Rng rng,
@@ -60,6 +60,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       InferenceRuntime models,
       MemoryBudget memory) {}
 
+  /// Creates a proxy that is ready to serve. Its caches are filled on demand.
   public ProxyNode(ProxyServices services, Environment environment, ProxyConfig config) {
     Threads threads = environment.threads();
     ProxyMetrics metrics =
@@ -141,7 +142,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       access.invalidate();
     } else {
       if (request.names().isEmpty() && quotas.isEnabled()) {
-        quotas.refreshUsage(); // A database has other properties.
+        quotas.refreshUsage(); // Database properties may have changed.
       }
       collections.invalidate(request.database(), request.names(), request.collectionId());
       routes.invalidate(request.collectionId());

@@ -3,10 +3,12 @@ package io.elanus.role.proxy.plan;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 
-/// A checked filter: its tree, and the text that shards are sent (templates filled in; empty when
-/// every row passes).
+/// A parsed and type-checked filter.
 ///
 /// Immutable.
+///
+/// @param text the expression sent to the shards, with templates substituted; empty to match every
+///   row
 public record FilterPlan(Expr expr, String text) {
   static final FilterPlan ALL = new FilterPlan(Expr.TRUE, "");
 

@@ -14,10 +14,10 @@ import java.time.ZoneOffset;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Filters of one version of a schema, parsed once per text. It lives and dies with the cached
-/// collection, so a plan never outlives the schema that it was checked against.
+/// Parses filters against one version of a schema and caches the short ones. The cache belongs to
+/// the cached collection, so a plan never outlives its schema.
 ///
-/// Thread-safe: by the cache.
+/// Thread-safe.
 public final class FilterPlanCache {
   private static final int CACHE_CHARS = 16 * 1024;
   private static final int ENTRY_CHARS = 64;
@@ -32,18 +32,18 @@ public final class FilterPlanCache {
           .executor(Runnable::run)
           .build();
 
-  /// `zone` is that of timestamps without an offset.
+  /// Creates a cache that interprets timestamp literals without an offset in `zone`.
   public FilterPlanCache(CollectionSchema schema, ZoneId zone) {
     this.schema = schema;
-    this.zone = zone.normalized(); // "UTC" is a name for ZoneOffset.UTC, not its equal.
+    this.zone = zone.normalized(); // ZoneId.of("UTC") does not equal ZoneOffset.UTC.
   }
 
-  /// The plans of a request that names a zone of its own.
+  /// Returns this cache if it uses the zone `other`, and a new, empty one otherwise.
   public FilterPlanCache withZone(ZoneId other) {
     return other.normalized().equals(zone) ? this : new FilterPlanCache(schema, other);
   }
 
-  /// The plan of a search's or query's filter; error 1100 as the expression contract says.
+  /// Returns the plan for a search or query. Throws PARAMETER_INVALID for an invalid filter.
   public FilterPlan forQuery(String filter, Map<String, TemplateArgument> templates) {
     if (filter.isBlank()) {
       return FilterPlan.ALL;
@@ -68,12 +68,14 @@ public final class FilterPlanCache {
     return FilterExpressions.parse(filter, schema, values, zone, FilterExpressions.QUERY_PREFIX);
   }
 
-  /// Shards take timestamps without an offset for UTC: elsewhere the text is written anew.
+  /// Shards interpret timestamps without an offset as UTC, so for any other zone the expression is
+  /// regenerated from its tree.
   private FilterPlan plan(Expr expr, String text) {
     return new FilterPlan(expr, zone.equals(ZoneOffset.UTC) ? text : FilterFormatter.of(expr));
   }
 
-  /// The plan of a delete; refuses empty and always-true filters.
+  /// Returns the plan for a delete. Throws PARAMETER_INVALID for an invalid, empty or always-true
+  /// filter.
   public FilterPlan forDelete(String filter, Map<String, TemplateArgument> templates) {
     Map<String, Value> values = FilterTemplates.values(templates);
     Expr expr = FilterExpressions.parseForDelete(filter, schema, values, zone);

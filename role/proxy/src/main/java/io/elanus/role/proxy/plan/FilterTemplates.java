@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Values of `{name}` variables: as the parser takes them, and written into the filter's text,
-/// which is what shards get.
+/// Converts the arguments of `{name}` placeholders for the parser, and substitutes them into the
+/// expression that is sent to the shards.
 ///
 /// Thread-safe: stateless.
 final class FilterTemplates {
@@ -41,8 +41,8 @@ final class FilterTemplates {
     };
   }
 
-  /// `filter` with every variable outside of string literals replaced by its literal. The filter
-  /// was parsed before, so every variable has a value.
+  /// Replaces every placeholder outside string literals with its value. The filter must already
+  /// have been parsed, which guarantees that every placeholder has one.
   static String substitute(String filter, Map<String, Value> values) {
     StringBuilder out = new StringBuilder(filter.length() + 64);
     int i = 0;

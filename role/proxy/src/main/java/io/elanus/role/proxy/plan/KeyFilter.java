@@ -3,13 +3,13 @@ package io.elanus.role.proxy.plan;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.FieldSchema;
 
-/// The filter text that selects rows by their keys.
+/// Builds filter expressions that select rows by primary key.
 ///
 /// Thread-safe: stateless.
 public final class KeyFilter {
   private KeyFilter() {}
 
-  /// `field in [keys]`.
+  /// Returns `field in [keys]`, with string keys quoted and escaped.
   public static String expression(FieldSchema field, PrimaryKeys keys) {
     StringBuilder out = new StringBuilder(field.name()).append(" in [");
     switch (keys) {

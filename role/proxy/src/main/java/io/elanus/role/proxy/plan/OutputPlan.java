@@ -12,16 +12,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Output fields of a request, resolved (search contract, section 2).
-///
-/// `fields` come in schema order, without the primary key, which is built from the keys; `names`
-/// are the user's, each once. `dynamicKeys` are the keys to keep of `$meta`, empty for the whole
-/// object.
+/// The output fields of a request, resolved against the schema.
 ///
 /// Immutable.
+///
+/// @param fields the fields to fetch, in schema order and without the primary key
+/// @param names the distinct output names, with `*` expanded
+/// @param dynamicKeys the keys to return from `$meta`; empty for the whole object
+/// @param primaryKey whether the primary key is an output
 public record OutputPlan(
     List<FieldSchema> fields, List<String> names, Set<String> dynamicKeys, boolean primaryKey) {
 
+  /// Returns the ids of the fields to fetch in a new, modifiable list.
   public List<FieldId> fieldIds() {
     List<FieldId> ids = new ArrayList<>(fields.size());
     for (FieldSchema field : fields) {
@@ -30,7 +32,8 @@ public record OutputPlan(
     return ids;
   }
 
-  /// Resolves `requested`; error 1100 for a field that doesn't exist or can't be fetched.
+  /// Resolves output names. Throws PARAMETER_INVALID for a field that does not exist or cannot be
+  /// retrieved.
   public static OutputPlan of(List<String> requested, CollectionSchema schema) {
     Set<String> names = new LinkedHashSet<>();
     Set<String> fetched = new TreeSet<>();
@@ -81,7 +84,7 @@ public record OutputPlan(
         List.copyOf(fields), List.copyOf(names), wholeDynamic ? Set.of() : dynamicKeys, primaryKey);
   }
 
-  /// Members of a struct are answered under its name.
+  /// The sub-fields of a struct array are returned under the name of the struct.
   private static String outputName(FieldSchema field, CollectionSchema schema) {
     StructSchema struct = schema.structOf(field);
     return struct == null ? field.name() : struct.name();
@@ -92,12 +95,13 @@ public record OutputPlan(
     return struct != null && struct.name().equals(name);
   }
 
-  /// Counted terms are for scoring only; other fields that functions fill are like any.
+  /// The term frequencies produced by a BM25 function cannot be retrieved. Other function outputs
+  /// can.
   private static boolean isHidden(FieldSchema field) {
     return field.flags().functionOutput() && field.type() == DataType.SPARSE_FLOAT_VECTOR;
   }
 
-  /// `key` of `key` or `$meta["key"]`; anything deeper is refused.
+  /// Extracts the key from `key` or `$meta["key"]`, and rejects nested paths.
   private static String dynamicKey(String name, CollectionSchema schema) {
     int bracket = name.indexOf('[');
     String root = bracket < 0 ? name : name.substring(0, bracket);

@@ -13,15 +13,14 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The values of a partition key that a filter allows, when it says so by `==`, `in`, or an `or` of
-/// these, alone or as one operand of an `and`. Only the partitions of these values can hold
-/// matches.
+/// Extracts the partition key values that a filter can match, for partition pruning. It recognizes
+/// `==`, `in` and disjunctions of them, alone or as an operand of `and`.
 ///
 /// Thread-safe: stateless.
 public final class PartitionKeyValues {
   private PartitionKeyValues() {}
 
-  /// Null when the filter allows any value.
+  /// Returns a superset of the values of `key` in matching rows, or null if none can be derived.
   public static @Nullable PrimaryKeys of(Expr expr, FieldSchema key) {
     Set<Value> values = allowedValues(expr, key.id());
     if (values == null) {

@@ -8,8 +8,8 @@ import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FieldRef;
 import java.util.List;
 
-/// With `partitionkey.isolation` a search has to name the one tenant that it is for: the filter
-/// says `key == value`, alone or as one operand of an `and`.
+/// Enforces `partitionkey.isolation`: the filter of a search must select a single tenant with `key
+/// == value`, alone or as an operand of `and`.
 ///
 /// Thread-safe: stateless.
 public final class TenantIsolation {
@@ -17,7 +17,7 @@ public final class TenantIsolation {
 
   private TenantIsolation() {}
 
-  /// Refuses a filter that does not pin the key to one value, code 1100.
+  /// Throws PARAMETER_INVALID unless the filter restricts the partition key to one value.
   public static void check(Expr filter, FieldSchema key) {
     if (!selectsOneTenant(filter, key.id())) {
       throw DbException.invalid(
@@ -44,7 +44,7 @@ public final class TenantIsolation {
     };
   }
 
-  /// Looks at every operand, for each may be one that is refused.
+  /// Does not short-circuit, because a later operand may have to be rejected.
   private static boolean anySelectsOneTenant(List<Expr> operands, FieldId key) {
     boolean any = false;
     for (Expr operand : operands) {
@@ -57,7 +57,7 @@ public final class TenantIsolation {
     return DbException.invalid(UNSUPPORTED_PREFIX + operator);
   }
 
-  /// The contract's words for operators.
+  /// Returns the name of an operator in Milvus's error messages.
   private static String nameOf(CompareOp op) {
     return switch (op) {
       case LT -> "LessThan";

@@ -32,9 +32,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Queries that order or group their rows. The columns that this takes are read whole and worked on
-/// here, so that all of them together have to fit the memory budget; output fields are read for the
-/// rows of the page only.
+/// Executes queries that sort or aggregate. The sort, group and aggregate columns of all matching
+/// rows are processed in the proxy and must fit the memory budget. Other output fields are fetched
+/// only for the returned rows.
 ///
 /// Thread-safe.
 final class AggregationExecutor {
@@ -46,7 +46,7 @@ final class AggregationExecutor {
     this.reads = reads;
   }
 
-  /// Which rows are read, and the page to answer.
+  /// The rows to read and the page to return.
   record Source(
       CachedCollection collection,
       List<PartitionId> partitions,
@@ -54,7 +54,7 @@ final class AggregationExecutor {
       String filter,
       QueryTask.Page page) {}
 
-  /// Rows, and what the shards answered.
+  /// Merged rows and the shard responses that they came from.
   record RowResult(RankedRows rows, List<ReadReply> replies) implements Requery.Result<RowResult> {
     @Override
     public RowResult withRows(RankedRows newRows) {
@@ -62,7 +62,7 @@ final class AggregationExecutor {
     }
   }
 
-  /// Columns in the order of the client's output fields.
+  /// Aggregated columns, in the order of the requested output fields.
   record GroupResult(List<NamedColumn> columns, List<ReadReply> replies) {}
 
   private CompletableFuture<RowResult> read(
@@ -101,7 +101,7 @@ final class AggregationExecutor {
     }
   }
 
-  /// The rows of the page in their order, with the fields `outputs`.
+  /// Returns the sorted page of rows with the fields `outputs`.
   CompletableFuture<RowResult> readOrdered(
       CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
     List<FieldId> fields = new ArrayList<>();

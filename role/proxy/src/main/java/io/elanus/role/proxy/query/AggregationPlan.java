@@ -15,20 +15,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What a query does with its rows besides answering them: `group_by_fields`, functions of groups
-/// among the output fields, `order_by_fields` (expression contract, section 10).
+/// The validated grouping, aggregation and ordering of a query: `group_by_fields`, the aggregates
+/// among its output fields, and `order_by_fields`.
 ///
 /// Immutable.
 record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
-  // Blanks around the field are taken off later: with them the pattern would have many ways to
-  // fail.
+  // Whitespace around the field is stripped later; matching it here would cause catastrophic
+  // backtracking.
   private static final Pattern AGGREGATE =
       Pattern.compile("(count|sum|avg|min|max)\\s*\\((.+)\\)", Pattern.CASE_INSENSITIVE);
 
-  /// A function of a group; `field` is null for `count(*)`. `name` is the client's text.
+  /// An aggregate output. `name` is the expression as the client wrote it; `field` is null for
+  /// `count(*)`.
   record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {}
 
-  /// Null when the query answers its rows as they are.
+  /// Returns the plan, or null if the query neither groups, aggregates nor orders its rows.
   static @Nullable AggregationPlan parse(
       Map<String, String> params, List<String> outputs, CollectionSchema schema) {
     List<FieldSchema> groupBy = new ArrayList<>();

@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// One scalar query: rows by filter in ascending order of their keys, or their count.
+/// Plans and runs a query, which retrieves, counts or aggregates the rows that match a filter.
 ///
 /// Thread-safe.
 public final class QueryTask {
@@ -46,7 +46,7 @@ public final class QueryTask {
     this.aggregations = new AggregationExecutor(deps, reads);
   }
 
-  /// A query after its checks. `limit` is -1 for all rows.
+  /// A validated query.
   private record Plan(
       FilterPlan filter,
       OutputPlan outputs,
@@ -54,19 +54,20 @@ public final class QueryTask {
       Page page,
       TimestampOptions times,
       @Nullable AggregationPlan aggregation) {
-    /// Whether only the number of rows is asked for.
+    /// Returns whether the only output is `count(*)`, which shards compute without returning rows.
     boolean countOnly() {
       return aggregation == null && outputs.names().isEmpty() && !outputs.primaryKey();
     }
   }
 
-  /// `limit` is -1 for all rows.
+  /// The pagination options. `limit` is -1 for all rows.
   record Page(long offset, long limit, boolean iterating, boolean ignoreGrowing) {
     long depth() {
       return limit < 0 ? -1 : offset + limit;
     }
   }
 
+  /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#query].
   public CompletableFuture<QueryReply> run(CallContext context, QueryRequest request) {
     NameValidator.checkCollection(request.target().collection());
     return deps.resolveCollection(
@@ -134,7 +135,7 @@ public final class QueryTask {
         OutputPlan.of(
             aggregation != null && aggregation.isGrouped() ? List.of() : requested,
             collection.schema());
-    // The key is always answered, asked for or not.
+    // The primary key is returned even if it was not requested.
     OutputPlan withKey =
         new OutputPlan(outputs.fields(), outputs.names(), outputs.dynamicKeys(), true);
     return new Plan(filter, withKey, partitions, page, times, aggregation);
@@ -223,7 +224,7 @@ public final class QueryTask {
           long total = 0;
           for (ReadReply reply : replies) {
             Invariant.check(
-                reply instanceof ReadReply.Counted, "a count was answered by %s", reply);
+                reply instanceof ReadReply.Counted, "unexpected response to a count: %s", reply);
             total += ((ReadReply.Counted) reply).rows();
           }
           ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);

@@ -6,11 +6,12 @@ import io.elanus.base.config.Settings;
 import java.time.Duration;
 import java.util.List;
 
-/// Settings of quotas, under Milvus' documented names.
+/// The settings for quotas and rate limits. Keys follow Milvus's configuration.
 ///
 /// Immutable.
 public record QuotaConfig(
     Switches switches, Protection protection, DiskQuotas diskQuotas, RateTable rates) {
+  /// All records that declare quota settings.
   public static final List<Class<? extends Record>> RECORDS =
       List.of(
           Switches.class,
@@ -29,6 +30,7 @@ public record QuotaConfig(
 
   public static final QuotaConfig DEFAULT = bind(Settings.EMPTY);
 
+  /// Reads and validates the quota settings.
   public static QuotaConfig bind(Settings settings) {
     return new QuotaConfig(
         ConfigBinder.bind(Switches.class, settings),
@@ -37,28 +39,32 @@ public record QuotaConfig(
         RateTable.bind(settings));
   }
 
-  /// Whether quotas are in force, and what they deny altogether.
+  /// The master switch and the force-deny switches.
   public record Switches(
       @Key(
               value = "quotaAndLimits.enabled",
               defaultValue = "false",
-              doc = "Whether requests are held to the quotas below.")
+              doc =
+                  "Whether rate limits, force-deny switches and memory and disk protection are"
+                      + " enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.quotaCenterCollectInterval",
               defaultValue = "3",
               unit = "s",
-              doc = "How often sizes, memory and properties of databases are looked at.")
+              doc =
+                  "Interval at which storage usage, memory usage and database properties are"
+                      + " refreshed.")
           Duration interval,
       @Key(
               value = "quotaAndLimits.forceDenyAllDDL",
               defaultValue = "false",
-              doc = "Denies every DDL that has a quota.")
+              doc = "Denies all DDL operations that have a rate limit setting.")
           boolean denyDdl,
       @Key(
               value = "quotaAndLimits.limitWriting.forceDeny",
               defaultValue = "false",
-              doc = "Denies inserts, deletes and imports.")
+              doc = "Denies inserts, upserts, deletes and imports.")
           boolean denyWriting,
       @Key(
               value = "quotaAndLimits.limitReading.forceDeny",
@@ -66,40 +72,40 @@ public record QuotaConfig(
               doc = "Denies searches and queries.")
           boolean denyReading) {}
 
-  /// Memory and disk from which on writes are denied.
+  /// Memory and disk protection for writes.
   public record Protection(
       @Key(
               value = "quotaAndLimits.limitWriting.memProtection.enabled",
               defaultValue = "true",
-              doc = "Whether writes are slowed down and denied when memory is short.")
+              doc = "Whether writes are throttled and then denied as memory usage rises.")
           boolean memory,
       @Key(
               value = "quotaAndLimits.limitWriting.memProtection.queryNodeMemoryLowWaterLevel",
               max = "1",
               defaultValue = "0.85",
-              doc = "Share of the memory from which on writes are slowed down.")
+              doc = "Memory usage ratio above which per-collection write rates are reduced.")
           double memoryLow,
       @Key(
               value = "quotaAndLimits.limitWriting.memProtection.queryNodeMemoryHighWaterLevel",
               max = "1",
               defaultValue = "0.95",
-              doc = "Share of the memory from which on writes are denied.")
+              doc = "Memory usage ratio at which writes are denied.")
           double memoryHigh,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.enabled",
               defaultValue = "true",
               doc =
-                  "Whether inserts and imports are denied when stored segments are larger than the quotas.")
+                  "Whether inserts and imports are denied once persisted segments reach a disk quota.")
           boolean disk) {}
 
-  /// Bytes of stored segments at most.
+  /// Limits on the size of persisted segments.
   public record DiskQuotas(
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuota",
               min = "-1",
               defaultValue = "-1",
               unit = "MB",
-              doc = "Stored in the cluster at most; -1 for no limit.")
+              doc = "Maximum size of all persisted segments; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuotaPerDB",
@@ -107,7 +113,8 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "MB",
               doc =
-                  "Stored in one database at most, where its property database.diskQuota.mb says nothing; -1 for no limit.")
+                  "Maximum persisted size per database; -1 for no limit. The database property"
+                      + " database.diskQuota.mb overrides it.")
           double database,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuotaPerCollection",
@@ -115,22 +122,23 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "MB",
               doc =
-                  "Stored in one collection at most, where its property collection.diskProtection.diskQuota.mb says nothing; -1 for no limit.")
+                  "Maximum persisted size per collection; -1 for no limit. The collection"
+                      + " property collection.diskProtection.diskQuota.mb overrides it.")
           double collection,
       @Key(
               value = "quotaAndLimits.limitWriting.diskProtection.diskQuotaPerPartition",
               min = "-1",
               defaultValue = "-1",
               unit = "MB",
-              doc = "Stored in one partition at most; -1 for no limit.")
+              doc = "Maximum persisted size per partition; -1 for no limit.")
           double partition) {}
 
-  /// DDL of collections and partitions.
+  /// Rate limits for collection and partition DDL.
   public record DdlRates(
       @Key(
               value = "quotaAndLimits.ddl.enabled",
               defaultValue = "false",
-              doc = "Whether the rates of ddl are in force.")
+              doc = "Whether the collection and partition DDL rate limits are enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.ddl.collectionRate",
@@ -138,14 +146,15 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "per s",
               doc =
-                  "Collections created, dropped, loaded and released at most, in all; -1 for no limit.")
+                  "Maximum total rate of collection create, drop, load and release requests; -1"
+                      + " for no limit.")
           double collections,
       @Key(
               value = "quotaAndLimits.ddl.db.collectionRate",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "The same in one database; -1 for no limit.")
+              doc = "Maximum rate of collection DDL requests per database; -1 for no limit.")
           double collectionsPerDatabase,
       @Key(
               value = "quotaAndLimits.ddl.partitionRate",
@@ -153,179 +162,181 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "per s",
               doc =
-                  "Partitions created, dropped, loaded and released at most, in all; -1 for no limit.")
+                  "Maximum total rate of partition create, drop, load and release requests; -1"
+                      + " for no limit.")
           double partitions,
       @Key(
               value = "quotaAndLimits.ddl.db.partitionRate",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "The same in one database; -1 for no limit.")
+              doc = "Maximum rate of partition DDL requests per database; -1 for no limit.")
           double partitionsPerDatabase) {}
 
-  /// Indexes created and dropped.
+  /// Rate limits for creating and dropping indexes.
   public record IndexRates(
       @Key(
               value = "quotaAndLimits.indexRate.enabled",
               defaultValue = "false",
-              doc = "Whether the rates of indexRate are in force.")
+              doc = "Whether the index rate limits are enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.indexRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Indexes created and dropped at most, in all; -1 for no limit.")
+              doc = "Maximum total rate of index create and drop requests; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.indexRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Indexes created and dropped at most, in one database; -1 for no limit.")
+              doc = "Maximum rate of index create and drop requests per database; -1 for no limit.")
           double database) {}
 
-  /// Flushes.
+  /// Rate limits for flushes.
   public record FlushRates(
       @Key(
               value = "quotaAndLimits.flushRate.enabled",
               defaultValue = "true",
-              doc = "Whether the rates of flushRate are in force.")
+              doc = "Whether the flush rate limits are enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.flushRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Flushes at most, in all; -1 for no limit.")
+              doc = "Maximum total flush rate; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.flushRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Flushes at most, in one database; -1 for no limit.")
+              doc = "Maximum flush rate per database; -1 for no limit.")
           double database,
       @Key(
               value = "quotaAndLimits.flushRate.collection.max",
               min = "-1",
               defaultValue = "0.1",
               unit = "per s",
-              doc = "Flushes at most, of one collection; -1 for no limit.")
+              doc = "Maximum flush rate per collection; -1 for no limit.")
           double collection) {}
 
-  /// Compactions that clients ask for.
+  /// Rate limits for manual compactions.
   public record CompactionRates(
       @Key(
               value = "quotaAndLimits.compactionRate.enabled",
               defaultValue = "false",
-              doc = "Whether the rates of compactionRate are in force.")
+              doc = "Whether the manual compaction rate limits are enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.compactionRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Compactions asked for at most, in all; -1 for no limit.")
+              doc = "Maximum total rate of manual compactions; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.compactionRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Compactions asked for at most, in one database; -1 for no limit.")
+              doc = "Maximum rate of manual compactions per database; -1 for no limit.")
           double database) {}
 
-  /// Changes of databases.
+  /// The rate limit for database DDL.
   public record DatabaseRates(
       @Key(
               value = "quotaAndLimits.dbRate.enabled",
               defaultValue = "false",
-              doc = "Whether the rate of dbRate is in force.")
+              doc = "Whether the database DDL rate limit is enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.dbRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Databases created, altered and dropped at most, in all; -1 for no limit.")
+              doc = "Maximum rate of database create, alter and drop requests; -1 for no limit.")
           double cluster) {}
 
-  /// Inserted rows, with those of upserts.
+  /// Rate limits for inserts and upserts, and the switch for all DML limits.
   public record InsertRates(
       @Key(
               value = "quotaAndLimits.dml.enabled",
               defaultValue = "false",
-              doc = "Whether the rates of dml are in force.")
+              doc = "Whether the insert, delete and import rate limits are enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.dml.insertRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Rows inserted and upserted at most, in all; -1 for no limit.")
+              doc = "Maximum total insert and upsert throughput; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.dml.insertRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Rows inserted and upserted at most, in one database; -1 for no limit.")
+              doc = "Maximum insert and upsert throughput per database; -1 for no limit.")
           double database,
       @Key(
               value = "quotaAndLimits.dml.insertRate.collection.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Rows inserted and upserted at most, in one collection; -1 for no limit.")
+              doc = "Maximum insert and upsert throughput per collection; -1 for no limit.")
           double collection,
       @Key(
               value = "quotaAndLimits.dml.insertRate.partition.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Rows inserted and upserted at most, in one partition; -1 for no limit.")
+              doc = "Maximum insert and upsert throughput per partition; -1 for no limit.")
           double partition) {}
 
-  /// Requests to delete.
+  /// Rate limits for deletes, measured by the length of the filter.
   public record DeleteRates(
       @Key(
               value = "quotaAndLimits.dml.deleteRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Requests to delete at most, in all; -1 for no limit.")
+              doc = "Maximum total delete request throughput; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.dml.deleteRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Requests to delete at most, in one database; -1 for no limit.")
+              doc = "Maximum delete request throughput per database; -1 for no limit.")
           double database,
       @Key(
               value = "quotaAndLimits.dml.deleteRate.collection.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Requests to delete at most, in one collection; -1 for no limit.")
+              doc = "Maximum delete request throughput per collection; -1 for no limit.")
           double collection,
       @Key(
               value = "quotaAndLimits.dml.deleteRate.partition.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Requests to delete at most, in one partition; -1 for no limit.")
+              doc = "Maximum delete request throughput per partition; -1 for no limit.")
           double partition) {}
 
-  /// Requests to import.
+  /// Rate limits for imports, measured by the length of the file paths.
   public record ImportRates(
       @Key(
               value = "quotaAndLimits.dml.bulkLoadRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "MB/s",
-              doc = "Requests to import, not their files, at most, in all; -1 for no limit.")
+              doc =
+                  "Maximum total import request rate; -1 for no limit. File contents are not counted.")
           double cluster,
       @Key(
               value = "quotaAndLimits.dml.bulkLoadRate.db.max",
@@ -333,7 +344,8 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "MB/s",
               doc =
-                  "Requests to import, not their files, at most, in one database; -1 for no limit.")
+                  "Maximum import request rate per database; -1 for no limit. File contents are"
+                      + " not counted.")
           double database,
       @Key(
               value = "quotaAndLimits.dml.bulkLoadRate.collection.max",
@@ -341,7 +353,8 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "MB/s",
               doc =
-                  "Requests to import, not their files, at most, in one collection; -1 for no limit.")
+                  "Maximum import request rate per collection; -1 for no limit. File contents"
+                      + " are not counted.")
           double collection,
       @Key(
               value = "quotaAndLimits.dml.bulkLoadRate.partition.max",
@@ -349,73 +362,74 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "MB/s",
               doc =
-                  "Requests to import, not their files, at most, in one partition; -1 for no limit.")
+                  "Maximum import request rate per partition; -1 for no limit. File contents"
+                      + " are not counted.")
           double partition) {}
 
-  /// Vectors that searches bring.
+  /// Rate limits for searches, and the switch for all DQL limits.
   public record SearchRates(
       @Key(
               value = "quotaAndLimits.dql.enabled",
               defaultValue = "false",
-              doc = "Whether the rates of dql are in force.")
+              doc = "Whether the search and query rate limits are enforced.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.dql.searchRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Query vectors searched for at most, in all; -1 for no limit.")
+              doc = "Maximum total search rate, in query vectors; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.dql.searchRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Query vectors searched for at most, in one database; -1 for no limit.")
+              doc = "Maximum search rate per database, in query vectors; -1 for no limit.")
           double database,
       @Key(
               value = "quotaAndLimits.dql.searchRate.collection.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Query vectors searched for at most, in one collection; -1 for no limit.")
+              doc = "Maximum search rate per collection, in query vectors; -1 for no limit.")
           double collection,
       @Key(
               value = "quotaAndLimits.dql.searchRate.partition.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Query vectors searched for at most, in one partition; -1 for no limit.")
+              doc = "Maximum search rate per partition, in query vectors; -1 for no limit.")
           double partition) {}
 
-  /// Queries.
+  /// Rate limits for queries.
   public record QueryRates(
       @Key(
               value = "quotaAndLimits.dql.queryRate.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Queries at most, in all; -1 for no limit.")
+              doc = "Maximum total query rate; -1 for no limit.")
           double cluster,
       @Key(
               value = "quotaAndLimits.dql.queryRate.db.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Queries at most, in one database; -1 for no limit.")
+              doc = "Maximum query rate per database; -1 for no limit.")
           double database,
       @Key(
               value = "quotaAndLimits.dql.queryRate.collection.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Queries at most, in one collection; -1 for no limit.")
+              doc = "Maximum query rate per collection; -1 for no limit.")
           double collection,
       @Key(
               value = "quotaAndLimits.dql.queryRate.partition.max",
               min = "-1",
               defaultValue = "-1",
               unit = "per s",
-              doc = "Queries at most, in one partition; -1 for no limit.")
+              doc = "Maximum query rate per partition; -1 for no limit.")
           double partition) {}
 }

@@ -33,9 +33,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Holds requests to their quotas (ops.md, section 7): error 9 for what is denied, by settings,
-/// properties of databases, short memory or a full disk; error 8 for what comes too fast. Each
-/// proxy counts for itself. Free while quotas are off.
+/// Enforces quotas and rate limits. Each proxy enforces the configured rates independently of the
+/// others.
+///
+/// A request fails with QUOTA_EXCEEDED if it is denied by a setting, a database property, memory
+/// protection or a disk quota. It fails with the retriable RATE_LIMIT if it exceeds a rate.
 ///
 /// Thread-safe.
 public final class QuotaManager implements AutoCloseable {
@@ -50,10 +52,11 @@ public final class QuotaManager implements AutoCloseable {
   private final Timers.@Nullable Cancellable refreshTimer;
   private volatile UsageSnapshot usage = UsageSnapshot.NONE;
 
-  /// Where a limit holds: empty for the cluster, else the name or id of what it is about.
+  /// Identifies a token bucket. `scope` names a database, collection or partition, or is empty for
+  /// the cluster.
   private record BucketKey(RateClass type, String scope) {}
 
-  /// Where usage is read; `memoryUsage` is the share of the process's memory in use, 0 to 1.
+  /// The sources of usage data. `memoryUsage` supplies a ratio between 0 and 1.
   public record Sources(
       CatalogService catalog, DataCoordService data, DoubleSupplier memoryUsage) {}
 
@@ -76,8 +79,8 @@ public final class QuotaManager implements AutoCloseable {
     }
   }
 
-  /// Returns how full the pool is that holds the heap structures of segments. The other pools are
-  /// left out: they fill up in normal operation, and then spill or make writers wait.
+  /// Returns the utilization of the pool that holds the heap structures of segments. The other
+  /// pools are ignored: they fill up in normal operation, and then spill or apply backpressure.
   public static DoubleSupplier segmentHeapUsage(MemoryBudget budget) {
     MemoryPool pool = budget.pool(MemoryUse.METADATA);
     return () -> Math.min(1, (double) pool.reservedBytes() / pool.limitBytes());
@@ -97,7 +100,8 @@ public final class QuotaManager implements AutoCloseable {
     return refreshTimer != null;
   }
 
-  /// Reads usage anew; what can't be read stays as it was.
+  /// Reloads the usage snapshot and evicts token buckets that have been idle for an hour. On
+  /// failure, the previous snapshot stays in effect.
   public CompletableFuture<Void> refreshUsage() {
     CallContext context = CallContext.background("quotas");
     long hourAgo = threads.clock().nanoTime() - 3_600_000_000_000L;
@@ -119,14 +123,19 @@ public final class QuotaManager implements AutoCloseable {
           if (failure == null) {
             usage = snapshot;
           } else {
-            log.atWarn().addKeyValue("error", failure.getMessage()).log("quotas can't see usage");
+            log.atWarn()
+                .addKeyValue("error", failure.getMessage())
+                .log("failed to refresh quota usage");
           }
           return null;
         });
   }
 
-  /// Runs `work` when the request fits its quotas. `collection` finds the collection that it names;
-  /// of one that can't be found, the work itself tells.
+  /// Charges the request and runs `work`. A rejection is either thrown or returned as a failed
+  /// future.
+  ///
+  /// @param collection resolves the request's collection. If it fails, only the cluster and
+  ///   database quotas apply, and `work` is left to report the error.
   public <T> CompletableFuture<T> runIfAdmitted(
       QuotaRequest request,
       Supplier<CompletableFuture<CollectionMeta>> collection,
@@ -183,7 +192,7 @@ public final class QuotaManager implements AutoCloseable {
     return found;
   }
 
-  /// Why the request is denied whatever came before it; null when it isn't.
+  /// Returns the reason for denying the request regardless of its rate, or null if there is none.
   private @Nullable String denialReason(
       QuotaRequest request,
       UsageSnapshot snapshot,
@@ -211,7 +220,7 @@ public final class QuotaManager implements AutoCloseable {
     if (writeRateFactor(snapshot) <= 0) {
       return "memory quota exceeded, please allocate more resources";
     }
-    // Deletes make room.
+    // Deletes are exempt because they free space.
     String full =
         !config.protection().disk() || rateClass == RateClass.DML_DELETE
             ? null
@@ -224,8 +233,8 @@ public final class QuotaManager implements AutoCloseable {
     return Booleans.isTrue(text);
   }
 
-  /// What is left of the rates of writes when memory is short: 1 below the low water level, 0 from
-  /// the high one on.
+  /// Returns the factor for per-collection write rates, which falls linearly from 1 at the low
+  /// memory watermark to 0 at the high one.
   private double writeRateFactor(UsageSnapshot snapshot) {
     QuotaConfig.Protection protection = config.protection();
     double low = protection.memoryLow();

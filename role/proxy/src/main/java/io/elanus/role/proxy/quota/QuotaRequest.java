@@ -9,17 +9,21 @@ import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.Objects;
 
-/// What a request asks for: bytes of a write, query vectors of a search, else 1. An empty
-/// `collection` stands for none, empty `partitions` for all.
+/// The cost of one request and the scopes that it is charged to. The factory methods require an
+/// operation that has a rate class.
 ///
 /// Immutable.
+///
+/// @param collection empty if no collection is charged
+/// @param partitions the explicitly named partitions, which are charged too
+/// @param cost bytes for a write, query vectors for a search, and 1 otherwise
 public record QuotaRequest(
     RateClass rateClass, String database, String collection, List<String> partitions, double cost) {
   public QuotaRequest {
     partitions = List.copyOf(partitions);
   }
 
-  /// Returns a request of cost 1. Here and below, the operation must have a rate class.
+  /// Returns a request of cost 1.
   public static QuotaRequest of(Operation operation, String database, String collection) {
     return new QuotaRequest(rateClassOf(operation), database, collection, List.of(), 1);
   }
@@ -47,7 +51,7 @@ public record QuotaRequest(
         bytes);
   }
 
-  /// Returns the request for a search with `cost` query vectors, or for a query if `cost` is 1.
+  /// Returns the request for a read. `cost` is the number of query vectors, or 1 for a query.
   public static QuotaRequest ofRead(Operation operation, ReadTarget target, int cost) {
     return new QuotaRequest(
         rateClassOf(operation), target.database(), target.collection(), target.partitions(), cost);

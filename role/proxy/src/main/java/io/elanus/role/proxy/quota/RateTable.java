@@ -8,11 +8,11 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 
-/// The rates that the settings give to each class of requests.
+/// The configured rate limits of each [RateClass].
 ///
 /// Immutable.
 public record RateTable(Map<RateClass, Rates> rates) {
-  /// Costs a second at each level; infinite without a limit.
+  /// The allowed cost per second at each level; infinite if there is no limit.
   record Rates(double cluster, double database, double collection, double partition) {}
 
   public RateTable {
@@ -95,7 +95,8 @@ public record RateTable(Map<RateClass, Rates> rates) {
   private static final class Builder {
     private final EnumMap<RateClass, Rates> rates = new EnumMap<>(RateClass.class);
 
-    /// `configured` from the cluster down; levels that are left out have no limit.
+    /// Sets the rates for the cluster, database, collection and partition, in that order. Omitted
+    /// levels are unlimited.
     void put(RateClass rateClass, boolean enabled, double... configured) {
       double[] levels = new double[4];
       for (int i = 0; i < levels.length; i++) {
@@ -108,7 +109,7 @@ public record RateTable(Map<RateClass, Rates> rates) {
     }
   }
 
-  /// A rate of the settings in costs a second.
+  /// Converts a configured rate to cost per second. A negative rate means unlimited.
   static double limit(RateClass rateClass, double configured) {
     return configured < 0 ? Double.POSITIVE_INFINITY : configured * rateClass.unit();
   }

@@ -1,15 +1,15 @@
 package io.elanus.role.proxy.quota;
 
-/// Lets costs pass at a rate. It holds what comes in a second, or one request of cost 1; a request
-/// passes while 1 is in it, and may leave a debt that later ones wait for: so a request that costs
-/// more than a second's worth passes too, once.
+/// A token bucket that allows debt. Its capacity is one second's worth of tokens, but at least one.
+/// A request is admitted whenever one token is available and may drive the balance negative, so a
+/// request larger than the capacity is not starved; it delays later requests instead.
 ///
-/// Thread-safe: methods are synchronized.
+/// Thread-safe.
 final class TokenBucket {
   private double tokens;
   private long lastRefillNanos;
 
-  /// Full.
+  /// Creates a full bucket.
   TokenBucket(double rate, long nowNanos) {
     this.tokens = capacity(rate);
     this.lastRefillNanos = nowNanos;
@@ -19,7 +19,7 @@ final class TokenBucket {
     return Math.max(rate, 1);
   }
 
-  /// Whether a request of `cost` passes at `rate` a second now.
+  /// Refills at `rate` tokens per second, then deducts `cost` if the request is admitted.
   synchronized boolean tryAcquire(double rate, double cost, long nowNanos) {
     double elapsed = Math.max(0, nowNanos - lastRefillNanos) / 1e9;
     tokens = Math.min(capacity(rate), tokens + elapsed * rate);
@@ -31,12 +31,12 @@ final class TokenBucket {
     return true;
   }
 
-  /// Takes back a cost that another bucket has refused.
+  /// Returns the cost of a request that another bucket rejected.
   synchronized void refund(double cost) {
     tokens += cost;
   }
 
-  /// Whether it has not been asked since `nanos`.
+  /// Returns whether the bucket has not been used since `nanos`.
   synchronized boolean isIdleSince(long nanos) {
     return lastRefillNanos - nanos < 0;
   }

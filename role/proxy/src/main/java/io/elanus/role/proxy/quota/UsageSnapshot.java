@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What was seen of the cluster at one time: properties of databases, bytes of stored segments, and
-/// the share of the memory in use.
+/// The inputs to quota decisions at one point in time: database properties, the size of persisted
+/// segments, and the memory usage ratio.
 ///
 /// Immutable.
 record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double memoryUsage) {
   static final UsageSnapshot NONE = new UsageSnapshot(Map.of(), Sizes.of(List.of()), 0);
 
-  /// Bytes at each level.
+  /// Persisted bytes at each level.
   record Sizes(
       long cluster,
       Map<String, Long> databases,
@@ -38,13 +38,13 @@ record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double me
     }
   }
 
-  /// A property of a database; null when it has none.
+  /// Returns a database property, or null if it is not set.
   @Nullable String property(String database, String key) {
     DatabaseMeta meta = databases.get(database);
     return meta == null ? null : meta.properties().get(key);
   }
 
-  /// Why stored data leaves no room for more in these; null when there is room.
+  /// Returns a message if any of the given scopes has reached its disk quota, and null otherwise.
   @Nullable String diskQuotaViolation(
       QuotaConfig.DiskQuotas quotas,
       String database,
@@ -77,13 +77,13 @@ record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double me
     return full ? "disk quota exceeded" : null;
   }
 
-  /// `overrideMb` is a property in MB that goes before the setting.
+  /// The property `overrideMb` takes precedence over the setting.
   private static boolean isFull(long bytes, double settingMb, @Nullable String overrideMb) {
     double quota = parseOrDefault(overrideMb, settingMb);
     return quota >= 0 && bytes >= quota * (1 << 20);
   }
 
-  /// A property as a number; one that is none says nothing.
+  /// Parses a numeric property, treating a malformed value as absent.
   static double parseOrDefault(@Nullable String text, double defaultValue) {
     try {
       return text == null ? defaultValue : Double.parseDouble(text.strip());

@@ -19,12 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/// RunAnalyzer: shows what an analyzer makes of texts. The first text of a kind may load a
-/// dictionary, so this never runs on the caller's thread.
+/// Implements RunAnalyzer. The first use of a tokenizer may load a dictionary, so tokenization
+/// never runs on the calling thread.
 ///
 /// Thread-safe.
 public final class AnalyzerTask {
-  /// The heap per character of the parameters, as dictionaries, and of typical texts, as tokens.
+  /// Estimated heap per input character, for both inline dictionaries and the tokens of typical
+  /// text.
   private static final long CHAR_BYTES = 48;
 
   private final ProxyDeps deps;
@@ -35,6 +36,7 @@ public final class AnalyzerTask {
     this.steps = steps;
   }
 
+  /// Implements [io.elanus.role.proxy.api.DataApi#runAnalyzer].
   public CompletableFuture<List<List<Token>>> run(CallContext context, AnalyzerRequest request) {
     int textCount = request.texts().size();
     if (textCount == 0) {

@@ -13,8 +13,12 @@ import java.util.Map;
 /// @param name a field, a JSON path or an aggregate, not yet resolved against the schema
 public record OrderBy(String name, boolean descending, boolean nullsFirst) {
 
-  /// `order_by_fields`, as `field[:direction[:nulls]]` with commas; empty without any. `errorVerb`
-  /// stands before the legal directions in the error about another one.
+  /// Parses `order_by_fields`, a comma-separated list of `field[:direction[:nulls]]`. By default,
+  /// nulls sort as the largest value.
+  ///
+  /// @param errorVerb precedes the valid directions in the error message, which Milvus words
+  ///   differently for searches and queries
+  /// @return an empty list if the parameter is absent
   public static List<OrderBy> parseAll(Map<String, String> params, String errorVerb) {
     return RequestParams.getList(params, "order_by_fields").stream()
         .map(text -> parse(text, errorVerb))
@@ -22,7 +26,7 @@ public record OrderBy(String name, boolean descending, boolean nullsFirst) {
   }
 
   private static OrderBy parse(String text, String errorVerb) {
-    int pathEnd = text.lastIndexOf(']') + 1; // Keys of a JSON place may hold a colon.
+    int pathEnd = text.lastIndexOf(']') + 1; // Keys in a JSON path may contain colons.
     String[] parts = text.substring(pathEnd).split(":", -1);
     parts[0] = text.substring(0, pathEnd) + parts[0];
     String name = parts[0].strip();

@@ -15,7 +15,8 @@ import java.util.List;
 public final class OutputColumns {
   private OutputColumns() {}
 
-  /// The output columns of ranked rows; the primary key, when asked for, comes from the keys.
+  /// Returns the output columns of `rows` in client format, starting with the primary key if it is
+  /// an output.
   public static List<NamedColumn> build(
       CachedCollection collection, OutputPlan outputs, TimestampOptions times, RankedRows rows) {
     List<NamedColumn> columns = new ArrayList<>(outputs.fields().size() + 1);

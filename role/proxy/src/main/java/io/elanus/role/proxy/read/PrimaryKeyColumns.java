@@ -5,12 +5,13 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.FieldSchema;
 
-/// Primary keys as the column of their field.
+/// Converts primary keys to a column.
 ///
 /// Thread-safe: stateless.
 public final class PrimaryKeyColumns {
   private PrimaryKeyColumns() {}
 
+  /// Returns `keys` as a column of the type of the field `key`.
   public static Column of(FieldSchema key, PrimaryKeys keys) {
     ColumnBuilder column = new ColumnBuilder(key.type(), 0, keys.size());
     switch (keys) {

@@ -24,7 +24,8 @@ import java.util.TreeSet;
 public final class ReadScopes {
   private ReadScopes() {}
 
-  /// Ids of the partitions that a read names; empty for all.
+  /// Returns the distinct ids of the requested partitions; an empty list means all. Throws
+  /// PARAMETER_INVALID for an unknown name, or for any name if the collection has a partition key.
   public static List<PartitionId> resolvePartitions(
       CachedCollection collection, ReadTarget target) {
     if (target.partitions().isEmpty()) {
@@ -48,8 +49,8 @@ public final class ReadScopes {
     return ids;
   }
 
-  /// With a partition key, the partitions that can hold matches of a filter that pins its values;
-  /// else `partitions` as they are.
+  /// Returns the partitions that can contain matches if the filter restricts the partition key to
+  /// known values, and `partitions` otherwise.
   public static List<PartitionId> prunePartitions(
       CachedCollection collection, FilterPlan filter, List<PartitionId> partitions) {
     FieldSchema key = collection.partitionKey();
@@ -65,7 +66,8 @@ public final class ReadScopes {
     return List.copyOf(ids);
   }
 
-  /// Iterators name the collection that their first page came from.
+  /// Throws PARAMETER_INVALID if `collection_id` identifies another collection. Iterators send it
+  /// to detect that a name was reassigned between pages.
   public static void checkCollectionId(CachedCollection collection, Map<String, String> params) {
     String text = RequestParams.getString(params, "collection_id");
     if (text.isEmpty()) {

@@ -13,15 +13,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Runs the proxy's own work on a read, before and after the shards: cancellable, within the
-/// request's memory, and off the network threads unless it is small.
+/// Runs the CPU-bound steps of a read, such as planning and merging. Each step is cancellable and
+/// is charged to the request's memory reservation. Small steps run on the calling thread and the
+/// others on a pool.
 ///
 /// Thread-safe.
 public final class ReadStepRunner implements AutoCloseable {
   private static final int QUEUE_CAPACITY = 4096;
   private static final long INLINE_BYTES = 256 << 10;
 
-  /// The key, score and position of a merged row.
+  /// Estimated heap for the key, score and position of a merged row.
   private static final long ROW_BYTES = 20;
 
   private final FairPool pool;
@@ -77,7 +78,8 @@ public final class ReadStepRunner implements AutoCloseable {
   /// Runs the step that builds a response from the `outputs` of the final rows.
   ///
   /// @param read `search` or `query`, for the error message
-  /// @throws io.elanus.base.error.DbException error 1100 if the outputs exceed `maxOutputSize`
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if the outputs exceed
+  ///   `maxOutputSize`
   public <T> CompletableFuture<T> respond(
       CallContext context,
       CachedCollection collection,

@@ -22,12 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Fetches output fields for the final rows only, when fetching them with every candidate could
-/// waste much: in hybrid searches, behind an offset and over many shards.
+/// Defers fetching output fields until the final rows are known. This pays off when most candidates
+/// are discarded, as in hybrid searches, with large offsets or with many shards.
 ///
-/// The rows are read again by primary key, each at the timestamp at which it was ranked. A key that
-/// several rows share does not identify the ranked one, so the read is then repeated with all
-/// fields.
+/// The final rows are read again by primary key, each at the timestamp at which it was ranked. A
+/// duplicate key does not identify the ranked row, so in that case the original read is repeated
+/// with all fields.
 ///
 /// Immutable; serves one request.
 public record Requery(
@@ -36,24 +36,26 @@ public record Requery(
     CachedCollection collection,
     List<PartitionId> partitions,
     ReadRequest.Guarantee guarantee) {
-  /// Below this upper bound of wasted bytes a second round trip costs more than it saves.
+  /// If fewer bytes than this can be wasted, further round trips cost more than they save.
   private static final long MIN_WASTE_BYTES = 16 << 20;
 
   private static final int UNBOUNDED_VALUE_BYTES = 64 << 10;
   private static final int FILTER_CHARS = 64 << 10;
   private static final int NUMBER_CHARS = 21;
 
-  /// A boxed key in the map of requested keys.
+  /// Estimated heap for one entry in the map of requested keys.
   private static final long ENTRY_BYTES = 96;
 
   /// The final rows of a read, with whatever else its response needs.
   public interface Result<T> {
+    /// Returns the final rows.
     RankedRows rows();
 
+    /// Returns a copy whose rows are replaced by the same rows with more fields.
     T withRows(RankedRows rows);
   }
 
-  /// Upper bounds of the rows that the shards return together, and of those in the response.
+  /// Upper bounds on the number of rows returned by all shards and on the number in the response.
   public record Counts(long candidates, long returned) {}
 
   /// Keys that are read from one shard at one timestamp.
@@ -126,7 +128,7 @@ public record Requery(
     };
   }
 
-  /// Returns `rows` with `fields`, or nothing unless each key has exactly one row.
+  /// Returns `rows` with `fields` added, or an empty result unless each key has exactly one row.
   private CompletableFuture<Optional<RankedRows>> fetch(RankedRows rows, List<FieldId> fields) {
     int size = rows.keys().size();
     if (size == 0) {
@@ -196,7 +198,7 @@ public record Requery(
     return new Plan(batches, filters, batchOf);
   }
 
-  /// Reads `fields` for every batch, or counts its rows if they are null.
+  /// Reads `fields` for every batch, or only counts the rows if `fields` is null.
   private CompletableFuture<List<ReadReply>> readBatches(
       Plan plan, @Nullable List<FieldId> fields) {
     List<CompletableFuture<ReadReply>> calls = new ArrayList<>();

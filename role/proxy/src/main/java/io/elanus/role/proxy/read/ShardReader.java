@@ -31,7 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
-/// Reads of all shards of a collection: who serves them, at what time, again when one has moved.
+/// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
+/// and retries when a shard has moved.
 ///
 /// Thread-safe.
 public final class ShardReader {
@@ -54,8 +55,8 @@ public final class ShardReader {
     return deps.config().requests().maxOutputBytes();
   }
 
-  /// The guarantee of a read; asks for a timestamp only when the level needs one. A page of an
-  /// iterator also pins its snapshot, or renews the pin (rule C-08).
+  /// Resolves the guarantee of a read, allocating a timestamp only if the consistency level needs
+  /// one. An iterator page also pins its snapshot or renews the pin (rule C-08).
   public CompletableFuture<ReadRequest.Guarantee> guarantee(
       CallContext context,
       CachedCollection collection,
@@ -66,7 +67,8 @@ public final class ShardReader {
     if (!iterating) {
       return resolved;
     }
-    // A first page takes a second timestamp: no compaction planned before the pin reaches that one.
+    // The first page reads at a second timestamp, taken after the pin, which no compaction planned
+    // before the pin can have reached.
     return resolved
         .thenCompose(snapshot ->
             deps.services()
@@ -97,7 +99,7 @@ public final class ShardReader {
         .thenApply(now -> guarantees.guarantee(consistency, level, iterating, now, schemaTs));
   }
 
-  /// A read at this very moment (rule C-07).
+  /// Returns a guarantee that reads exactly at a newly allocated timestamp (rule C-07).
   public CompletableFuture<ReadRequest.Guarantee> freshGuarantee(
       CallContext context, CachedCollection collection) {
     return deps.timestamps()
@@ -105,9 +107,13 @@ public final class ShardReader {
         .thenApply(now -> GuaranteeTs.at(now, collection.meta().updateTs()));
   }
 
-  /// Asks every shard and answers in shard order. `request` makes the read of one shard; with a
-  /// moved shard, or one that is being loaded, the route is looked up again and all shards are
-  /// asked once more, so that an answer never mixes two routes.
+  /// Reads all shards concurrently. If a shard has moved or is loading, the route is refreshed and
+  /// all shards are read again, so a result never mixes two routes.
+  ///
+  /// @param partitions the partitions that must be loaded
+  /// @param request builds the request for one shard; called again on each attempt
+  /// @return the responses in shard order. Fails with COLLECTION_NOT_LOADED or
+  ///   PARTITION_NOT_LOADED.
   public CompletableFuture<List<ReadReply>> readAll(
       CallContext context,
       CachedCollection collection,
@@ -135,8 +141,8 @@ public final class ShardReader {
         .thenApply(List::getFirst);
   }
 
-  /// All rows of `shards` that pass a filter, by key, with the fields `outputs`. What is written
-  /// for them follows at once: this waits for no load, after which they may be others.
+  /// Returns all matching rows of `shards` in primary key order, for a read-modify-write. It does
+  /// not wait for a loading collection, because the rows could change during the wait.
   public CompletableFuture<RankedRows> readRows(
       CallContext context,
       CachedCollection collection,
@@ -159,7 +165,7 @@ public final class ShardReader {
         .thenCompose(replies -> mergeRows(context, collection, replies, 0, -1));
   }
 
-  /// Merges the rows of all shards by key.
+  /// Merges query responses in primary key order. `limit` is -1 for all rows.
   public CompletableFuture<RankedRows> mergeRows(
       CallContext context,
       CachedCollection collection,
@@ -169,7 +175,7 @@ public final class ShardReader {
     List<ReadReply.Rows> rows = new ArrayList<>(replies.size());
     long count = 0;
     for (ReadReply reply : replies) {
-      Invariant.check(reply instanceof ReadReply.Rows, "a query was answered by %s", reply);
+      Invariant.check(reply instanceof ReadReply.Rows, "unexpected response to a query: %s", reply);
       ReadReply.Rows shard = (ReadReply.Rows) reply;
       rows.add(shard);
       count += shard.keys().size();
@@ -195,8 +201,8 @@ public final class ShardReader {
         });
   }
 
-  /// The route of a collection whose partitions are loaded; a cached route that misses some is
-  /// looked up again before the caller is refused.
+  /// Returns a route that covers `partitions`. A cached route that does not is refreshed once
+  /// before the read is rejected.
   private CompletableFuture<CollectionRoute> route(
       CallContext context, CachedCollection collection, List<PartitionId> partitions) {
     return deps.caches()
@@ -263,7 +269,7 @@ public final class ShardReader {
     }
   }
 
-  /// A leader that is gone is a failed read, after which the route is forgotten.
+  /// Reports an unknown leader as a failed future, so that the route is invalidated.
   private CompletableFuture<ReadReply> send(
       CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
 
@@ -274,7 +280,7 @@ public final class ShardReader {
     }
   }
 
-  /// The latest moment at which a shard was read.
+  /// Returns the latest read timestamp of any shard.
   public static HybridTs latestReadTs(List<? extends ReadReply> replies) {
     HybridTs latest = HybridTs.ZERO;
     for (ReadReply reply : replies) {
@@ -283,7 +289,7 @@ public final class ShardReader {
     return latest;
   }
 
-  /// When each shard was read, for another read at the same moment.
+  /// Returns the read timestamp of each shard, so that a later round can read the same snapshot.
   public static Map<VChannel, HybridTs> readTimestamps(List<? extends ReadReply> replies) {
     Map<VChannel, HybridTs> readTimestamps = new TreeMap<>();
     for (ReadReply reply : replies) {
@@ -292,7 +298,7 @@ public final class ShardReader {
     return readTimestamps;
   }
 
-  /// The wait of the shard that waited longest for its guarantee.
+  /// Returns the longest wait of any shard for its guarantee timestamp.
   public static ReadReply.Wait longestWait(List<? extends ReadReply> replies) {
     return ReadReply.Wait.longest(replies.stream().map(reply -> reply.cost().waited()).toList());
   }

@@ -21,13 +21,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// How one request sees time: the zone of what it says and is told without an offset, and the parts
-/// of a date to answer in place of its text, if it asked for parts.
+/// The options of a request for parsing and formatting TIMESTAMPTZ values.
 ///
 /// Immutable.
+///
+/// @param zone the zone of literals without an offset, and of output values
+/// @param timeFields the date-time components to return instead of a string; empty for a string
 public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
 
-  /// By the keys `timezone` and `time_fields`; the collection's zone without the first.
+  /// Parses `timezone`, which defaults to that of the collection, and `time_fields`. Throws
+  /// PARAMETER_INVALID for an unknown zone or component.
   public static TimestampOptions of(CachedCollection collection, Map<String, String> params) {
     List<ChronoField> timeFields = new ArrayList<>();
     for (String name : RequestParams.getString(params, "time_fields").split("[, ]+", -1)) {
@@ -64,7 +67,7 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
     };
   }
 
-  /// A stored column as the client gets it.
+  /// Converts a stored column to its client format. Only timestamps and geometries change.
   public NamedColumn format(FieldSchema field, Column stored) {
     if (field.type() == DataType.TIMESTAMPTZ && !timeFields.isEmpty()) {
       return new NamedColumn(

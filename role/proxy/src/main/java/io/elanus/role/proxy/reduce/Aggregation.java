@@ -16,20 +16,21 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Rows in groups of equal values, and what functions make of a group's rows. Nulls are one group;
-/// functions leave them out, and are null themselves when nothing else is there, but for counts.
+/// A hash aggregation with SQL semantics for nulls. Null keys form one group. Aggregate functions
+/// skip nulls and, except for `COUNT`, return null for a group without values.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class Aggregation {
-  /// A group's entry in the map, and each of its boxed values without the characters.
+  /// Estimated heap for the map entry of a group.
   private static final long ENTRY_BYTES = 96;
 
+  /// Estimated heap for a boxed key value, excluding string contents.
   private static final long VALUE_BYTES = 40;
 
   private final int[] groupOf;
   private final int[] firstRows;
 
-  /// The functions; only `COUNT` takes all rows.
+  /// The aggregate functions. Only `COUNT` can be applied to `*`.
   public enum Function {
     COUNT,
     SUM,
@@ -38,8 +39,10 @@ public final class Aggregation {
     MAX
   }
 
-  /// Groups `rows` rows by columns; without any, all rows are one group, even if there are none.
-  /// Error 1100 for more than `maxGroups`.
+  /// Groups `rows` rows, numbering the groups in order of first appearance. Without `groupBy`
+  /// columns there is exactly one group, even for zero rows.
+  ///
+  /// @throws DbException PARAMETER_INVALID if there are more than `maxGroups` groups
   public Aggregation(List<Column> groupBy, int rows, int maxGroups) {
     WorkScope.reserve(4L * rows);
     groupOf = new int[rows];
@@ -82,18 +85,18 @@ public final class Aggregation {
     return firstRows.length;
   }
 
-  /// The rows of a group, rising.
+  /// Returns the row offsets of a group in ascending order.
   public int[] rowsOf(int group) {
     WorkScope.checkCancelled();
     return IntStream.range(0, groupOf.length).filter(row -> groupOf[row] == group).toArray();
   }
 
-  /// The value of each group in a column that rows are grouped by.
+  /// Returns one value per group from one of the grouping columns.
   public Column valuesOf(Column groupBy) {
     return take(groupBy, firstRows);
   }
 
-  /// The values of `rows`, null for -1.
+  /// Copies the values at the offsets `rows`; an offset of -1 yields null.
   public static Column take(Column from, int[] rows) {
     ColumnBuilder builder = new ColumnBuilder(from.type(), from.dim(), rows.length);
     for (int row : rows) {
@@ -106,7 +109,9 @@ public final class Aggregation {
     return builder.build();
   }
 
-  /// A function of each group's values; `column` null stands for the rows themselves.
+  /// Returns one result per group. A null `column` means `count(*)`.
+  ///
+  /// @throws DbException PARAMETER_INVALID if an integer sum overflows
   public Column apply(Function function, @Nullable Column column) {
     if (column == null) {
       return counts(null);
@@ -172,11 +177,12 @@ public final class Aggregation {
     try {
       return Math.addExact(a, b);
     } catch (ArithmeticException e) {
-      throw DbException.invalid("a sum is beyond the range of INT64").causedBy(e);
+      throw DbException.invalid("sum overflows INT64").causedBy(e);
     }
   }
 
-  /// The row with the smallest (`sign` -1) or largest value of each group, -1 for none.
+  /// Returns the row with the minimum (`sign` -1) or maximum (`sign` 1) of each group, or -1 if all
+  /// its values are null.
   private int[] extremes(Column column, int sign) {
     int[] rows = new int[groupCount()];
     Arrays.fill(rows, -1);
@@ -191,6 +197,7 @@ public final class Aggregation {
     return rows;
   }
 
+  /// Throws PARAMETER_INVALID if `function` does not support the field's data type.
   public static void checkFunction(Function function, FieldSchema field) {
     if (!supports(function, field)) {
       throw DbException.invalid(

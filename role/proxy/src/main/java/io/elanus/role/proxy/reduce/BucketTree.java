@@ -19,23 +19,25 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Puts the hits of a search into buckets, level by level. Counts and metrics are those of the hits
-/// that are there.
+/// Arranges the hits of a search aggregation into nested buckets. Counts and metrics cover only the
+/// retrieved hits, not all matching rows.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class BucketTree {
-  /// A bucket, a hit or one of their values, without the bytes of a string.
+  /// Estimated heap for a bucket, hit or value object, excluding string contents.
   private static final long OBJECT_BYTES = 64;
 
-  /// Stands for the scores of the hits.
+  /// A pseudo-field that refers to the score of a hit.
   public static final FieldSchema SCORE = FieldSchema.of(-1, "_score", DataType.FLOAT);
 
-  /// Orders buckets by how many hits they have, or by the fields that make them.
+  /// The sort key that orders buckets by their number of hits.
   public static final String BY_COUNT = "_count";
 
+  /// The sort key that orders buckets by their grouping values.
   public static final String BY_KEY = "_key";
 
-  /// One level of buckets; `hits` is 0 when it shows none.
+  /// One aggregation level. It returns up to `size` buckets in `order`, each with up to `hits` top
+  /// hits in `sort` order.
   public record Level(
       List<FieldSchema> fields,
       int size,
@@ -44,12 +46,13 @@ public final class BucketTree {
       int hits,
       List<Sort> sort) {}
 
-  /// A function of a field; null stands for the hits themselves.
+  /// An aggregate of a field; `field` is null for `count(*)`.
   public record Metric(Aggregation.Function function, @Nullable FieldSchema field) {}
 
-  /// `key` is [#BY_COUNT], [#BY_KEY] or the name of a metric.
+  /// A sort key of buckets: [#BY_COUNT], [#BY_KEY] or a metric alias.
   public record Order(String key, boolean descending) {}
 
+  /// A sort key of top hits.
   public record Sort(FieldSchema field, boolean descending, boolean nullsFirst) {}
 
   private final List<Level> levels;
@@ -60,7 +63,10 @@ public final class BucketTree {
   private final Column scores;
   private final Map<FieldId, Column> columns = new TreeMap<>();
 
-  /// `outputs` are the fields that hits show, of all hits; `roundDigits` are those of their scores.
+  /// Prepares the aggregation of `hits`.
+  ///
+  /// @param outputs the output columns, with one row per hit
+  /// @param roundDigits the decimals of returned scores, or -1 for no rounding
   public BucketTree(
       List<Level> levels,
       RankedRows hits,
@@ -81,7 +87,7 @@ public final class BucketTree {
     this.scores = builder.build();
   }
 
-  /// The buckets of each query, in order.
+  /// Returns the sorted top-level buckets of each query.
   public List<List<Bucket>> buckets(MetricType metric) {
     List<List<Bucket>> buckets = new ArrayList<>();
     int from = 0;
@@ -92,7 +98,8 @@ public final class BucketTree {
     return buckets;
   }
 
-  /// The hits `from .. to`, which stand in groups, best first.
+  /// Returns the offsets from `from` to `to` (exclusive), best hit first. The input is ordered by
+  /// group.
   private int[] sortByScore(int from, int to, MetricType metric) {
     Integer[] rows = new Integer[to - from];
     Arrays.setAll(rows, i -> from + i);
@@ -167,7 +174,7 @@ public final class BucketTree {
     return key;
   }
 
-  /// The hits that a bucket shows.
+  /// Returns the top hits of a bucket.
   private List<Bucket.Hit> topHits(Level level, int[] rows) {
     List<RowOrder.SortKey> order = new ArrayList<>();
     for (Sort by : level.sort) {

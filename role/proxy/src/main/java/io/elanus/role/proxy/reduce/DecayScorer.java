@@ -4,26 +4,27 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 
-/// Scores that fade with the distance of a numeric field from an origin. The scores that several
-/// searches gave a hit are joined by `mode` first, each brought to larger-is-better.
+/// Multiplies scores by a factor that decays with the distance of a numeric field from an origin.
+/// The scores of a hit are first converted to larger-is-better and combined by `mode`.
 ///
 /// Immutable.
 public record DecayScorer(
     FieldSchema field, Curve curve, Shape shape, boolean normalized, Fusion.ScoreMode mode)
     implements Fusion.Scorer {
 
-  /// How the factor falls from 1.
+  /// The decay function.
   public enum Curve {
     GAUSS,
     EXP,
-    /// Never falls below the shape's `decay`.
+    /// Decreases linearly and is clamped at the shape's `decay`.
     LINEAR
   }
 
-  /// The factor is 1 up to `offset` away from `origin`, and `decay` another `scale` further.
+  /// The parameters of the curve. The factor is 1 within `offset` of `origin`, and equals `decay`
+  /// at the distance `offset + scale`.
   public record Shape(double origin, double scale, double offset, double decay) {}
 
-  /// What the score of row `row` of the field's column is multiplied by.
+  /// Returns the decay factor for one row of the field's column.
   double factor(Column values, int row) {
     double distance = Math.max(0, Math.abs(number(values, row) - shape.origin) - shape.offset);
     return switch (curve) {

@@ -16,7 +16,8 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Cuts dynamic rows down to the keys that were asked for, and merges them for partial updates.
+/// Projects and merges the JSON objects of the dynamic field. A value that is not an object throws
+/// DATA_INTEGRITY.
 ///
 /// Thread-safe: stateless.
 public final class DynamicKeys {
@@ -24,7 +25,8 @@ public final class DynamicKeys {
 
   private DynamicKeys() {}
 
-  /// Rows of `column` with `keys` only; an absent key stays absent. No keys means the whole rows.
+  /// Returns the column with only `keys` in each object, or unchanged if `keys` is empty. Missing
+  /// keys stay absent.
   public static Column trim(Column column, Set<String> keys) {
     if (keys.isEmpty()) {
       return column;
@@ -49,7 +51,7 @@ public final class DynamicKeys {
     return builder.build();
   }
 
-  /// `stored` with the keys of `update` set, in alphabetical order.
+  /// Returns `stored` with the top-level keys of `update` added or replaced, sorted by key.
   public static byte[] merge(byte[] stored, byte[] update) {
     Map<String, JsonNode> merged = new TreeMap<>();
     object(stored).forEachEntry(merged::put);
@@ -63,8 +65,10 @@ public final class DynamicKeys {
         return object;
       }
     } catch (JacksonException e) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, "a dynamic row is no JSON").causedBy(e);
+      throw DbException.described(ErrorCode.DATA_INTEGRITY, "dynamic field value is not valid JSON")
+          .causedBy(e);
     }
-    throw DbException.described(ErrorCode.DATA_INTEGRITY, "a dynamic row is no JSON object");
+    throw DbException.described(
+        ErrorCode.DATA_INTEGRITY, "dynamic field value is not a JSON object");
   }
 }

@@ -7,10 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Puts fused hits into groups and ranks the groups: by score, then more hits first, then by the
-/// key of the best hit.
+/// Groups fused hits and ranks the groups by score, then by descending size, then by the primary
+/// key of their best hit.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class FusedGroups {
   private final Fusion.Grouping grouping;
   private final Fusion.Ranking ranking;
@@ -26,7 +26,7 @@ final class FusedGroups {
     }
   }
 
-  /// The hits of the groups of one page; `ranked` are all hits of a query, best first.
+  /// Returns the hits of the groups on `page`, given all hits of one query, best first.
   List<Fusion.Entry> page(List<Fusion.Entry> ranked, Fusion.Page page) {
     Map<Object, List<Fusion.Entry>> byValue = new LinkedHashMap<>();
     for (Fusion.Entry entry : ranked) {

@@ -16,37 +16,40 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Fuses the ranked hits of several searches into one ranking (search contract, section 8).
+/// Fuses the hits of one or more searches into a single ranking.
 ///
 /// Thread-safe: stateless.
 public final class Fusion {
-  /// An [Entry] with its boxed key in the map and the lists of one query.
+  /// Estimated heap for an [Entry], its boxed key and its slots in the per-query collections.
   private static final long ENTRY_BYTES = 160;
 
   private static final long BOXED_SCORE_BYTES = 28;
 
   private Fusion() {}
 
-  /// How a hit of one search counts.
+  /// Defines the contribution of each search to the fused score of a hit.
   public sealed interface Scorer permits Scorer.Rrf, Scorer.Weighted, Scorer.Model, DecayScorer {
-    /// The field whose values it needs; null for none.
+    /// Returns the field that the scorer reads, or null if it reads none.
     default @Nullable FieldSchema field() {
       return null;
     }
 
-    /// Reciprocal rank: 1 / (k + rank), rank from 1.
+    /// Sums `1 / (k + rank)`, with ranks starting at 1. See Cormack, Clarke and Büttcher,
+    /// "Reciprocal Rank Fusion outperforms Condorcet and individual Rank Learning Methods", SIGIR
+    /// 2009.
     record Rrf(double k) implements Scorer {}
 
-    /// Weighted scores; with `normalized` brought to 0..1 before, else as they are unless searches
-    /// differ in direction.
+    /// Sums the scores with one weight per search. If `normalized` is set, scores are first mapped
+    /// to the range 0 to 1. Otherwise only distances are, and only if they are mixed with
+    /// similarities.
     record Weighted(List<Double> weights, boolean normalized) implements Scorer {
       public Weighted {
         weights = List.copyOf(weights);
       }
     }
 
-    /// A model tells how well the hits' texts answer the queries; its scores have taken the place
-    /// of the searches' before they are fused. `params` say which model.
+    /// Ranks by a model's relevance of `field` to `queries`. The model, which `params` selects,
+    /// must already have replaced the scores of the inputs.
     record Model(FieldSchema field, List<String> queries, Map<String, String> params)
         implements Scorer {
       public Model {
@@ -56,28 +59,31 @@ public final class Fusion {
     }
   }
 
-  /// Which hits are kept: `limit` behind the first `offset`, or with `grouping` as many groups.
+  /// Selects `limit` hits after skipping `offset`. With `grouping`, both count groups.
   public record Page(int offset, int limit, @Nullable Grouping grouping) {}
 
-  /// Hits stand together with those of their group, `size` at most; groups are ordered by their
-  /// scores.
+  /// Groups hits by `key`, keeps up to `size` per group, and ranks the groups by their combined
+  /// `score`.
   public record Grouping(GroupKey key, int size, ScoreMode score) {}
 
-  /// How several scores become one.
+  /// The ways to combine several scores into one.
   public enum ScoreMode {
-    /// The best.
+    /// The best score.
     MAX,
     SUM,
     AVG
   }
 
-  /// One search's hits, merged over its shards, and its metric. `elements` tells which of a row's
-  /// elements a hit is; null when hits are rows.
+  /// The merged hits of one search.
+  ///
+  /// @param elements the index of each hit within its struct array, or null if the hits are rows
   public record Input(RankedRows hits, MetricType metric, @Nullable Column elements) {
     public Input(RankedRows hits, MetricType metric) {
       this(hits, metric, null);
     }
 
+    /// Returns an input whose hits are identified by primary key and, if `elementLevel` is set, by
+    /// element index.
     public static Input of(RankedRows hits, MetricType metric, boolean elementLevel) {
       return new Input(hits, metric, elementLevel ? hits.column(CollectionSchema.ELEMENT) : null);
     }
@@ -88,7 +94,7 @@ public final class Fusion {
     }
   }
 
-  /// A hit and what it has scored so far.
+  /// A hit with its accumulated score.
   static final class Entry {
     final int source;
     final int row;
@@ -101,7 +107,7 @@ public final class Fusion {
       this.row = row;
     }
 
-    /// One more search has found the hit.
+    /// Adds the contribution of one search.
     void add(double contribution) {
       score += contribution;
       best = Math.max(best, contribution);
@@ -117,14 +123,16 @@ public final class Fusion {
     }
   }
 
-  /// Fuses `searches`, which all ran the same `nq` queries. Fields of a hit come from the first
-  /// search that found it.
+  /// Fuses `searches` without grouping.
   public static RankedRows fuse(
       List<Input> searches, Scorer scorer, int nq, int offset, int limit) {
     return fuse(searches, scorer, nq, new Page(offset, limit, null));
   }
 
-  /// The same for a page that may be of groups.
+  /// Fuses `searches`, each of which has `nq` queries. The fields of a hit come from the first
+  /// search that found it.
+  ///
+  /// @return the selected hits of each query, best first, with ties in ascending primary key order
   public static RankedRows fuse(List<Input> searches, Scorer scorer, int nq, Page page) {
     boolean mixed = isMixed(searches);
     RowReferences references = new RowReferences(nq);
@@ -187,7 +195,7 @@ public final class Fusion {
     return ranked.subList(Math.min(offset, to), to);
   }
 
-  /// Best first, ties by ascending key.
+  /// Orders hits best first, breaking ties by ascending primary key.
   record Ranking(List<PrimaryKeys> keys, boolean largerIsBetter) implements Comparator<Entry> {
     @Override
     public int compare(Entry a, Entry b) {
@@ -217,7 +225,8 @@ public final class Fusion {
     return new RankedRows(counts, references.keys(keys), values, fields(searches, references));
   }
 
-  /// Rows of rows: a fused hit points at a merged hit, which points at a shard's row.
+  /// Collapses two levels of indirection: a fused hit refers to a merged hit, which refers to a row
+  /// of a shard response.
   private static RankedRows.Source fields(List<Input> searches, RowReferences references) {
     List<ColumnBatch> batches = new ArrayList<>();
     List<ReadReply.Cost> origins = new ArrayList<>();
@@ -263,7 +272,8 @@ public final class Fusion {
     };
   }
 
-  /// A score to reckon with; with `alignDirection` larger is better whatever the metric.
+  /// Normalizes a score if requested. With `alignDirection`, distances are always normalized, so
+  /// that larger is better.
   private static double adjustScore(
       float score, MetricType metric, boolean normalized, boolean alignDirection) {
     return normalized || (alignDirection && !metric.isLargerBetter())

@@ -14,24 +14,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/// Merges the grouped hits of shards. Groups come in the order of their best hits, and the hits of
-/// a group stand together, best first; offset and limit count groups.
+/// Merges the shard responses of a grouping search. Groups are ordered by their best hit, and the
+/// hits of a group are contiguous, best first.
 ///
 /// Thread-safe: stateless.
 public final class GroupReduce {
   private GroupReduce() {}
 
-  /// What is kept: `size` hits of each of `limit` groups behind the first `offset`.
+  /// Selects `limit` groups of up to `size` hits, after skipping `offset` groups.
   public record Page(int size, int offset, int limit) {}
 
   private record Hit(int shard, int row) {}
 
-  /// Every shard has the fields that `key` groups by among its fields.
+  /// Merges the responses, each of which must have `nq` sorted hit lists and include the fields of
+  /// `key`.
   public static RankedRows merge(
       List<ReadReply.Hits> shards, MetricType metric, int nq, GroupKey key, Page page) {
     List<Object[]> groups = new ArrayList<>(shards.size());
     for (ReadReply.Hits hits : shards) {
-      Invariant.check(hits.counts().length == nq, "a shard answered %s queries", nq);
+      Invariant.check(
+          hits.counts().length == nq, "expected hits for %s queries from every shard", nq);
       groups.add(groupsOf(hits, key));
     }
     int[] counts = new int[nq];

@@ -8,14 +8,16 @@ import io.elanus.wire.service.ReadReply;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Merges rows of shards, each ordered by key, into one ascending order; every key once, then
-/// offset and limit.
+/// Merges the query responses of shards by primary key and removes duplicate keys (rule R-12).
 ///
 /// Thread-safe: stateless.
 public final class QueryReduce {
   private QueryReduce() {}
 
-  /// At most `limit` rows, -1 for all. `counts` of the result has one entry, `scores` none.
+  /// Merges the responses, each of which must be in ascending key order.
+  ///
+  /// @param limit the maximum number of rows after `offset`, or -1 for all
+  /// @return the rows in ascending key order, with a single count and no scores
   public static RankedRows merge(List<ReadReply.Rows> shards, long offset, long limit) {
     long maxRows = limit < 0 ? Long.MAX_VALUE : limit;
     int[] cursors = new int[shards.size()];

@@ -14,12 +14,16 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Hits in their final order, with their fields still where the shards put them.
+/// Search hits or query rows in result order. Field values stay in the shard responses until
+/// [#column] gathers them.
 ///
-/// Arrays belong to the record. Immutable otherwise.
+/// Immutable, except that the owner may round `scores` in place.
+///
+/// @param counts the number of rows of each query; the rows of all queries are concatenated
+/// @param scores one score per row; empty for the result of a scalar query
 public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source source) {
 
-  /// Where the rows' fields are.
+  /// Locates the field values of the rows.
   public static final class Source {
     private final RowReferences references;
     private final List<ColumnBatch> fields;
@@ -29,7 +33,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     /// The fields that were fetched after the ranking, if any.
     private final @Nullable Source deferred;
 
-    /// `origins` tells for each batch of `fields` where and when it was read.
+    /// Creates a source. `origins` holds the shard and read timestamp of each batch in `fields`.
     Source(RowReferences references, List<ColumnBatch> fields, List<ReadReply.Cost> origins) {
       this(references, fields, origins, null);
     }
@@ -67,12 +71,12 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     }
   }
 
-  /// The same hits with other scores.
+  /// Returns the same hits in the same order with different scores.
   public RankedRows withScores(float[] newScores) {
     return new RankedRows(counts, keys, newScores, source);
   }
 
-  /// Of several hits of a key only the first one of each query.
+  /// Keeps only the first hit of each primary key within each query.
   public RankedRows distinctByKey() {
     int[] rows = new int[scores.length];
     int[] kept = new int[counts.length];
@@ -91,12 +95,12 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     return take(Arrays.copyOf(rows, size), kept);
   }
 
-  /// Some rows of a query's answer, in the order given.
+  /// Returns the rows at the given offsets as the result of a single query.
   public RankedRows take(int[] rows) {
     return take(rows, new int[] {rows.length});
   }
 
-  /// Some rows in the order given, `counts` of them for each query.
+  /// Returns the rows at the given offsets, divided among the queries by `counts`.
   public RankedRows take(int[] rows, int[] counts) {
     WorkScope.reserve(12L * rows.length);
     float[] taken = new float[scores.length == 0 ? 0 : rows.length];
@@ -106,7 +110,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     return new RankedRows(counts, keys.take(rows), taken, source.take(rows));
   }
 
-  /// The values of `field` for all hits, in order.
+  /// Returns the values of `field` in result order. The field must have been fetched.
   public Column column(FieldSchema field) {
     Source fieldSource = source.sourceOf(field.id());
     return fieldSource.references.column(field, fieldSource.fields);
@@ -173,6 +177,6 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
         high = middle - 1;
       }
     }
-    throw new InvariantViolation("a shard left out key " + keys.keyAt(hit));
+    throw new InvariantViolation("shard response lacks primary key " + keys.keyAt(hit));
   }
 }

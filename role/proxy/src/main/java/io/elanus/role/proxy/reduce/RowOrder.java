@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Orders rows by their values in columns.
+/// Sorts rows by column values.
 ///
 /// Thread-safe: stateless.
 public final class RowOrder {
@@ -21,7 +21,7 @@ public final class RowOrder {
 
   private RowOrder() {}
 
-  /// A column to order by; rows that are equal in it are ordered by the next one.
+  /// A column to sort by. Ties are broken by the next sort key.
   public record SortKey(Column column, boolean descending, boolean nullsFirst) {
     int compare(int a, int b) {
       boolean aIsNull = column.isNull(a);
@@ -33,8 +33,10 @@ public final class RowOrder {
     }
   }
 
-  /// Of `rows` rows those behind the first `offset`, at most `limit` (-1 = all); equal ones keep
-  /// their order.
+  /// Sorts `rows` rows stably and returns the offsets of one page, using a heap of size `offset +
+  /// limit`.
+  ///
+  /// @param limit the page size, or -1 for all remaining rows
   public static int[] sorted(List<SortKey> sortKeys, int rows, long offset, long limit) {
     int from = (int) Math.min(offset, rows);
     int to = limit < 0 ? rows : (int) Math.min(offset + limit, rows);
@@ -75,9 +77,10 @@ public final class RowOrder {
     };
   }
 
-  /// The hits of every query in order, those behind the first `offset`, at most `limit`; equal ones
-  /// stay as they are. With `groups`, a value for each hit, hits of a group stand together, are
-  /// ordered by the first of them, and count as one.
+  /// Sorts the hits of each query stably and applies `offset` and `limit`.
+  ///
+  /// @param groups the group value of each hit, or null. A contiguous group is sorted by its first
+  ///   hit and counts as one item.
   public static RankedRows page(
       RankedRows hits, List<SortKey> sortKeys, @Nullable Column groups, int offset, int limit) {
     Comparator<Integer> order = comparator(sortKeys);
@@ -118,7 +121,7 @@ public final class RowOrder {
     return groups != null && GroupKey.valueAt(groups, a).equals(GroupKey.valueAt(groups, b));
   }
 
-  /// Compares two values that are there.
+  /// Compares two non-null values.
   static int compareValues(Column column, int a, int b) {
     if (column.offsets() != null) {
       return PrimaryKeys.compareUtf8(column.stringAt(a), column.stringAt(b));

@@ -11,10 +11,10 @@ import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.List;
 
-/// Rows chosen out of several batches: row `i` of the result is row `rows[i]` of source
-/// `sources[i]`.
+/// References to rows of several batches: result row `i` is row `rows[i]` of batch `sources[i]`.
+/// Merging references instead of values means that only the fields of final rows are copied.
 ///
-/// Confined to the caller while it grows.
+/// Not thread-safe.
 final class RowReferences {
   private int[] sources;
   private int[] rows;
@@ -48,7 +48,7 @@ final class RowReferences {
     return rows[index];
   }
 
-  /// Whether these are all rows of a single source, in its order.
+  /// Returns whether the references are exactly the rows of `source`, in order.
   boolean isAllOf(int source, int rowCount) {
     if (size != rowCount) {
       return false;
@@ -93,7 +93,8 @@ final class RowReferences {
     return scores;
   }
 
-  /// The column of `field`; a source's own column, uncopied, when all its rows were chosen.
+  /// Gathers the values of `field`. If the references cover exactly one batch, returns its column
+  /// without copying.
   Column column(FieldSchema field, List<ColumnBatch> from) {
     Column[] columns = columns(field.id(), from);
     if (isWhole(columns)) {
@@ -141,7 +142,7 @@ final class RowReferences {
     for (int i = 0; i < size; i++) {
       Column column = columns[sources[i]];
       if (column == null) {
-        throw new InvariantViolation("a shard left out field " + field);
+        throw new InvariantViolation("shard response lacks field " + field);
       }
       bytes += column.dataBytesAt(rows[i]);
     }

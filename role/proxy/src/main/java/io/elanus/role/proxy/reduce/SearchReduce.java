@@ -13,21 +13,24 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// Merges the hits of shards, each best first, into the best of all: by score, ties by ascending
-/// key, every key once a query, then offset and limit.
+/// Merges the search responses of shards into the global top hits (rule R-12). Hits are ordered by
+/// score, then by ascending primary key, and deduplicated within each query.
 ///
 /// Thread-safe: stateless.
 public final class SearchReduce {
-  /// A boxed key and its entry in a hash set.
+  /// Estimated heap for a boxed key and its hash set entry.
   static final long SET_ENTRY_BYTES = 72;
 
   private SearchReduce() {}
 
-  /// Hits of all queries one after another; query `i` has `counts[i]`.
+  /// Returns up to `limit` hits per query after skipping `offset`.
+  ///
+  /// @param shards responses with `nq` hit lists each, sorted best first and free of duplicates
   public static RankedRows merge(
       List<ReadReply.Hits> shards, MetricType metric, int nq, int offset, int limit) {
     for (ReadReply.Hits hits : shards) {
-      Invariant.check(hits.counts().length == nq, "a shard answered %s queries", nq);
+      Invariant.check(
+          hits.counts().length == nq, "expected hits for %s queries from every shard", nq);
     }
     int[] counts = new int[nq];
     int[] next = new int[shards.size()];
@@ -54,7 +57,8 @@ public final class SearchReduce {
     return count;
   }
 
-  /// Where the hits of a query end that begin at `next`.
+  /// Returns the exclusive end offset of a query's hits in each shard, given the start offsets
+  /// `next`.
   static int[] ends(List<ReadReply.Hits> shards, int[] next, int query) {
     int[] end = new int[next.length];
     for (int shard = 0; shard < end.length; shard++) {
@@ -113,14 +117,15 @@ public final class SearchReduce {
     return taken;
   }
 
-  /// What a hit is of which there may be one: a key, or an element of its row.
+  /// Returns the deduplication key of a hit: its primary key and, in an element-level search, its
+  /// element index.
   static Object identity(ReadReply.Hits hits, int row) {
     Object key = hits.keys().keyAt(row);
     Column elements = hits.fields().column(CollectionSchema.ELEMENT.id());
     return elements == null ? key : List.of(key, elements.integerAt(row));
   }
 
-  /// The shard whose next hit is best, -1 when all are used up.
+  /// Returns the shard whose next hit is best, or -1 if all are exhausted.
   static int bestShard(List<ReadReply.Hits> shards, MetricType metric, int[] cursors, int[] end) {
     int best = -1;
     for (int shard = 0; shard < cursors.length; shard++) {

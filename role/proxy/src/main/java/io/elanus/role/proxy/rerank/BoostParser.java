@@ -16,8 +16,8 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Checks the boosts among the functions of `function_score`: they change scores where segments are
-/// read.
+/// Parses the boost functions of `function_score`. Unlike rerankers, boosts are applied by the
+/// QueryNodes while they search segments.
 ///
 /// Thread-safe: stateless.
 public final class BoostParser {
@@ -25,7 +25,10 @@ public final class BoostParser {
 
   private BoostParser() {}
 
-  /// Null when there are none.
+  /// Returns the validated boosts, or null if there are none.
+  ///
+  /// @throws DbException QUERY_PLAN for a missing or invalid weight, FIELD_NOT_FOUND for an unknown
+  ///   seed field, and PARAMETER_INVALID otherwise
   public static ReadRequest.@Nullable Boosting parse(
       FunctionScore score, CachedCollection collection, Map<String, TemplateArgument> templates) {
     List<ReadRequest.Boost> boosts = new ArrayList<>();
@@ -51,7 +54,7 @@ public final class BoostParser {
     return mode.equals("sum");
   }
 
-  /// Returns a modifiable list of the filters that the functions name.
+  /// Returns the filter of each function in a modifiable list.
   public static List<String> filters(FunctionScore score) {
     List<String> filters = new ArrayList<>();
     score
@@ -85,7 +88,7 @@ public final class BoostParser {
     return weight.floatValue();
   }
 
-  /// Without a field, the primary key is what rows are told apart by.
+  /// The random score is derived from the primary key unless another field is specified.
   private static ReadRequest.RandomScore parseRandomScore(
       String json, CachedCollection collection) {
     Map<String, String> members = JsonText.members(json);

@@ -17,11 +17,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Gives hits the scores of a model before they are ranked.
+/// Replaces the scores of hits with the relevance scores of a reranking model, ahead of fusion.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ModelReranker {
-  /// A hit's entries in the maps of strings and of scores.
+  /// Estimated heap per hit for its entries in the document and score maps.
   private static final long HIT_BYTES = 192;
 
   private final TextReranker reranker;
@@ -51,8 +51,8 @@ public final class ModelReranker {
         .thenCompose(texts -> applyScores(model, texts, searches, context));
   }
 
-  /// Returns the strings to score for each query by primary key: each once, however many searches
-  /// found it.
+  /// Returns the documents to score for each query, by primary key. A row found by several searches
+  /// is scored once.
   private static List<Map<Object, String>> collectDocuments(
       Fusion.Scorer.Model model, List<ReducedHits> searches) {
     int nq = searches.getFirst().hits().counts().length;
@@ -78,7 +78,7 @@ public final class ModelReranker {
     return texts;
   }
 
-  /// Returns the hits of `searches` with the model's scores of their `texts`.
+  /// Scores the documents and assigns the results to the hits of `searches`.
   private CompletableFuture<List<ReducedHits>> applyScores(
       Fusion.Scorer.Model model,
       List<Map<Object, String>> texts,

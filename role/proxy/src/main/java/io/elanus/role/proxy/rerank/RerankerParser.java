@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/// Checks how hits are to be ranked: by `strategy` of a hybrid search, or by the reranker among the
-/// functions of `function_score` (search contract, section 8).
+/// Parses the reranker of a search, from either `function_score` or the legacy `strategy` of a
+/// hybrid search. Invalid parameters throw PARAMETER_INVALID or PARAMETER_MISSING.
 ///
 /// Thread-safe: stateless.
 public final class RerankerParser {
@@ -29,7 +29,9 @@ public final class RerankerParser {
 
   private RerankerParser() {}
 
-  /// The scorer of a hybrid search without functions; `searches` is how many it has.
+  /// Returns the scorer selected by `strategy`: `rrf`, which is the default, or `weighted`.
+  ///
+  /// @param searches the number of sub-searches, which the number of weights must match
   public static Fusion.Scorer parseStrategy(Map<String, String> rankParams, int searches) {
     String strategy = rankParams.getOrDefault("strategy", "rrf");
     String text = RequestParams.getString(rankParams, "params");
@@ -44,7 +46,9 @@ public final class RerankerParser {
     };
   }
 
-  /// The scorer among functions, null when all are boosts.
+  /// Returns the scorer of the only reranker in `score`, or null if it has nothing but boosts.
+  ///
+  /// @param searches the number of sub-searches; 1 for a plain search
   public static Fusion.@Nullable Scorer parseFunctions(
       FunctionScore score, CollectionSchema schema, int searches) {
     Fusion.Scorer found = null;
@@ -68,7 +72,7 @@ public final class RerankerParser {
     return found;
   }
 
-  /// The value of the parameter `reranker`, whose name may be in any case.
+  /// Returns the `reranker` parameter in lower case. Its key is case-insensitive too.
   static String name(FunctionScore.Function function) {
     return lowerKeys(function.params()).getOrDefault("reranker", "").toLowerCase(Locale.ROOT);
   }
@@ -126,7 +130,8 @@ public final class RerankerParser {
     List<String> queries = new ArrayList<>();
     for (JsonNode query : parseArray(json, "parse rerank params [queries] failed")) {
       if (!query.isString()) {
-        throw DbException.invalid("parse rerank params [queries] failed, " + query + " is no text");
+        throw DbException.invalid(
+            "parse rerank params [queries] failed, " + query + " is not a string");
       }
       queries.add(query.stringValue());
     }

@@ -10,9 +10,9 @@ import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Weighs the terms of BM25 queries. All shards are first asked how many rows they have and how
-/// many with each term, and the sums go into the one query that all of them get: a row's score is
-/// the same whatever shard or segment it is in (decision 0011).
+/// Weights the terms of BM25 queries with global statistics. It sums the document counts and
+/// document frequencies of all shards before the search, so a row's score does not depend on its
+/// shard or segment (decision 0011).
 ///
 /// Thread-safe.
 final class Bm25QueryWeighter {
@@ -22,7 +22,7 @@ final class Bm25QueryWeighter {
     this.reads = reads;
   }
 
-  /// A plan whose queries are counted terms, as one whose queries are weights.
+  /// Returns the plan with the term frequencies of its queries replaced by IDF weights.
   CompletableFuture<SearchPlan> applyWeights(
       CallContext context,
       CachedCollection collection,
@@ -52,7 +52,8 @@ final class Bm25QueryWeighter {
       SearchPlan plan, int[] terms, List<ReadReply> replies) {
     TermStatistics total = new TermStatistics(terms);
     for (ReadReply reply : replies) {
-      Invariant.check(reply instanceof ReadReply.TermCounts, "terms were answered by %s", reply);
+      Invariant.check(
+          reply instanceof ReadReply.TermCounts, "unexpected response to a term count: %s", reply);
       ReadReply.TermCounts counts = (ReadReply.TermCounts) reply;
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }

@@ -19,17 +19,21 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A search whose hits are put into buckets, after its checks: it looks for the hits of `groups`
-/// groups by the fields of all levels at once.
+/// A validated search aggregation.
 ///
 /// Immutable.
+///
+/// @param levels the aggregation levels, outermost first
+/// @param grouping groups the hits by the fields of all levels together
+/// @param groups the number of such groups to retrieve per query
 record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups) {
   private static final int MAX_LEVELS = 4;
 
-  /// Hits of all queries together.
+  /// Maximum number of hits over all queries.
   private static final long MAX_ENTRIES = 10_000;
 
-  /// Null when the request asks for none; error 1100 for what can't be.
+  /// Returns the plan, or null if the request has no aggregation. Throws if the aggregation is
+  /// invalid.
   static @Nullable BucketPlan parse(SearchRequest request, CollectionSchema schema, int nq) {
     BucketRequest requested = request.buckets();
     if (requested == null) {
@@ -56,7 +60,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     return new BucketPlan(levels, new GroupPlan(GroupPlan.keyOf(fields), size), (int) groups);
   }
 
-  /// No product of two such numbers overflows.
+  /// Caps a count just above the limit, so that multiplying two counts cannot overflow.
   private static long clamp(long number) {
     return Math.min(number, MAX_ENTRIES + 1);
   }
@@ -229,7 +233,8 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     return field;
   }
 
-  /// The fields to fetch; error 1100 for outputs that a bucket can't show.
+  /// Returns the fields needed for outputs, metrics and sorting. Rejects vector and array outputs,
+  /// which a bucket cannot hold.
   List<FieldId> fieldsToFetch(OutputPlan outputs) {
     List<FieldId> fields = outputs.fieldIds();
     for (FieldSchema field : outputs.fields()) {

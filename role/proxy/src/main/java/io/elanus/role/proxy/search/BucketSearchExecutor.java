@@ -19,8 +19,8 @@ import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Searches that are answered with buckets of hits: a grouping search by all fields that make
-/// buckets on any level, whose hits are then put into them.
+/// Executes a search aggregation: runs one grouping search on the fields of all levels, then
+/// arranges its hits into nested buckets.
 ///
 /// Thread-safe.
 final class BucketSearchExecutor {
@@ -32,7 +32,7 @@ final class BucketSearchExecutor {
     this.steps = steps;
   }
 
-  /// `plan` is that of the search without its buckets.
+  /// Runs the aggregation on top of `plan`, whose own top-k and offset are ignored.
   CompletableFuture<SearchReply> run(
       CallContext context,
       CachedCollection collection,

@@ -16,13 +16,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// How a search groups its hits: by what, and how many a group has at most. A group always gets as
-/// many as there are, so `strict_group_size` has nothing to add.
+/// The validated group-by options of a search. Groups are always filled as far as possible, so
+/// `strict_group_size` has no effect.
 ///
 /// Immutable.
+///
+/// @param size the maximum number of hits per group
 public record GroupPlan(GroupKey key, int size) {
 
-  /// Null when the parameters ask for no groups.
+  /// Returns the plan, or null if the search is not grouped. `group_by_field` takes precedence over
+  /// `group_by_fields`.
   public static @Nullable GroupPlan parse(
       Map<String, String> params, CollectionSchema schema, long maxSize) {
     String name = RequestParams.getString(params, "group_by_field").strip();
@@ -68,7 +71,7 @@ public record GroupPlan(GroupKey key, int size) {
     return new GroupPlan(keyOf(fields), size);
   }
 
-  /// A key of scalar fields.
+  /// Returns a composite key of scalar fields.
   static GroupKey keyOf(List<FieldSchema> fields) {
     return new GroupKey(
         fields.getFirst(), List.of(), null, false, fields.subList(1, fields.size()));
@@ -101,7 +104,8 @@ public record GroupPlan(GroupKey key, int size) {
     return size.intValue();
   }
 
-  /// A JSON field, a place in one, or a dynamic key. `json_path` names its field once more.
+  /// Resolves a JSON field, a path within one, or a dynamic key. A `json_path` must start with the
+  /// same field as `name`.
   private static FieldRef resolveJsonPath(String name, String jsonPath, CollectionSchema schema) {
     String head = name.split("\\[", 2)[0].strip();
     if (schema.field(head) == null && schema.dynamicField() == null) {
@@ -125,10 +129,10 @@ public record GroupPlan(GroupKey key, int size) {
         return type;
       }
     }
-    return null; // An unknown name counts as none.
+    return null; // An unknown type name is ignored.
   }
 
-  /// Refuses fields that have no groups, with code 2000.
+  /// Throws SEGCORE, as Milvus does, if a field's type does not support grouping.
   void checkTypes() {
     for (FieldSchema field : key.fields()) {
       if (field.type() != DataType.JSON) {
@@ -150,12 +154,12 @@ public record GroupPlan(GroupKey key, int size) {
     }
   }
 
-  /// What asks a shard for the best hit of each group.
+  /// Returns the shard request for the first round, which finds the best hit of each group.
   ReadRequest.Grouping bestHitPerGroup() {
     return grouping(null);
   }
 
-  /// What asks a shard for the hits of groups that are known.
+  /// Returns the shard request for the second round, which finds the hits of the selected groups.
   ReadRequest.Grouping hitsOfGroups(ReadRequest.Groups groups) {
     return grouping(groups);
   }

@@ -21,9 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Searches whose hits are grouped. Shards first say which groups are best, by one hit each. If a
-/// group may have more hits, they are asked again at the same moment for the hits of the groups
-/// that won: only then is known of which groups every segment has to give all.
+/// Executes a grouping search in up to two rounds. The first round retrieves the best hit of each
+/// group and selects the top groups. If the group size exceeds one, a second round retrieves the
+/// hits of those groups at the same read timestamps. One round would not suffice, because a shard
+/// cannot know which groups win globally.
 ///
 /// Thread-safe.
 final class GroupingSearchExecutor {

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/// The fragments that a search shows of its hits: which fields' terms are marked in, for each of
-/// the queries (search contract, section 9).
+/// The validated highlighter of a search: the fields to highlight and the terms to mark for each
+/// query.
 ///
 /// Immutable.
 final class HighlightPlan {
@@ -42,7 +42,8 @@ final class HighlightPlan {
   private final Highlighter highlighter;
   private final List<HighlightedField> fields;
 
-  /// `termsByQuery` are the terms of each query, none when only `commonTerms` count.
+  /// A field with its terms. `termsByQuery` comes from the BM25 query strings and may be empty;
+  /// `commonTerms` comes from `highlight_query` and applies to every query.
   private record HighlightedField(
       FieldSchema field,
       FieldAnalyzer analyzer,
@@ -64,7 +65,8 @@ final class HighlightPlan {
     this.fields = fields;
   }
 
-  /// What the request asks for; error 1100 for what can't be.
+  /// Returns the plan, or [#NONE] if the request has no highlighter. Throws if its parameters are
+  /// invalid.
   static HighlightPlan parse(CachedCollection collection, SearchRequest request) {
     Map<String, String> params = request.highlighter();
     if (params == null) {
@@ -104,7 +106,7 @@ final class HighlightPlan {
   private static HighlightedField forSearchText(
       CachedCollection collection, SearchRequest request) {
     if (!RequestParams.getString(request.params(), IndexParamKeys.METRIC_TYPE).equals("BM25")) {
-      // The contract's text names no metric.
+      // Milvus's message omits the actual metric too.
       throw DbException.invalid(
           "Search highlight only support with metric type \"BM25\" but was: ");
     }
@@ -133,7 +135,7 @@ final class HighlightPlan {
       throw DbException.invalid("get highlight failed, the highlight field not found, " + name);
     }
     FieldAnalyzer analyzer = FieldAnalyzer.of(field);
-    analyzer.loadFiles(); // Hits are marked on event loops.
+    analyzer.loadFiles(); // Load now: highlighting may run on an event loop.
     String byField = analyzer.byField();
     return new HighlightedField(
         field,
@@ -206,7 +208,7 @@ final class HighlightPlan {
     return value.stringValue();
   }
 
-  /// The fields that have to be fetched besides `outputs`, which get them too.
+  /// Adds the fields that highlighting needs to `outputs`.
   void addFields(List<FieldId> outputs) {
     for (HighlightedField highlighted : fields) {
       add(outputs, highlighted.field);
@@ -222,7 +224,7 @@ final class HighlightPlan {
     }
   }
 
-  /// The fragments of each hit, field by field.
+  /// Returns the fragments of every hit for each highlighted field.
   List<SearchReply.Highlight> highlight(RankedRows hits) {
     List<SearchReply.Highlight> out = new ArrayList<>();
     for (HighlightedField highlighted : fields) {

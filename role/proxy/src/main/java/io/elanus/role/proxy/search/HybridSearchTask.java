@@ -34,7 +34,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Several searches over one collection, read at the same guarantee, fused into one ranking.
+/// Runs the sub-searches of a hybrid search concurrently with the same guarantee timestamp, and
+/// fuses their hits into one ranking.
 ///
 /// Thread-safe.
 public final class HybridSearchTask {
@@ -75,6 +76,7 @@ public final class HybridSearchTask {
     }
   }
 
+  /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#hybridSearch].
   public CompletableFuture<SearchReply> run(CallContext context, HybridSearchRequest request) {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
@@ -171,7 +173,7 @@ public final class HybridSearchTask {
     return searches;
   }
 
-  /// Partitions named for the whole search count for every part that names none.
+  /// A sub-search without partitions inherits those of the hybrid search.
   private static SearchRequest inheritPartitions(SearchRequest subSearch, List<String> partitions) {
     ReadTarget target = subSearch.target();
     if (partitions.isEmpty() || !target.partitions().isEmpty()) {
@@ -287,8 +289,8 @@ public final class HybridSearchTask {
         new SearchReply.Paging(HybridTs.ZERO, null, 0));
   }
 
-  /// Whether all searches find elements of one struct: then these are ranked. Otherwise rows are,
-  /// an element standing for its row.
+  /// Returns whether all sub-searches target elements of the same struct array. If so, elements are
+  /// ranked; otherwise rows are, each represented by its best element.
   private static boolean isElementLevel(CachedCollection collection, List<SearchPlan> searches) {
     return searches.stream().allMatch(SearchPlan::isElementLevel)
         && searches.stream()

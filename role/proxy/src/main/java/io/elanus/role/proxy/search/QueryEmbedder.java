@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Searches by texts in a field that a model's service fills: the service makes vectors of them
-/// first. Searches by vectors stay as they are.
+/// Embeds the query strings of a search on the output field of a TextEmbedding function. Other
+/// searches are returned unchanged.
 ///
 /// Thread-safe: stateless.
 final class QueryEmbedder {
@@ -40,7 +40,7 @@ final class QueryEmbedder {
                 new SearchRequest.Queries(field.type(), vectors, queries.declaredCount())));
   }
 
-  /// The same for each part of a hybrid search.
+  /// Embeds the sub-searches of a hybrid search concurrently.
   static CompletableFuture<List<SearchRequest>> embed(
       ProxyDeps deps,
       CachedCollection collection,

@@ -12,15 +12,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 
-/// Query vectors as searches carry them.
+/// Decodes and validates the queries of a search.
 ///
 /// Thread-safe: stateless.
 final class QueryVectors {
   private QueryVectors() {}
 
-  /// The queries as a column of the field's type, or for single elements of a field of lists of the
-  /// elements' type, one a row; error 1100 when one is not a vector of the field. Fields of FLOAT16
-  /// and BFLOAT16 numbers take float32 vectors too.
+  /// Returns one row per query, in the field's vector type or, for an element-level search, in its
+  /// element type. Float32 queries are rounded for FLOAT16 and BFLOAT16 fields.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the type or dimension does not match the field
   static Column decode(SearchRequest.Queries queries, FieldSchema field) {
     DataType actual = queries.type();
     boolean elementLevel =
@@ -87,8 +88,8 @@ final class QueryVectors {
     return isRounded ? VectorValues.listsToHalfPrecision(lists, expected) : lists;
   }
 
-  /// The queries of a search by what a function of this type makes of texts; error 1100 for
-  /// vectors.
+  /// Returns the query strings for a field that is the output of `function`. Throws
+  /// PARAMETER_INVALID if the queries are vectors.
   static List<String> decodeStrings(SearchRequest.Queries queries, FunctionType function) {
     if (queries.type() != DataType.VARCHAR) {
       throw DbException.invalid(

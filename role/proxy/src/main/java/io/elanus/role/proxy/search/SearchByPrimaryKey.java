@@ -28,8 +28,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Searches by primary keys: the vectors that are stored under them, or the texts that a function
-/// made vectors of, are the queries, in the order of the keys (search contract, section 11).
+/// Turns a search by primary keys into an ordinary search. The queries are the stored vectors of
+/// those rows in request order or, for a BM25 or MinHash field, the stored input strings.
 ///
 /// Thread-safe.
 final class SearchByPrimaryKey {
@@ -41,14 +41,16 @@ final class SearchByPrimaryKey {
     this.reads = reads;
   }
 
-  /// A search for the vectors that were found; `hasVector` says for each key whether its row has
-  /// one. `longestWait` is how long finding them did.
+  /// A search whose keys have been replaced by queries.
+  ///
+  /// @param hasVector for each key, whether its row has a non-null vector
+  /// @param longestWait the longest wait of a shard during the lookup
   record Resolved(SearchRequest request, boolean[] hasVector, ReadReply.Wait longestWait) {
     boolean isEmpty() {
       return request.queries().values().isEmpty();
     }
 
-    /// The answer when there is nothing to search with.
+    /// Returns the response for the case that all vectors are null.
     SearchReply emptyReply(CachedCollection collection) {
       return new SearchReply(
           collection.meta().name(),
@@ -68,7 +70,7 @@ final class SearchByPrimaryKey {
           new SearchReply.Paging(HybridTs.ZERO, null, 0));
     }
 
-    /// The hits of the vectors as those of the keys: a row without a vector has none.
+    /// Returns the response with one hit count per key; a key with a null vector has no hits.
     SearchReply alignWithKeys(SearchReply reply) {
       int[] counts = new int[hasVector.length];
       int next = 0;
@@ -79,8 +81,7 @@ final class SearchByPrimaryKey {
     }
   }
 
-  /// The request with queries instead of `keys`; error 1100 when a key is twice there or has no
-  /// row.
+  /// Reads the vectors of `keys`. Fails with PARAMETER_INVALID for a duplicate or unknown key.
   CompletableFuture<Resolved> resolve(
       CallContext context, CachedCollection collection, SearchRequest request, PrimaryKeys keys) {
     FieldSchema primary = collection.primaryKey();
@@ -151,12 +152,12 @@ final class SearchByPrimaryKey {
         longestWait);
   }
 
-  /// The vectors by the places of their keys, without the rows that have none.
+  /// Returns the non-null vectors by the index of their key.
   private static Map<Integer, byte[]> vectors(
       FieldSchema field, PrimaryKeys keys, Map<Object, Integer> queryOf, RankedRows rows) {
     Map<Integer, byte[]> vectors = new TreeMap<>();
     Column column = rows.column(field);
-    WorkScope.reserve(2 * column.sizeBytes()); // As arrays here, then as the column of queries.
+    WorkScope.reserve(2 * column.sizeBytes()); // Copied to arrays, then to the query column.
     for (int row = 0; row < rows.keys().size(); row++) {
       Integer query = queryOf.remove(rows.keys().keyAt(row));
       if (query != null && !column.isNull(row)) {

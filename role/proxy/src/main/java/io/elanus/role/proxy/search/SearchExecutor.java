@@ -33,7 +33,7 @@ final class SearchExecutor {
     this.weights = new Bm25QueryWeighter(reads);
   }
 
-  /// Runs a planned search and merges its shards.
+  /// Searches all shards and merges their hits, which include the fields `outputs`.
   CompletableFuture<ReducedHits> search(
       CallContext context,
       CachedCollection collection,
@@ -75,7 +75,7 @@ final class SearchExecutor {
                             plan.window().topK()))));
   }
 
-  /// The same as [#search], or the next page of an iterator.
+  /// Returns the next page of a v2 iterator. Any other plan is executed as by [#search].
   CompletableFuture<ReducedHits> searchPage(
       CallContext context,
       CachedCollection collection,
@@ -101,7 +101,8 @@ final class SearchExecutor {
         });
   }
 
-  /// Reads deeper until the hits of one score are complete: the next page starts behind that score.
+  /// Increases top-k until all hits with the tied score are found, because the next page starts
+  /// after that score.
   private CompletableFuture<ReducedHits> searchAllTies(
       CallContext context,
       CachedCollection collection,

@@ -12,23 +12,25 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// Iterator v2 of a search: batches of hits, each beyond the score at which the one before ended.
+/// The state of a v2 search iterator, which pages through hits by score (decision 0014).
 ///
-/// The bound is turned into a range search, so that shards need no state: with a smaller-is-better
-/// metric the next batch has `score > bound`, otherwise `score < bound`. A page therefore ends
-/// where the score changes: it is shorter than a batch when the last hits tie with those that
-/// follow, and longer when all hits of a batch tie. `tiedScore` is null but for the read of all
-/// hits with that score.
+/// Each page is a range search, so shards keep no state: the next page has `score > lastBound` if
+/// smaller is better, and `score < lastBound` otherwise. A page must therefore end where the score
+/// changes. It is shorter than `batchSize` if its last hits tie with the following ones, and longer
+/// if a whole batch ties.
 ///
 /// Immutable.
+///
+/// @param lastBound the last score of the previous page; null on the first page
+/// @param tiedScore if not null, restricts the search to the hits with exactly this score
 record SearchIterator(
     String token, int batchSize, @Nullable Float lastBound, @Nullable Float tiedScore) {
-  /// How many candidates an index looks at. They have to be as many as the hits of a read, which
-  /// are more than the batch that the user chose them for.
+  /// Index parameters that must be at least top-k. The client chose them for its batch size, but a
+  /// page searches for more hits than that.
   private static final List<String> SEARCH_WIDTH_PARAMS =
       List.of("ef", "search_list", "search_list_size", "reorder_k");
 
-  /// Null when the request asks for none.
+  /// Returns the iterator, or null unless `search_iter_v2` is set.
   static @Nullable SearchIterator parse(
       Map<String, String> params, boolean iterator, long offset, ReadLimits limits, Rng rng) {
     if (!RequestParams.isTrue(params, "search_iter_v2")) {
@@ -92,7 +94,8 @@ record SearchIterator(
     }
   }
 
-  /// How many hits of a read one deeper than a batch make the page; 0 when all tie.
+  /// Returns the page length, given the scores of up to `batchSize + 1` hits. Returns 0 if more
+  /// than a batch of hits tie.
   int pageEnd(float[] scores) {
     int end = scores.length;
     if (end > batchSize) {
@@ -103,7 +106,7 @@ record SearchIterator(
     return end;
   }
 
-  /// Reads all hits that have this score.
+  /// Returns an iterator that selects all hits with `score`.
   SearchIterator forTies(float score) {
     return new SearchIterator(token, batchSize, lastBound, score);
   }
@@ -112,7 +115,7 @@ record SearchIterator(
     return metric.isLargerBetter() ? Math.nextDown(score) : Math.nextUp(score);
   }
 
-  /// `params` for a read of `k` hits, with the range that begins behind the last batch.
+  /// Returns `params` adjusted to search for `k` hits in the score range after the previous page.
   Map<String, String> pageParams(Map<String, String> params, MetricType metric, int k) {
     Map<String, String> bounded = new TreeMap<>(params);
     for (String width : SEARCH_WIDTH_PARAMS) {
@@ -147,11 +150,12 @@ record SearchIterator(
     try {
       return Float.parseFloat(json.replace("\"", ""));
     } catch (NumberFormatException e) {
-      return null; // The shards refuse it with the documented text.
+      return null; // The shards reject the value with Milvus's message.
     }
   }
 
-  /// The bound to answer with: the score of the last hit, or where the search stands already.
+  /// Returns the bound for the next page: the last score, or the current bound if the page is
+  /// empty.
   float boundAfter(float[] scores, MetricType metric) {
     if (scores.length > 0) {
       return scores[scores.length - 1];

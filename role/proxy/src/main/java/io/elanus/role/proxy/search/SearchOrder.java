@@ -16,14 +16,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// `order_by_fields` of a search: the best hits are found as ever and then answered in the order of
-/// fields, JSON places or dynamic keys (expression contract, section 10).
+/// The validated `order_by_fields` of a search. The top hits are selected by score as usual and
+/// then sorted by fields, JSON paths or dynamic keys.
 ///
 /// Immutable.
 record SearchOrder(List<Key> keys) {
   record Key(FieldRef fieldRef, OrderBy order) {}
 
-  /// Null when the parameters ask for no order.
+  /// Returns the order, or null if the parameter is absent.
   static @Nullable SearchOrder parse(Map<String, String> params, CollectionSchema schema) {
     List<Key> keys = new ArrayList<>();
     for (OrderBy order : OrderBy.parseAll(params, "expected")) {
@@ -58,7 +58,7 @@ record SearchOrder(List<Key> keys) {
     return DbException.invalid("order_by field '" + name + "' does not exist in collection schema");
   }
 
-  /// Adds the fields to fetch.
+  /// Adds the sort fields to `fields`.
   void addFields(List<FieldId> fields) {
     for (Key key : keys) {
       if (!fields.contains(key.fieldRef.id())) {
@@ -67,8 +67,8 @@ record SearchOrder(List<Key> keys) {
     }
   }
 
-  /// Of every query's hits those behind the first `offset`, at most `limit`, in order; equal ones
-  /// stay in the order of their scores. Groups stay whole and are ordered by their best hit.
+  /// Sorts the hits of each query and applies `offset` and `limit`. Ties stay in score order. A
+  /// group stays contiguous and is sorted by its best hit.
   RankedRows page(RankedRows hits, @Nullable GroupPlan grouping, int offset, int limit) {
     List<RowOrder.SortKey> sortKeys = new ArrayList<>();
     for (Key key : keys) {

@@ -8,16 +8,17 @@ import java.util.Collections;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The `params` JSON of searches, parsed once per text: clients send the same few again and again.
+/// Caches the parsed `params` JSON of searches, because clients repeat the same few values.
 ///
-/// Thread-safe: by the cache.
+/// Thread-safe.
 final class SearchParamsCache {
   private static final int MAX_CACHED_CHARS = 1024;
 
   private final Cache<String, Map<String, String>> parsed =
       Caffeine.newBuilder().maximumSize(512).executor(Runnable::run).build();
 
-  /// Members of the object as JSON texts; empty for an empty text. Error 1100 when it is no object.
+  /// Returns the members of a JSON object, with each value still encoded as JSON. Blank input
+  /// yields an empty map; anything else that is not an object throws PARAMETER_INVALID.
   Map<String, String> parse(String json) {
     if (json.isBlank() || json.equals("{}") || json.equals("null")) {
       return Map.of();

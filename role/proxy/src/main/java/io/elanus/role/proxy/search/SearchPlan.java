@@ -13,9 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A search after all checks that need no index: what to ask of every shard, and how to merge.
+/// A search that has passed every check that does not depend on the index. It defines the request
+/// for each shard and how to merge the responses.
 ///
 /// Immutable.
+///
+/// @param queries one row per query
+/// @param iterator null unless the search is a page of a v2 iterator
+/// @param grouping null unless the hits are grouped
 record SearchPlan(
     FieldSchema field,
     Column queries,
@@ -25,18 +30,19 @@ record SearchPlan(
     @Nullable SearchIterator iterator,
     @Nullable GroupPlan grouping) {
 
-  /// Names one of several analyzers for the texts of a query.
+  /// The parameter that selects the query analyzer of a multi-analyzer field.
   static final String ANALYZER_NAME = "analyzer_name";
 
-  /// `topK` hits (or groups of hits) behind the first `offset`, scores rounded to `roundDigits`
-  /// (-1: not).
+  /// Selects `topK` hits or groups after skipping `offset`. Scores are rounded to `roundDigits`
+  /// decimals unless that is -1.
   record Window(int topK, int offset, int roundDigits) {
     int depth() {
       return topK + offset;
     }
   }
 
-  /// `metric` is what the client claims, empty when nothing; `params` go to the index.
+  /// The options sent to the shards. `metric` is the client's `metric_type` and may be empty;
+  /// `params` are passed to the index.
   record Options(
       List<PartitionId> partitions,
       boolean ignoreGrowing,
@@ -45,14 +51,14 @@ record SearchPlan(
       Map<String, String> params,
       ReadRequest.@Nullable Boosting boosting) {}
 
-  /// The same with boosts of scores, null for none.
+  /// Returns a copy with `boosting`, or this plan if it is null.
   SearchPlan withBoosting(ReadRequest.@Nullable Boosting boosting) {
     if (boosting == null) {
       return this;
     }
     if (isElementLevel()) {
       throw DbException.of(
-          ErrorCode.UNIMPLEMENTED, "boosts of single elements of structs are not supported yet");
+          ErrorCode.UNIMPLEMENTED, "boosts are not supported yet in element-level search");
     }
     if (grouping != null || options.iterating) {
       throw DbException.of(
@@ -75,19 +81,20 @@ record SearchPlan(
         grouping);
   }
 
-  /// The same without an offset and unrounded, for a ranking that is still to come.
+  /// Returns a copy that keeps the skipped hits and does not round, because both must follow
+  /// reranking.
   SearchPlan forReranking() {
     Window whole = new Window(window.depth(), 0, -1);
     return new SearchPlan(field, queries, filter, whole, options, iterator, grouping);
   }
 
-  /// The same for the best `topK` hits of an iterator's read.
+  /// Returns a copy that retrieves `topK` hits for an iterator page.
   SearchPlan forPage(SearchIterator pageIterator, int topK) {
     Window page = new Window(topK, 0, window.roundDigits);
     return new SearchPlan(field, queries, filter, page, options, pageIterator, grouping);
   }
 
-  /// The same with the queries of a BM25 search weighed, and the average length of all rows.
+  /// Returns a copy with IDF-weighted queries and the global average document length.
   SearchPlan withBm25Weights(Column weights, double averageLength) {
     Map<String, String> params = new TreeMap<>(options.params);
     params.put("bm25_avgdl", Double.toString(averageLength));
@@ -111,12 +118,12 @@ record SearchPlan(
     return queries.rows();
   }
 
-  /// Returns how many hits there are at most if each query has `count` hits, or groups of hits.
+  /// Returns the maximum total number of hits if each query yields `count` hits or groups.
   long maxHits(int count) {
     return (long) nq() * count * (grouping == null ? 1 : grouping.size());
   }
 
-  /// Whether the hits are elements of structs, not rows.
+  /// Returns whether the hits are elements of a struct array rather than rows.
   boolean isElementLevel() {
     return field.type() == DataType.ARRAY_OF_VECTOR && queries.type() != field.type();
   }

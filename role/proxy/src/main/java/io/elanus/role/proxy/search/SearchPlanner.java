@@ -47,15 +47,17 @@ public final class SearchPlanner {
     this.rng = rng;
   }
 
-  /// The plan of a search of its own.
+  /// Plans a search that is not part of a hybrid search.
   SearchPlan plan(CachedCollection collection, SearchRequest request) {
     GroupPlan grouping =
         GroupPlan.parse(request.params(), collection.schema(), config.requests().maxGroupSize());
     return plan(collection, request, 0, grouping);
   }
 
-  /// `hybridDepth` is limit + offset of the hybrid search that this one belongs to, 0 for none;
-  /// only such a search has its grouping from elsewhere.
+  /// Plans a search with the given grouping.
+  ///
+  /// @param hybridDepth the limit plus offset of the enclosing hybrid search, which is the default
+  ///   top-k; 0 if there is none
   SearchPlan plan(
       CachedCollection collection,
       SearchRequest request,
@@ -147,7 +149,7 @@ public final class SearchPlanner {
     }
   }
 
-  /// What searches by lists of vectors may not ask for.
+  /// Rejects the options that a search by embedding lists does not support.
   private static void checkEmbeddingListSearch(
       Map<String, String> params, boolean iterating, @Nullable GroupPlan grouping) {
     boolean isRange = RequestParams.getString(params, "params").contains("radius");
@@ -158,7 +160,7 @@ public final class SearchPlanner {
     }
   }
 
-  /// What searches by single elements of structs may not ask for.
+  /// Rejects the options that an element-level search does not support.
   private static void checkElementSearch(
       CachedCollection collection, boolean isLegacyIterator, @Nullable GroupPlan grouping) {
     if (isLegacyIterator) {
@@ -174,7 +176,7 @@ public final class SearchPlanner {
     }
   }
 
-  /// `struct` has the elements that are searched; null when rows are.
+  /// Allows `element_filter` only on the searched `struct`, which is null for a row-level search.
   private static void checkElementFilter(FilterPlan filter, @Nullable StructSchema struct) {
     Expr.Match elementFilter = ExprAnalysis.elementFilter(filter.expr());
     if (elementFilter != null
@@ -185,7 +187,8 @@ public final class SearchPlanner {
     }
   }
 
-  /// The planner chooses how to filter; the hints of the contract are accepted, others refused.
+  /// Accepts Milvus's hints without acting on them, because QueryNodes choose the filter strategy.
+  /// Rejects unknown hints, except in a range search.
   private static void checkHints(Map<String, String> params, Map<String, String> searchParams) {
     String outer = RequestParams.getString(params, "hints");
     String inner = searchParams.remove("hints");

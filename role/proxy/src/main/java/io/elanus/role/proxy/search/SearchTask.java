@@ -33,7 +33,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// One vector search: plan, guarantee, shards, reduce.
+/// Runs a search: plans it, resolves the guarantee timestamp, executes it, reranks the hits and
+/// builds the response.
 ///
 /// Thread-safe.
 public final class SearchTask {
@@ -56,6 +57,7 @@ public final class SearchTask {
     this.modelReranker = new ModelReranker(deps.models().reranker(), reads.steps());
   }
 
+  /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#search].
   public CompletableFuture<SearchReply> run(CallContext context, SearchRequest request) {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
@@ -201,7 +203,7 @@ public final class SearchTask {
                     bucketExecutor.run(context, collection, request, plan, buckets, guarantee)));
   }
 
-  /// The page of `plan` out of all its hits, by another score or in another order.
+  /// Applies the reranker and the sort order, then the plan's offset and limit.
   private static ReducedHits rerankAndOrder(
       SearchPlan plan,
       Fusion.@Nullable Scorer scorer,
@@ -216,7 +218,7 @@ public final class SearchTask {
     return new ReducedHits(hits, whole.metric(), whole.stats(), whole.readTs());
   }
 
-  /// Returns the fields that a scorer or an order looks at.
+  /// Returns the fields that reranking and sorting need.
   static List<FieldId> rankingFields(Fusion.@Nullable Scorer scorer, @Nullable SearchOrder order) {
     List<FieldId> fields = new ArrayList<>();
     FieldSchema scored = scorer == null ? null : scorer.field();
@@ -280,7 +282,7 @@ public final class SearchTask {
             bound));
   }
 
-  /// The values of each hit that made its group, a column for each field; none without groups.
+  /// Returns the group-by values of the hits, one column per field; empty without grouping.
   static List<NamedColumn> groupColumns(
       @Nullable GroupPlan grouping, TimestampOptions times, RankedRows hits) {
     if (grouping == null) {

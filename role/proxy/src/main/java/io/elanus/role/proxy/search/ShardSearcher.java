@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class ShardSearcher {
 
-  /// Parameters of an index that change scores, so that segments without one need them too.
+  /// Index parameters that affect scores, and that unindexed segments therefore need too.
   private static final Map<MetricType, List<String>> SCORING_PARAMS =
       Map.of(
           MetricType.BM25, List.of("bm25_k1", "bm25_b"),
@@ -48,7 +48,7 @@ final class ShardSearcher {
     this.reads = reads;
   }
 
-  /// What all shards answered to a search.
+  /// The responses of all shards.
   record Responses(List<ReadReply.Hits> hits, MetricType metric) {
     ReducedHits toReducedHits(RankedRows ranked) {
       long searched = 0;
@@ -63,7 +63,7 @@ final class ShardSearcher {
     }
   }
 
-  /// Asks all shards, each with a guarantee of its own.
+  /// Searches every shard with the guarantee that `guarantee` returns for it.
   CompletableFuture<Responses> search(
       CallContext context,
       CachedCollection collection,
@@ -109,7 +109,8 @@ final class ShardSearcher {
           .asInput();
     }
     if (plan.options().iterating()) {
-      // Pages are cut by score, so a row that an approximate search misses would never come.
+      // Pages are delimited by score, so a row missed by an approximate search would never be
+      // returned.
       params = new TreeMap<>(params);
       params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
     }
@@ -141,7 +142,8 @@ final class ShardSearcher {
     return index.buildParams();
   }
 
-  /// The metric of the field's index; error 1100 when the client claims another one.
+  /// Returns the metric of the index. Throws PARAMETER_INVALID if it differs from the requested one
+  /// or does not suit the query type.
   private static MetricType metric(SearchPlan plan, Map<String, String> index) {
     MetricType metric = IndexParamKeys.metricType(index);
     String requested = plan.options().metric();
@@ -154,7 +156,7 @@ final class ShardSearcher {
     return metric;
   }
 
-  /// The contract has no groups over this index: its codes give no order to go on in.
+  /// Milvus does not support grouping on IVF_PQ, so it is rejected for compatibility.
   private static void checkGroupingSupported(Map<String, String> index) {
     IndexType type = IndexType.ofName(index.getOrDefault("index_type", ""));
     if (type != null && !IndexFamilies.of(type).supportsGroupBy(type)) {
@@ -167,7 +169,8 @@ final class ShardSearcher {
   private static List<ReadReply.Hits> hits(List<ReadReply> replies) {
     List<ReadReply.Hits> hits = new ArrayList<>(replies.size());
     for (ReadReply reply : replies) {
-      Invariant.check(reply instanceof ReadReply.Hits, "a search was answered by %s", reply);
+      Invariant.check(
+          reply instanceof ReadReply.Hits, "unexpected response to a search: %s", reply);
       hits.add((ReadReply.Hits) reply);
     }
     return hits;

@@ -5,8 +5,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 
-/// Analyzer parameters of VARCHAR fields (analyzer contract, sections 1 and 6). They are looked at
-/// only where they are used, as Milvus does it.
+/// Validates the analyzer of a VARCHAR field with `enable_match`. As in Milvus, analyzer parameters
+/// that are never used are not validated.
 ///
 /// Thread-safe: stateless.
 final class AnalyzerValidator {

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Values of collection properties (limits contract, section 6). Unknown keys are stored and
-/// echoed.
+/// Validates the values of known collection properties. Unknown keys are stored and returned
+/// unchanged.
 ///
 /// Thread-safe: stateless.
 public final class CollectionPropertyValidator {
@@ -23,6 +23,7 @@ public final class CollectionPropertyValidator {
 
   private CollectionPropertyValidator() {}
 
+  /// Throws PARAMETER_INVALID for the first invalid value.
   public static void check(Map<String, String> properties) {
     String mode = properties.get(PropertyKeys.QUERY_MODE);
     if (mode != null && !mode.equals(PropertyKeys.QUERY_MODE_LARGE_TOPK)) {

@@ -9,7 +9,10 @@ import io.elanus.wire.service.DdlRequest;
 public final class DdlValidator {
   private DdlValidator() {}
 
-  /// Checks that need nothing but the request.
+  /// Validates the names and properties of a request. Request types without such checks are
+  /// accepted.
+  ///
+  /// @throws DbException for the first violation
   public static void check(DdlRequest request) {
     switch (request) {
       case DdlRequest.CreateDatabase create -> NameValidator.checkDatabase(create.name());

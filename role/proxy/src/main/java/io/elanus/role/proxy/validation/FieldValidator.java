@@ -45,7 +45,7 @@ final class FieldValidator {
     }
   }
 
-  /// Name and type parameters of one field.
+  /// Checks the name and the type parameters of a field.
   void checkField(FieldSchema field, String collection) {
     NameValidator.checkField(field.name());
     if (field.type() == DataType.ARRAY_OF_VECTOR) {
@@ -114,7 +114,7 @@ final class FieldValidator {
     checkMaxLength(field.name(), length);
   }
 
-  /// The range of `max_length`.
+  /// Checks the range of `max_length`.
   void checkMaxLength(String field, long length) {
     if (length <= 0 || length > limits.maxVarCharLength()) {
       throw DbException.invalid(
@@ -141,7 +141,7 @@ final class FieldValidator {
     checkCapacity(field, text);
   }
 
-  /// A value for `max_capacity` of an ARRAY field.
+  /// Checks the `max_capacity` of an ARRAY field.
   static void checkCapacity(FieldSchema field, String text) {
     long capacity = parseLong(text, TypeParamKeys.MAX_CAPACITY, field);
     if (capacity <= 0 || capacity > 4096) {
@@ -202,7 +202,7 @@ final class FieldValidator {
               + ") of default_value");
     }
     if (value instanceof FieldSchema.DefaultValue.Integral(long number)) {
-      // Whatever kind of whole number the client sent: pymilvus makes 64 bits of a plain one.
+      // Only the range matters, not the integer width: pymilvus sends a plain int as 64 bits.
       long limit =
           switch (type) {
             case INT8 -> Byte.MAX_VALUE;
@@ -223,7 +223,7 @@ final class FieldValidator {
     }
   }
 
-  /// The contract's word for the kind of a default value.
+  /// Returns the type of a default value as Milvus's error messages name it.
   private static String wireNameOf(FieldSchema.DefaultValue value) {
     return switch (value) {
       case FieldSchema.DefaultValue.Bool v -> "DataType_Bool";

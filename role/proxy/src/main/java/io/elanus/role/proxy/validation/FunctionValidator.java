@@ -14,13 +14,15 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What the functions of a schema must look like, in the contract's order (schema contract, section
-/// 4).
+/// Validates the BM25, MinHash and TextEmbedding functions of a schema, in the same order as
+/// Milvus.
 ///
 /// Thread-safe: stateless.
 public final class FunctionValidator {
   private FunctionValidator() {}
 
+  /// Throws PARAMETER_INVALID or PARAMETER_MISSING for the first function with an invalid name,
+  /// input, output or parameter.
   public static void check(CollectionSchema schema) {
     Set<String> names = new HashSet<>();
     Set<String> outputs = new HashSet<>();

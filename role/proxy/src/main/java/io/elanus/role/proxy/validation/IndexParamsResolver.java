@@ -24,11 +24,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Parameters of a new index: AUTOINDEX, defaults, checks (index contract, sections 1 to 3).
+/// Validates the parameters of a new index, resolves AUTOINDEX and fills in defaults.
 ///
-/// Vector indexes are those of [io.elanus.engine.index.vector.IndexType]. Lists of vectors are
-/// searched exactly, whatever index they have. Scalar indexes change no result: all types are one
-/// structure, so that they differ in the fields that they take only.
+/// The parameters of each vector [IndexType] are checked by the index engine. Scalar indexes never
+/// change a result, and their types differ here only in the fields that they accept.
 ///
 /// Thread-safe: stateless.
 public final class IndexParamsResolver {
@@ -36,11 +35,14 @@ public final class IndexParamsResolver {
   private static final String AUTOINDEX = "AUTOINDEX";
   private static final String PARAMS = "params";
 
-  /// What DescribeIndex always has beside `params`.
-  private static final Set<String> OUTER =
+  /// The keys that DescribeIndex always reports at the top level, even if they were nested in
+  /// `params`.
+  private static final Set<String> TOP_LEVEL_KEYS =
       Set.of(IndexParamKeys.INDEX_TYPE, IndexParamKeys.METRIC_TYPE);
 
-  private static final Set<String> SCALAR =
+  /// The scalar index types, including Milvus's legacy aliases `Asceneding` (sic) and
+  /// `marisa-trie`.
+  private static final Set<String> SCALAR_INDEX_TYPES =
       new TreeSet<>(
           List.of(
               "INVERTED",
@@ -55,11 +57,16 @@ public final class IndexParamsResolver {
 
   private IndexParamsResolver() {}
 
-  /// What the client gave, as DescribeIndex echoes it, and what is built.
+  /// The parameters of an index.
+  ///
+  /// @param userParams the client's parameters, as DescribeIndex returns them
+  /// @param buildParams the flattened parameters with all defaults, as the index builder uses them
   public record Resolved(Map<String, String> userParams, Map<String, String> buildParams) {}
 
-  /// Resolves parameters for `field`, which may lie in a JSON object `params`; error 1100 (or 1101)
-  /// as the contract says, 10 for what isn't there yet.
+  /// Resolves the parameters of an index on `field`.
+  ///
+  /// @param supplied the client's parameters, which may be nested as a JSON object under `params`
+  /// @throws DbException PARAMETER_INVALID or PARAMETER_MISSING, with Milvus's message
   public static Resolved resolve(FieldSchema field, Map<String, String> supplied) {
     String inner = supplied.get(PARAMS);
     Map<String, String> nested = inner == null || inner.isBlank() ? Map.of() : members(inner);
@@ -69,13 +76,16 @@ public final class IndexParamsResolver {
     params.remove(TypeParamKeys.DIM);
     params.remove(TypeParamKeys.MAX_LENGTH);
     params.values().removeIf(String::isEmpty);
-    Resolved resolved = field.type().isVector() ? vector(field, params) : scalar(field, params);
+    Resolved resolved =
+        field.type().isVector()
+            ? resolveVectorIndex(field, params)
+            : resolveScalarIndex(field, params);
     Map<String, String> user = resolved.userParams();
     if (inner == null || AUTOINDEX.equals(user.get(IndexParamKeys.INDEX_TYPE))) {
       return resolved;
     }
     Map<String, String> echo = new TreeMap<>(user);
-    echo.keySet().removeIf(key -> nested.containsKey(key) && !OUTER.contains(key));
+    echo.keySet().removeIf(key -> nested.containsKey(key) && !TOP_LEVEL_KEYS.contains(key));
     echo.put(PARAMS, inner);
     return new Resolved(echo, resolved.buildParams());
   }
@@ -89,7 +99,7 @@ public final class IndexParamsResolver {
     return members;
   }
 
-  private static Resolved vector(FieldSchema field, Map<String, String> params) {
+  private static Resolved resolveVectorIndex(FieldSchema field, Map<String, String> params) {
     String type = IndexParamKeys.indexType(params);
     Map<String, String> user = params;
     boolean isEmbedding =
@@ -115,23 +125,25 @@ public final class IndexParamsResolver {
     build.put(IndexParamKeys.METRIC_TYPE, metric);
     checkMetric(field, metric);
     String name = IndexParamKeys.indexType(build);
-    IndexType known = IndexType.ofName(name);
-    if (known == null) {
+    IndexType indexType = IndexType.ofName(name);
+    if (indexType == null) {
       throw unknownVectorType(field, name);
     }
     if (field.type() == DataType.ARRAY_OF_VECTOR) {
-      Map<String, String> ofElements = new TreeMap<>(build);
-      ofElements.put(IndexParamKeys.METRIC_TYPE, MetricType.ofName(metric).elementMetric().name());
-      IndexParams.validateBuild(known, field.arrayElement(), field.dim(), ofElements);
+      Map<String, String> elementParams = new TreeMap<>(build);
+      elementParams.put(
+          IndexParamKeys.METRIC_TYPE, MetricType.ofName(metric).elementMetric().name());
+      IndexParams.validateBuild(indexType, field.arrayElement(), field.dim(), elementParams);
     } else {
-      IndexParams.validateBuild(known, field.type(), field.dim(), build);
+      IndexParams.validateBuild(indexType, field.type(), field.dim(), build);
     }
-    IndexParams.fillDefaults(known, build);
+    IndexParams.fillDefaults(indexType, build);
     return new Resolved(user, build);
   }
 
-  /// Lists are compared as a whole or by their vectors.
-  private static @Nullable String listMetricFault(DataType element, String name) {
+  /// Returns null if the metric is valid. Both MAX_SIM metrics and element-level metrics are
+  /// accepted.
+  private static @Nullable String embeddingListMetricError(DataType element, String name) {
     for (MetricType metric : MetricType.values()) {
       if (metric.name().equals(name) && VectorMetrics.supports(element, metric.elementMetric())) {
         return null;
@@ -183,7 +195,7 @@ public final class IndexParamsResolver {
   private static void checkMetric(FieldSchema field, String metric) {
     String message =
         field.type() == DataType.ARRAY_OF_VECTOR
-            ? listMetricFault(field.arrayElement(), metric)
+            ? embeddingListMetricError(field.arrayElement(), metric)
             : VectorMetrics.validationError(field.type(), metric);
     if (message != null) {
       throw DbException.invalid(message, "valid index params", "invalid index params");
@@ -194,14 +206,14 @@ public final class IndexParamsResolver {
   }
 
   private static DbException unknownVectorType(FieldSchema field, String name) {
-    if (SCALAR.contains(name)) {
+    if (SCALAR_INDEX_TYPES.contains(name)) {
       return DbException.invalid(
           "data type " + field.type().wireName() + " can't build with this index " + name);
     }
     return DbException.invalid("", "valid index", "invalid index type: " + name);
   }
 
-  private static Resolved scalar(FieldSchema field, Map<String, String> params) {
+  private static Resolved resolveScalarIndex(FieldSchema field, Map<String, String> params) {
     Map<String, String> build = new TreeMap<>(params);
     String type = IndexParamKeys.indexType(params);
     Map<String, String> user = params;
@@ -219,9 +231,10 @@ public final class IndexParamsResolver {
     return new Resolved(user, build);
   }
 
-  /// The index parameters with their `json_path`, written as in filters (`field["a"]["b"]`,
-  /// `field`, `key`), as a JSON pointer with `~` and `/` escaped; none for the whole field. Error
-  /// 1100 for a path that leads elsewhere than into `field`.
+  /// Converts `json_path` from filter syntax, such as `field["a"]["b"]`, to an RFC 6901 JSON
+  /// pointer. The parameter is removed if it denotes the whole field.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the path is not within `field`
   public static Map<String, String> withPointer(
       Map<String, String> buildParams, FieldSchema field, CollectionSchema schema) {
     String path = buildParams.get(IndexParamKeys.JSON_PATH);
@@ -248,7 +261,7 @@ public final class IndexParamsResolver {
     return key.replace("~", "~0").replace("/", "~1");
   }
 
-  /// The type that an index sees: of an ARRAY field, its elements'.
+  /// Returns the indexed type, which for an ARRAY field is its element type.
   private static DataType scalarOf(FieldSchema field) {
     return field.type() == DataType.ARRAY ? field.arrayElement() : field.type();
   }
@@ -282,7 +295,7 @@ public final class IndexParamsResolver {
   }
 
   private static void checkScalar(FieldSchema field, String type, Map<String, String> params) {
-    if (!SCALAR.contains(type)) {
+    if (!SCALAR_INDEX_TYPES.contains(type)) {
       boolean vectorType = IndexType.ofName(type) != null;
       throw DbException.invalid(
           "",
@@ -311,7 +324,7 @@ public final class IndexParamsResolver {
           default -> false;
         };
     if (!valid) {
-      throw DbException.invalid(scalarFault(field, type));
+      throw DbException.invalid(unsupportedFieldMessage(field, type));
     }
     if (type.equals("BITMAP") && field.isPrimaryKey()) {
       throw DbException.invalid("create bitmap index on primary key not supported");
@@ -321,7 +334,7 @@ public final class IndexParamsResolver {
     }
   }
 
-  private static String scalarFault(FieldSchema field, String type) {
+  private static String unsupportedFieldMessage(FieldSchema field, String type) {
     return switch (type) {
       case "INVERTED" -> "INVERTED are not supported on " + field.type().wireName() + " field";
       case "BITMAP" ->
@@ -362,7 +375,7 @@ public final class IndexParamsResolver {
     }
   }
 
-  /// Which types of values an index over JSON may hold; those that aren't here take all.
+  /// The `json_cast_type` values that an index type supports. Unlisted index types support all.
   private static final Map<String, Set<String>> JSON_CASTS =
       Map.of(
           "NGRAM", Set.of("VARCHAR"),

@@ -155,7 +155,7 @@ final class KeyFieldValidator {
               + field.type().wireName());
     }
     if (schema.fields().stream().anyMatch(other -> other.flags().clusteringKey())) {
-      // Spelt as in the contract.
+      // The misspelling matches Milvus's message.
       throw DbException.invalid(
           "already has another clutering key field, field name: " + field.name());
     }

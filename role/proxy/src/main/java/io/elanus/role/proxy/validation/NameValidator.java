@@ -8,13 +8,17 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Rules of names (limits contract, section 1). Each check throws with the documented text.
+/// Validates the names of catalog objects. In general, a name has at most 255 bytes, starts with an
+/// ASCII letter or an underscore, and continues with letters, digits and underscores.
+///
+/// The checks throw a [DbException] with Milvus's message and, unless noted, the code
+/// PARAMETER_INVALID.
 ///
 /// Thread-safe: stateless.
 public final class NameValidator {
   public static final int MAX_LENGTH = 255;
 
-  /// What snapshots' names are called in refusals.
+  /// The subject to pass to [#checkIdentifier] for a snapshot name.
   public static final String SNAPSHOT = "snapshot name";
 
   private static final Set<String> KEYWORDS = keywords();
@@ -40,10 +44,12 @@ public final class NameValidator {
     return words;
   }
 
+  /// Checks a collection name against the general rule.
   public static void checkCollection(String name) {
     checkCollectionOrAlias(name, "name");
   }
 
+  /// Checks an alias against the general rule.
   public static void checkAlias(String name) {
     checkCollectionOrAlias(name, "alias");
   }
@@ -70,7 +76,7 @@ public final class NameValidator {
     }
   }
 
-  /// Of a user, trimmed; the longest is a setting.
+  /// Checks a stripped user name, which must start with a letter and may contain dots and hyphens.
   public static void checkUser(String name, int maxLength) {
     if (name.isEmpty()) {
       throw DbException.invalid("username must be not empty");
@@ -97,7 +103,8 @@ public final class NameValidator {
     }
   }
 
-  /// Of roles, privileges, what they are granted on, and snapshots; `subject` says which.
+  /// Checks the name of a role, privilege, grant object or snapshot, which may contain dollar
+  /// signs. `subject` describes the name in the error message.
   public static void checkIdentifier(String name, String subject) {
     if (name.isBlank()) {
       throw DbException.invalid(subject + " should be not empty", "not empty", name);
@@ -124,6 +131,8 @@ public final class NameValidator {
     }
   }
 
+  /// Checks a privilege group name. A wrong length or first character throws
+  /// PRIVILEGE_GROUP_INVALID_NAME.
   public static void checkPrivilegeGroup(String name) {
     String message = null;
     if (name.isEmpty()) {
@@ -143,6 +152,7 @@ public final class NameValidator {
     }
   }
 
+  /// Checks a database name. Throws DATABASE_INVALID_NAME.
   public static void checkDatabase(String name) {
     String message = null;
     if (name.isEmpty()) {
@@ -161,6 +171,7 @@ public final class NameValidator {
     }
   }
 
+  /// Checks a resource group name. An empty name throws PARAMETER_MISSING.
   public static void checkResourceGroup(String name) {
     if (name.isEmpty()) {
       throw DbException.of(ErrorCode.PARAMETER_MISSING, "resource group name couldn't be empty");
@@ -180,7 +191,9 @@ public final class NameValidator {
     }
   }
 
-  /// `strict` for names that are made; names that are only read may hold any characters.
+  /// Checks a partition name, which may start with a digit and contain hyphens.
+  ///
+  /// @param strict false to check only the length, as reads do
   public static void checkPartition(String untrimmed, boolean strict) {
     String name = untrimmed.strip();
     String prefix = "Invalid partition name: " + name + ". ";
@@ -206,6 +219,8 @@ public final class NameValidator {
     }
   }
 
+  /// Checks a field name, which must not be a keyword of filter expressions. Throws
+  /// FIELD_INVALID_NAME.
   public static void checkField(String untrimmed) {
     String name = untrimmed.strip();
     if (name.isEmpty()) {
@@ -229,7 +244,7 @@ public final class NameValidator {
     }
   }
 
-  /// Names of the system's own columns, which no schema may have.
+  /// Rejects the names of system fields.
   static void checkNotReserved(String name) {
     if (RESERVED.contains(name)) {
       throw invalidFieldName(
@@ -246,7 +261,7 @@ public final class NameValidator {
         .asInput();
   }
 
-  /// An empty name is legal and stands for the default one.
+  /// Checks an index name. An empty name is valid and selects the default.
   public static void checkIndex(String untrimmed) {
     String name = untrimmed.strip();
     if (name.isEmpty()) {

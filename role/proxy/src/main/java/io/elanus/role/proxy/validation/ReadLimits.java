@@ -2,17 +2,20 @@ package io.elanus.role.proxy.validation;
 
 import io.elanus.base.error.DbException;
 
-/// Ranges of `nq`, `topk`, `offset` and their sum (limits contract, section 3).
+/// The limits on the size of a search or query. The checks throw PARAMETER_INVALID.
 ///
 /// Immutable.
+///
+/// @param maxWindow the maximum offset plus limit of a query or hybrid search
 public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
   private static final ReadLimits LARGE = new ReadLimits(16384, 1_000_000, 1_000_000);
 
-  /// The limits of a collection whose `query_mode` is `large_topk`.
+  /// Returns the limits for a collection whose `query_mode` is `large_topk`.
   public ReadLimits forLargeTopK() {
     return new ReadLimits(maxNq, LARGE.maxTopK, LARGE.maxWindow);
   }
 
+  /// Checks the number of queries of a search.
   public void checkNq(long nq) {
     if (nq <= 0 || nq > maxNq) {
       String inner =
@@ -29,7 +32,8 @@ public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
     return topK > 0 && topK <= maxTopK;
   }
 
-  /// `parameter` names the parameter: `topk`, `offset`, `offset+topk`.
+  /// Checks a value against the top-k limit. `parameter` names it in the error: `topk`, `offset` or
+  /// `offset+topk`.
   public void checkTopK(String parameter, long value) {
     if (!isValidTopK(value)) {
       throw DbException.invalid(
@@ -37,11 +41,12 @@ public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
     }
   }
 
+  /// Returns Milvus's message for a value outside the top-k range.
   public String topKErrorMessage(long value) {
     return "it should be in range [1, " + maxTopK + "], but got " + value + ": invalid parameter";
   }
 
-  /// Limit and offset of a query or a hybrid search.
+  /// Checks the offset and limit of a query or hybrid search.
   public void checkWindow(long offset, long limit) {
     String message = null;
     if (offset < 0) {

@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Values out of the key-value pairs of `search_params` and `query_params`.
+/// Reads typed values from string parameters such as `search_params` and `query_params`.
 ///
 /// Thread-safe: stateless.
 public final class RequestParams {
   private RequestParams() {}
 
-  /// A whole number; null when the key is absent. Error 1100 when it is no number.
+  /// Returns an integer, or null if the key is absent. Throws PARAMETER_INVALID if the value is
+  /// malformed.
   public static @Nullable Long getLong(Map<String, String> params, String key) {
     String text = params.get(key);
     if (text == null) {
@@ -26,6 +27,7 @@ public final class RequestParams {
     return value;
   }
 
+  /// Parses a decimal or `0x` hexadecimal integer. Returns null if it is malformed.
   public static @Nullable Long tryParseLong(String text) {
     try {
       return text.startsWith("0x")
@@ -36,7 +38,7 @@ public final class RequestParams {
     }
   }
 
-  /// A finite number, or null.
+  /// Parses a finite number. Returns null if it is malformed, infinite or NaN.
   public static @Nullable Double tryParseDouble(String text) {
     try {
       double value = Double.parseDouble(text);
@@ -46,12 +48,13 @@ public final class RequestParams {
     }
   }
 
-  /// Returns false if the flag is absent or not a boolean.
+  /// Returns whether a flag is set to true. An absent or malformed value counts as false.
   public static boolean isTrue(Map<String, String> params, String key) {
     return Booleans.isTrue(params.get(key));
   }
 
-  /// A flag that must be readable when it is there.
+  /// Returns a flag, or false if the key is absent. Throws PARAMETER_INVALID if the value is
+  /// malformed.
   public static boolean getBoolean(Map<String, String> params, String key) {
     String text = params.get(key);
     if (text == null) {
@@ -66,6 +69,7 @@ public final class RequestParams {
     throw DbException.invalid("parse " + key + " failed", "true or false", text);
   }
 
+  /// Returns a value, or an empty string if the key is absent.
   public static String getString(Map<String, String> params, String key) {
     return params.getOrDefault(key, "");
   }

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// What a schema must look like, checked in the contract's order (schema contract, section 3). What
-/// the contract allows and this build can't do yet is refused at the end, never ignored.
+/// Validates new and altered schemas. The checks run in the same order as in Milvus, because
+/// clients see only the first violation, which is thrown as a [DbException]. Features that Milvus
+/// allows but Elanus lacks are rejected last, never ignored.
 ///
 /// Immutable.
 public final class SchemaValidator {
@@ -30,7 +31,7 @@ public final class SchemaValidator {
   private final FieldValidator fieldValidator;
   private final KeyFieldValidator keyValidator;
 
-  /// How much a schema may hold.
+  /// The configured limits on a schema.
   public record Limits(
       int maxFields,
       int maxVectorFields,
@@ -45,7 +46,8 @@ public final class SchemaValidator {
     this.keyValidator = new KeyFieldValidator(limits);
   }
 
-  /// Checks a new collection. `partitions` is what the client asked for, 0 for nothing.
+  /// Validates a new collection. `partitions` is the requested `num_partitions`, or 0 if it is not
+  /// set.
   public void checkCollection(
       CollectionSchema schema, int shards, int partitions, Map<String, String> properties) {
     FunctionValidator.check(schema);
@@ -110,14 +112,14 @@ public final class SchemaValidator {
     }
   }
 
-  /// Checks the wire number of a primary key's type, which may be no type at all.
+  /// Checks the data type of a primary key by its wire number, which need not denote a known type.
   public static void checkKeyType(int type) {
     if (type != DataType.INT64.number() && type != DataType.VARCHAR.number()) {
       throw DbException.invalid("the data type of primary key should be Int64 or VarChar");
     }
   }
 
-  /// For schemas without a primary key.
+  /// Returns the error for a schema without a primary key.
   public static DbException missingPrimaryKey() {
     return DbException.of(ErrorCode.PARAMETER_MISSING, "primary key is not specified");
   }
@@ -131,7 +133,7 @@ public final class SchemaValidator {
     }
   }
 
-  /// Checks an array of structs that is added to `schema`.
+  /// Validates a struct array field that is added to `schema`.
   public void checkAddedStruct(
       StructSchema struct, List<FieldSchema> members, CollectionSchema schema) {
     if (!members.stream().allMatch(FieldSchema::isNullable)) {
@@ -166,8 +168,7 @@ public final class SchemaValidator {
     }
   }
 
-  /// Checks a field that is added to `schema`; names of its fields are checked by the coordinator
-  /// too.
+  /// Validates a field that is added to `schema`. The coordinator checks for duplicate names again.
   public void checkAddedField(FieldSchema field, CollectionSchema schema) {
     if (userFieldCount(schema) >= limits.maxFields()) {
       throw DbException.invalid(
@@ -205,7 +206,7 @@ public final class SchemaValidator {
     }
     FieldValidator.checkWarmup(name, field.typeParams());
     FieldValidator.checkDefault(field);
-    // Rows that were there before would have it as a text.
+    // Existing rows would receive the default as WKT instead of WKB.
     if (field.type() == DataType.GEOMETRY && field.defaultValue() != null) {
       throw FieldValidator.unsupported("default value of an added field:", field);
     }

@@ -5,7 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.service.DdlRequest;
 import java.time.Duration;
 
-/// The form of requests about snapshots.
+/// Validates the names and arguments of snapshot requests.
 ///
 /// Thread-safe: stateless.
 public final class SnapshotRequestValidator {
@@ -13,6 +13,7 @@ public final class SnapshotRequestValidator {
 
   private SnapshotRequestValidator() {}
 
+  /// Throws PARAMETER_INVALID or PARAMETER_MISSING if the request is malformed.
   public static void check(DdlRequest.Snapshots request) {
     switch (request) {
       case DdlRequest.CreateSnapshot create -> {
@@ -53,7 +54,7 @@ public final class SnapshotRequestValidator {
     }
   }
 
-  /// Names other object stores than the server's own.
+  /// Throws UNIMPLEMENTED for a non-empty `external_spec`, which would select another object store.
   public static void rejectExternalSpec(String spec) {
     if (!spec.isEmpty()) {
       throw DbException.of(ErrorCode.UNIMPLEMENTED, "external_spec is not supported yet");

@@ -9,7 +9,7 @@ import io.elanus.base.schema.StructSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import java.util.List;
 
-/// What arrays of structs must look like (schema contract, section 6).
+/// Validates the struct array fields of a schema.
 ///
 /// Immutable.
 public final class StructFieldValidator {
@@ -21,8 +21,10 @@ public final class StructFieldValidator {
     this.schema = schema;
   }
 
-  /// A member as the field that it is stored as. A row has all members or none, so that they are
-  /// nullable as their struct is.
+  /// Returns the flattened field under which a sub-field is stored. It inherits the struct's
+  /// nullability, because a row has either all sub-fields or none.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the sub-field is nullable but the struct is not
   public static FieldSchema fieldOf(StructSchema struct, FieldSchema member, boolean nullable) {
     if (member.isNullable() && !nullable) {
       throw DbException.invalid(

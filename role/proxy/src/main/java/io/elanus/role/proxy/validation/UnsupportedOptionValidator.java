@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 public final class UnsupportedOptionValidator {
   private UnsupportedOptionValidator() {}
 
-  /// Checks every option that a DDL request sets; error 1100. Removing an option is always allowed.
+  /// Checks every option that a DDL request sets, and throws PARAMETER_INVALID for an unsupported
+  /// one. Removing an option is always allowed.
   public static void check(DdlRequest request) {
     switch (request) {
       case DdlRequest.CreateDatabase create -> check(create.properties());
@@ -39,7 +40,8 @@ public final class UnsupportedOptionValidator {
     }
   }
 
-  /// Checks properties, type parameters or import options; error 1100.
+  /// Checks properties, type parameters or import options, and throws PARAMETER_INVALID for an
+  /// unsupported one.
   public static void check(Map<String, String> options) {
     options.forEach((key, value) -> {
       String reason = rejectionReason(key.strip().toLowerCase(Locale.ROOT), value);

@@ -11,9 +11,9 @@ import io.elanus.wire.service.TsoService;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
-/// Generates the keys that replace those of a partial update on a collection with automatic ids.
-/// Each hashes to the shard of the key it replaces, so one transaction deletes the old row and
-/// inserts the new one.
+/// Generates the new primary keys of a partial upsert into a collection with auto ids. Each key
+/// hashes to the shard of the key it replaces, so one transaction deletes the old row and inserts
+/// the new one.
 ///
 /// Confined to its request.
 final class ColocatedKeyGenerator {

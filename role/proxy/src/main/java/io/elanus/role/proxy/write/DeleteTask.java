@@ -20,9 +20,9 @@ import io.elanus.wire.service.CallContext;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Deletes rows. A filter that only names keys goes straight to the log, loaded or not; any other
-/// one is read first, at a fresh timestamp whatever the level (rule C-07), and what it found is
-/// deleted.
+/// Deletes rows. A filter that only lists primary keys is appended to the WAL directly, even if the
+/// collection is not loaded. Any other filter is first evaluated at a fresh timestamp, regardless
+/// of the consistency level (rule C-07).
 ///
 /// Thread-safe.
 public final class DeleteTask {
@@ -40,6 +40,7 @@ public final class DeleteTask {
     this.writer = writer;
   }
 
+  /// Implements [io.elanus.role.proxy.api.DataApi#delete].
   public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Delete request) {
     NameValidator.checkCollection(request.collection());
     WalWriter.Write write = writer.begin(context);
@@ -75,8 +76,8 @@ public final class DeleteTask {
     return deleteMatches(write, collection, partition, filter.text(), 1, 0);
   }
 
-  /// With automatic ids an update gives its row a new key, so a row that was skipped may still
-  /// match. Another pass finds it.
+  /// With auto ids, an upsert gives its row a new key, so a skipped row may still match the filter.
+  /// Another pass finds it.
   private CompletableFuture<WriteReply> deleteMatches(
       WalWriter.Write write,
       CachedCollection collection,

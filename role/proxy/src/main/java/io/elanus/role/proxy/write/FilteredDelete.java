@@ -43,7 +43,7 @@ final class FilteredDelete {
     this.update = new ReadModifyWrite(deps.retry(), reads, write);
   }
 
-  /// Returns the largest tick of the delete.
+  /// Runs the delete and returns its largest time tick.
   CompletableFuture<HybridTs> run(
       CachedCollection collection, PartitionId partition, String filter) {
     List<PartitionId> partitions =

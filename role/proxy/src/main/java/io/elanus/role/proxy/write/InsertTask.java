@@ -16,7 +16,8 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
 
-/// Inserts rows: checks, automatic keys, defaults, hashing, append.
+/// Inserts rows: validates them, fills in auto ids, defaults and function outputs, routes them to
+/// shards and appends them to the WAL.
 ///
 /// Thread-safe.
 public final class InsertTask {
@@ -31,6 +32,7 @@ public final class InsertTask {
     this.writer = writer;
   }
 
+  /// Implements [io.elanus.role.proxy.api.DataApi#insert].
   public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Insert request) {
     NameValidator.checkCollection(request.collection());
     steps.checkSize(request.columns());

@@ -32,9 +32,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Completes partial updates: reads the rows as of a timestamp, and fills in what the client left
-/// out. Dynamic keys are merged one by one, arrays as the client asks; a key that is new needs
-/// every required field.
+/// Completes the rows of a partial upsert: reads the stored rows at a timestamp and fills in the
+/// omitted fields. Dynamic fields are merged key by key, and arrays according to their [ArrayOp]. A
+/// row with a new primary key must supply every required field.
 ///
 /// Thread-safe.
 final class PartialUpdateMerger {
@@ -45,7 +45,8 @@ final class PartialUpdateMerger {
   private final ShardReader reads;
   private final CallContext request;
 
-  /// The most that an attempt has reserved for merging. A retry that finds larger rows adds to it.
+  /// The largest merge reservation of any attempt. A retry that finds larger rows reserves only the
+  /// difference.
   private final AtomicLong reservedBytes = new AtomicLong();
 
   PartialUpdateMerger(ProxyDeps deps, ShardReader reads, CallContext request) {
@@ -102,7 +103,8 @@ final class PartialUpdateMerger {
         });
   }
 
-  /// Estimates what [#fill] allocates: stored values, given ones, and defaults for new keys.
+  /// Estimates the bytes that [#fill] allocates for stored values, supplied values and the defaults
+  /// of new rows.
   private static long mergeBytes(
       CollectionSchema schema, List<FieldId> outputs, RowAssembler rows, RankedRows stored) {
     List<FieldSchema> fields =
@@ -117,7 +119,8 @@ final class PartialUpdateMerger {
     return BUFFER_GROWTH * bytes + size.copiedBytes();
   }
 
-  /// What a model made of a text stays while the text does: the client may have given it instead.
+  /// An embedding is kept unless its input is updated, because the client may have supplied the
+  /// vector itself. Other function outputs are always recomputed.
   private static boolean needsRecomputation(
       CollectionSchema schema, FieldSchema output, RowAssembler rows) {
     FunctionSchema function = TextEmbeddings.functionOf(schema, output);
@@ -171,7 +174,8 @@ final class PartialUpdateMerger {
     return builder.build();
   }
 
-  /// A row that is new, or holds no array, counts as one with an empty array. Null changes nothing.
+  /// A missing row or a stored null is treated as an empty array. A null operand leaves the value
+  /// unchanged.
   private static Column mergeArrays(
       FieldSchema field,
       ArrayOp op,

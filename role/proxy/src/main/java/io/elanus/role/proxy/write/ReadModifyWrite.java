@@ -58,8 +58,8 @@ final class ReadModifyWrite {
     this.write = write;
   }
 
-  /// Runs `step` for those of `shards` that no earlier call has committed, and returns the largest
-  /// tick of all. Fails only once every shard has finished.
+  /// Runs `step` for the `shards` that no earlier call has committed, and returns the largest time
+  /// tick over all shards. A failure is reported only after every shard has finished.
   CompletableFuture<HybridTs> run(
       CachedCollection collection, Collection<VChannel> shards, Step step) {
     Set<VChannel> pending = new TreeSet<>(shards);

@@ -18,19 +18,20 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Splits rows and keys into the messages of their VChannels: one insert a partition, cut so that
-/// no message grows too large for the log.
+/// Splits rows and primary keys into WAL messages per VChannel. Each insert message covers one
+/// partition, and large batches are split at about [#MAX_MESSAGE_BYTES].
 ///
 /// Thread-safe: stateless.
 final class RowRouter {
   static final long MAX_MESSAGE_BYTES = 4L << 20;
 
-  /// A key with its tick and partition, as readers of the message hold it.
+  /// Estimated heap that a consumer needs for a deleted key with its time tick and partition.
   private static final int DELETE_ENTRY_BYTES = 24;
 
   private RowRouter() {}
 
-  /// The messages that insert `rows`. `partition` counts unless the collection has a partition key.
+  /// Returns the messages that insert `rows`. `partition` is ignored if the collection has a
+  /// partition key.
   static Map<VChannel, List<Message>> inserts(
       CachedCollection collection, PartitionId partition, ColumnBatch rows) {
     Map<VChannel, List<Message>> messages = new TreeMap<>();
@@ -62,7 +63,7 @@ final class RowRouter {
             rows));
   }
 
-  /// Returns where the delete message that starts at `indexes[from]` ends.
+  /// Returns the exclusive end of the delete message that starts at `indexes[from]`.
   private static int endOfMessage(PrimaryKeys keys, int[] indexes, int from) {
     int to = from;
     for (long bytes = 0; to < indexes.length && bytes < MAX_MESSAGE_BYTES; to++) {
@@ -107,7 +108,7 @@ final class RowRouter {
         .toArray();
   }
 
-  /// The messages that delete `keys` in `partition` (or in all of them).
+  /// Returns the messages that delete `keys` from `partition`, which may be `ALL_PARTITIONS`.
   static Map<VChannel, List<Message>> deletes(
       CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
     List<VChannel> channels = collection.meta().vchannels();

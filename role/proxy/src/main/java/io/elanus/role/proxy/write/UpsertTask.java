@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Replaces rows by key: on every VChannel the delete of the old rows and the insert of the new
-/// ones are one transaction, so that no reader sees neither.
+/// Replaces rows by primary key. On each VChannel the delete and the insert form one transaction,
+/// so a reader sees both or neither.
 ///
 /// Thread-safe.
 public final class UpsertTask {
@@ -39,6 +39,7 @@ public final class UpsertTask {
     this.reads = reads;
   }
 
+  /// Implements [io.elanus.role.proxy.api.DataApi#upsert].
   public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Upsert request) {
     NameValidator.checkCollection(request.collection());
     steps.checkSize(request.columns());

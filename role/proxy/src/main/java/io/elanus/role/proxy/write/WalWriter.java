@@ -29,9 +29,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Appends writes to their VChannels, each atomically, all at once; repeats while a channel moves.
-/// A try whose answer was lost may have been carried out: the write's name tells the channel, which
-/// then answers the first result (rule W-12).
+/// Appends the messages of a write to their VChannels, concurrently and atomically per VChannel,
+/// and retries while a channel moves. Retries are idempotent: the channel recognizes the
+/// [WriteHeader] of a write that it has applied and returns the original result (rule W-12).
 ///
 /// Thread-safe.
 public final class WalWriter {
@@ -61,10 +61,10 @@ public final class WalWriter {
     return new Write(context);
   }
 
-  /// One write of a client. Made again, for the schema was another one on some VChannel, it leaves
-  /// the others as they are; so its rows must go to the same ones.
+  /// The state of one client write across its attempts. A retry has no effect on the VChannels that
+  /// have applied their part, so every attempt must route each row to the same VChannel.
   ///
-  /// Confined to its request: made again after the try before has ended.
+  /// Confined to its request; attempts do not overlap.
   final class Write {
     private final CallContext context;
     private final Map<VChannel, CompletableFuture<WriteHeader>> headers =
@@ -81,7 +81,7 @@ public final class WalWriter {
       return context;
     }
 
-    /// Ids for the write's rows, the same ones each time.
+    /// Returns the auto ids of the write. Every attempt receives the same range.
     CompletableFuture<TsoService.IdRange> ids(int count) {
       CompletableFuture<TsoService.IdRange> cached = ids;
       if (cached == null) {
@@ -107,12 +107,13 @@ public final class WalWriter {
                   detached, new StreamingService.UnlockKeys(channel, writeHeader)));
     }
 
-    /// Whether some VChannel has its part: what is missing has to follow.
+    /// Returns whether some VChannel has acknowledged its part, in which case the write must be
+    /// completed.
     boolean isPartlyApplied() {
       return applied;
     }
 
-    /// Makes the write until it ends with something else than a `retriable` error, or time is up.
+    /// Runs `work`, retrying `retriable` errors within the deadline, and then settles the write.
     CompletableFuture<WriteReply> execute(
         Predicate<DbException> retriable, Supplier<CompletableFuture<WriteReply>> work) {
       long before = context.memory().bytes();
@@ -125,8 +126,8 @@ public final class WalWriter {
       return retry.onError(context, retriable, attempt).whenComplete((_, _) -> end());
     }
 
-    /// Answers the largest tick when everything is durable, or the first error when all have
-    /// answered.
+    /// Returns the largest time tick once all messages are durable. A failure is reported only
+    /// after every VChannel has responded.
     CompletableFuture<HybridTs> append(Map<VChannel, ? extends List<Message>> messages) {
       List<CompletableFuture<HybridTs>> appends = new ArrayList<>(messages.size());
       messages.forEach((channel, bodies) -> appends.add(appendTo(channel, bodies, null)));
@@ -181,15 +182,16 @@ public final class WalWriter {
           });
     }
 
-    /// Nothing of it will be tried again.
+    /// Marks the write as settled on all its channels.
     private void end() {
       headers.forEach((channel, writeHeader) ->
           writeHeader.thenAccept(header -> writeIds.end(channel.pchannel(), header)));
     }
   }
 
-  /// Errors after which an append is tried again. A full queue refuses for good, unless the append
-  /// may have been carried out before: then only the channel knows.
+  /// Retries an append after routing errors. Backpressure is normally returned to the client, but
+  /// is retried too if an earlier attempt may have been applied, because only the channel can
+  /// report that outcome.
   ///
   /// Confined to one append.
   private static final class AppendRetryPolicy implements Predicate<DbException> {

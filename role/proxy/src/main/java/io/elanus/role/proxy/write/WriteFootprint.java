@@ -22,15 +22,15 @@ import java.util.function.LongConsumer;
 /// @param bytes for defaults, nulls, embeddings, keys, and the copies made by routing
 /// @param functionBytes for BM25 and MinHash outputs, which reserve more if they turn out larger
 record WriteFootprint(long bytes, long functionBytes) {
-  /// The shard, partition and index of a row, in lists that grow by doubling.
+  /// Heap per row for its shard, partition and index, in lists that grow by doubling.
   private static final int ROUTING_BYTES = 20;
 
   private static final int STRING_BYTES = 48;
 
-  /// A boxed key in a hash set.
+  /// Heap for a boxed key in a hash set.
   private static final int KEY_SET_BYTES = 80;
 
-  /// Four characters become two doubles, in a buffer that grows by doubling.
+  /// In the worst case four WKT characters become two doubles, in a buffer that grows by doubling.
   private static final int GEOMETRY_GROWTH = 8;
 
   /// A model's vectors exist as floats, as bytes and as a column.
@@ -43,7 +43,7 @@ record WriteFootprint(long bytes, long functionBytes) {
         (long) collection.meta().vchannels().size()
             * (collection.partitionKey() == null ? 1 : collection.hashedPartitions().size());
     int routingCopies = groups > 1 ? 1 : 0;
-    // Each message is described twice: here, and as a view of its encoded form.
+    // The column objects of each message exist twice: here, and as a view of its encoded form.
     long bytes =
         ROUTING_BYTES * count
             + 2L * Columns.OVERHEAD_BYTES * Math.min(groups, count) * (2 + schema.fields().size());
@@ -95,7 +95,7 @@ record WriteFootprint(long bytes, long functionBytes) {
     return bytes;
   }
 
-  /// Shapes are parsed one at a time.
+  /// Geometries are parsed one at a time, so only the largest matters.
   private static long largestGeometryBytes(Column wkt) {
     long largest = 0;
     for (int row = 0; row < wkt.rows(); row++) {

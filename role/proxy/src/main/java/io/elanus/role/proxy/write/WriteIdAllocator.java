@@ -9,15 +9,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Names the writes of this process, so that a channel knows one that comes again.
+/// Assigns each write a writer id and a per-PChannel sequence number, so that channels can
+/// deduplicate retries. The scheme resembles Kafka's idempotent producer.
 ///
-/// Thread-safe: guarded by `this`; nothing is called under the lock.
+/// Thread-safe. State is guarded by `this`, and no service is called under the lock.
 final class WriteIdAllocator {
   private final TsoService tso;
   private final TreeMap<PChannel, Sequences> channels = new TreeMap<>();
   private volatile long writerId;
 
-  /// Of one channel: the last number given, and those that are not settled.
+  /// The last sequence number of one PChannel, and the numbers of its writes that may still be
+  /// retried.
   private static final class Sequences {
     long last;
     final TreeSet<Long> unsettled = new TreeSet<>();
@@ -27,8 +29,8 @@ final class WriteIdAllocator {
     this.tso = tso;
   }
 
-  /// The name of a write to `pchannel`, which counts as unsettled until [#end]. The first one waits
-  /// for the coordinator.
+  /// Returns the header of a new write, which is unsettled until [#end]. The first call obtains the
+  /// writer id from the coordinator.
   CompletableFuture<WriteHeader> begin(CallContext context, PChannel pchannel) {
     return writerId != 0
         ? CompletableFuture.completedFuture(begin(writerId, pchannel))
@@ -36,7 +38,7 @@ final class WriteIdAllocator {
             .thenApply(range -> begin(range.first(), pchannel));
   }
 
-  /// When several have asked for an id, the one that came first counts.
+  /// If concurrent first calls each allocated a writer id, the first to arrive wins.
   private synchronized WriteHeader begin(long id, PChannel pchannel) {
     writerId = writerId == 0 ? id : writerId;
     Sequences sequences = channels.computeIfAbsent(pchannel, _ -> new Sequences());
@@ -44,7 +46,7 @@ final class WriteIdAllocator {
     return new WriteHeader(writerId, sequences.last, sequences.unsettled.first());
   }
 
-  /// The write will not be tried again.
+  /// Settles a write that will not be retried, which lets the channel discard its result.
   synchronized void end(PChannel pchannel, WriteHeader write) {
     Objects.requireNonNull(channels.get(pchannel)).unsettled.remove(write.sequence());
   }

@@ -41,6 +41,7 @@ public final class WriteSteps {
     }
   }
 
+  /// Returns the size of the supplied columns, which is what size limits and quotas count.
   public static long sizeBytes(List<NamedColumn> columns) {
     long bytes = 0;
     for (NamedColumn column : columns) {
@@ -49,10 +50,12 @@ public final class WriteSteps {
     return bytes;
   }
 
-  /// Runs `work`, which makes `write`, with the collection's schema. While the log says that the
-  /// schema is another one by now (109), which the catalog may learn a little later, the cache is
-  /// refreshed and the work done again. A client that named the schema it means has to decide
-  /// itself, unless a part of its write was taken.
+  /// Runs `work` with the cached schema. While the WAL rejects the write with
+  /// COLLECTION_SCHEMA_MISMATCH, refreshes the cache and retries; several attempts may be needed
+  /// because the catalog lags behind the WAL.
+  ///
+  /// If the client set `schemaTimestamp`, it receives the error instead, unless a shard has already
+  /// applied its part of the write.
   CompletableFuture<WriteReply> withFreshSchema(
       WalWriter.Write write,
       WriteRequest request,
@@ -135,7 +138,7 @@ public final class WriteSteps {
     return PrimaryKeys.ofColumn(RowPartitioner.column(rows, collection.primaryKey()));
   }
 
-  /// A column of generated keys.
+  /// Returns a column of `count` auto ids, which stay the same when the write is retried.
   static CompletableFuture<Column> generateKeys(WalWriter.Write write, int count, FieldSchema key) {
     write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
     return write
@@ -143,7 +146,7 @@ public final class WriteSteps {
         .thenApply(range -> RowPartitioner.autoIdColumn(key, range.first(), count));
   }
 
-  /// Refuses the name of a partition where rows find theirs by a key.
+  /// Rejects an explicit partition name if the collection has a partition key.
   static void checkPartitionNameAllowed(CachedCollection collection, String name) {
     if (collection.partitionKey() != null && !name.isEmpty()) {
       throw DbException.invalid(
@@ -151,7 +154,8 @@ public final class WriteSteps {
     }
   }
 
-  /// The partition that a write names, `_default` when it names none; refused with a partition key.
+  /// Returns the named partition, or `_default` for an empty name. With a partition key the result
+  /// is a placeholder, because each row is routed by its key.
   static PartitionId resolvePartition(CachedCollection collection, String name) {
     checkPartitionNameAllowed(collection, name);
     if (collection.partitionKey() != null) {

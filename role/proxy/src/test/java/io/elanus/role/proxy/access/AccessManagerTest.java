@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests authentication, the user cache and password changes.
 class AccessManagerTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
@@ -112,7 +113,7 @@ class AccessManagerTest {
     assertThat(threads.await(authenticate("root", "unguessable"))).isTrue();
   }
 
-  /// As when all clients of a service connect again.
+  /// Models all clients of a service reconnecting simultaneously.
   @Test
   void concurrentLoginsShareOneVerification() {
     List<CompletableFuture<Boolean>> logins = new ArrayList<>();
@@ -139,7 +140,7 @@ class AccessManagerTest {
     assertThat(threads.await(changed)).isTrue();
   }
 
-  /// The answer may be older than the change.
+  /// The response to such a load may predate the change.
   @Test
   void discardsLoadStartedBeforeInvalidation() {
     CompletableFuture<Boolean> early = authenticate("ann", "old password");

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/// Tests how grants, privilege groups and wildcards expand to permissions.
 class EffectivePrivilegesTest {
   private final TreeMap<String, GrantMeta> grants = new TreeMap<>();
   private final TreeMap<String, PrivilegeGroupMeta> groups = new TreeMap<>();

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Bcrypt runs only when the test pumps its threads, so an admitted guess is a pending future.
+/// Tests login throttling. Bcrypt runs only when the test pumps its threads, so an admitted guess
+/// is a pending future.
 class PasswordVerifierTest {
   private static final UserMeta ANN =
       new UserMeta("ann", Bcrypt.hash("secret", Bcrypt.MIN_COST), "");

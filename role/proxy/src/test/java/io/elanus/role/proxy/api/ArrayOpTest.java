@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests the array operations of partial upserts.
 class ArrayOpTest {
   private static byte[] strings(String... values) {
     ArrayRows.Writer out = new ArrayRows.Writer(DataType.VARCHAR);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests loading and invalidation, including races between them (rule R-11).
 class CollectionCacheTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests the timestamps of each consistency level (rules C-02 to C-05).
 class GuaranteeTsTest {
   private static final HybridTs NOW = HybridTs.of(1_000_000, 7);
   private static final long BOUNDED = HybridTs.of(995_000, 7).value();
@@ -27,11 +28,11 @@ class GuaranteeTsTest {
     };
   }
 
-  /// useDefault, level asked, level of the collection, guarantee sent, iterator; then the
-  /// guarantee, the read timestamp (`own` = each shard's) and whether a fresh timestamp is needed.
+  /// The first five columns are inputs and the last three are expected results. A read timestamp of
+  /// `own` is chosen by each shard.
   @ParameterizedTest
   @CsvSource({
-    // Rule C-02, the request's level counts.
+    // Rule C-02: the request's level applies.
     "false, STRONG, BOUNDED, 0, false, now, now, true",
     "false, BOUNDED, STRONG, 0, false, bounded, own, true",
     "false, BOUNDED, STRONG, written, false, bounded, own, true",
@@ -40,7 +41,7 @@ class GuaranteeTsTest {
     "false, EVENTUALLY, STRONG, 0, false, 1, own, false",
     "false, EVENTUALLY, STRONG, written, false, 1, own, false",
     "false, CUSTOMIZED, STRONG, written, false, written, own, false",
-    // Rule C-03, the collection's level counts.
+    // Rule C-03: the collection's level applies.
     "true, STRONG, STRONG, written, false, now, now, true",
     "true, STRONG, BOUNDED, 1, false, bounded, own, true",
     "true, STRONG, SESSION, 0, false, now, now, true",
@@ -48,7 +49,7 @@ class GuaranteeTsTest {
     "true, STRONG, EVENTUALLY, written, false, 1, own, false",
     "true, STRONG, CUSTOMIZED, written, false, written, own, false",
     "true, STRONG, CUSTOMIZED, 1, false, 1, own, false",
-    // Rule C-03, markers of old clients.
+    // Rule C-03: the markers of legacy clients.
     "false, STRONG, BOUNDED, 2, false, bounded, own, true",
     "false, STRONG, BOUNDED, 1, false, 1, own, false",
     "false, STRONG, BOUNDED, written, false, written, own, false",

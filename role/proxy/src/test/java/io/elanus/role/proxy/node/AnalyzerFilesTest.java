@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Analyzers with files at a proxy that has no object store.
+/// Tests analyzers that use file resources, which the proxy reads through the coordinator.
 class AnalyzerFilesTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests that RunAnalyzer stays within the memory budget.
 class AnalyzerTaskTest {
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the validation and normalization of DDL requests before they reach the coordinator.
 class DdlTaskTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 

@@ -63,8 +63,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The other roles as a proxy's tests need them: one collection, scripted answers, everything that
-/// was asked kept for the test to look at.
+/// Fakes the other roles for proxy tests. It serves one collection with scripted responses and
+/// records every request.
 public final class FakeCluster {
   public static final CollectionId COLLECTION = new CollectionId(7);
   public static final PartitionId DEFAULT_PARTITION = new PartitionId(70);
@@ -82,7 +82,7 @@ public final class FakeCluster {
   final Map<FileResourceMeta, byte[]> files = new HashMap<>();
   public final Deque<DbException> appendFailures = new ArrayDeque<>();
 
-  /// What is answered to appends that are carried out.
+  /// Errors to return after applying an append, which simulates a lost response.
   public final Deque<DbException> lostAppendResponses = new ArrayDeque<>();
 
   private final Map<List<Object>, StreamingService.AppendReply> written = new HashMap<>();
@@ -96,10 +96,10 @@ public final class FakeCluster {
   public long nextId = 5000;
   public int tsoCalls;
 
-  /// The channel whose ticks are far ahead of the others'.
+  /// A channel whose time ticks are far ahead of the others, or null.
   public @Nullable VChannel leadingChannel;
 
-  /// When ids are answered.
+  /// Id allocations complete only once this future has completed.
   CompletableFuture<Void> idAllocationGate = CompletableFuture.completedFuture(null);
 
   int fileReads;
@@ -107,7 +107,7 @@ public final class FakeCluster {
   public String indexType = "HNSW";
   public boolean loaded = true;
 
-  /// Until then, in nanoseconds of the clock, the collection is being loaded.
+  /// The clock time until which the collection is reported as loading.
   public long loadingUntilNanos;
 
   public Function<ReadRequest, ReadReply> reader = FakeCluster::empty;
@@ -136,7 +136,8 @@ public final class FakeCluster {
         .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false));
   }
 
-  /// A collection `c` with an INT64 key, a vector, a number and dynamic keys.
+  /// Returns a collection `c` with an INT64 primary key, a vector, a nullable number and a dynamic
+  /// field.
   public static CollectionMeta collection(int version, int shards) {
     return collection(
         version, shards, List.of(key(DataType.INT64, false), vector(), number(), dynamic()));
@@ -212,7 +213,7 @@ public final class FakeCluster {
     };
   }
 
-  /// A service of which only some calls are answered; the others fail the test.
+  /// Returns a service that passes the request of every call to `handler`.
   @SuppressWarnings("unchecked")
   private static <S> S stub(Class<S> type, Function<Object, CompletableFuture<?>> handler) {
     return (S)
@@ -326,7 +327,8 @@ public final class FakeCluster {
       return CompletableFuture.failedFuture(failure);
     }
     WriteHeader write =
-        Objects.requireNonNull(request.messages().getFirst().header().write(), "a nameless write");
+        Objects.requireNonNull(
+            request.messages().getFirst().header().write(), "missing write header");
     StreamingService.AppendReply reply =
         written.computeIfAbsent(List.of(request.vchannel(), write), _ -> apply(request));
     DbException lost = lostAppendResponses.poll();
@@ -404,7 +406,7 @@ public final class FakeCluster {
       return CompletableFuture.completedFuture(new FileResourceList(List.copyOf(files.keySet())));
     }
 
-    /// Byte by byte.
+    /// Returns one byte per call, to exercise chunked reads.
     @Override
     public CompletableFuture<FilePart> readFile(CallContext context, ReadFile request) {
       fileReads++;
@@ -428,7 +430,7 @@ public final class FakeCluster {
     }
   }
 
-  /// A catalog that knows nothing.
+  /// A catalog whose methods all fail. Tests override the ones they expect to be called.
   public static class EmptyCatalog implements CatalogService {
     private static <T> CompletableFuture<T> unexpectedCall() {
       return CompletableFuture.failedFuture(new AssertionError("not expected"));

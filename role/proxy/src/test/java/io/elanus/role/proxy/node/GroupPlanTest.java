@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests the resolution of group-by fields.
 class GroupPlanTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Partial upserts and deletes by filter whose appends are rejected.
+/// Tests partial upserts and deletes by filter under write conflicts (rule W-13).
 final class ReadModifyWriteTest {
 
   private static final long[] KEYS = LongStream.range(0, 20).toArray();

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests the error messages for invalid rerankers.
 class RerankersTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
+/// Tests polling with a manual clock.
 class RetryTest {
   private final TestThreads threads = new TestThreads();
   private final RequestRetrier retry = new RequestRetrier(threads, Runnable::run);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests that concurrent requests share timestamp allocations (rule T-03).
 class TimestampBatcherTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 

@@ -18,6 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the planning of filters, partition pruning and output fields.
 class FilterPlanCacheTest {
   private static final FieldSchema.Flags KEY =
       new FieldSchema.Flags(true, false, false, false, false, false, false);
@@ -47,7 +48,7 @@ class FilterPlanCacheTest {
     assertThat(plans.forQuery("  ", Map.of()).text()).isEmpty();
   }
 
-  /// As most collections have it: the name of the zone is their property.
+  /// Most collections specify UTC by name in their `timezone` property.
   @Test
   void keepsFilterTextInUtc() {
     FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneId.of("UTC"));

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests which filters partition key isolation accepts.
 class TenantIsolationTest {
   private static final FieldSchema TENANT = FieldSchema.of(101, "tenant", DataType.INT64);
   private static final FilterPlanCache PLANS =

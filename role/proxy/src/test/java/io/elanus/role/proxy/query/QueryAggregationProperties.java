@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Queries that order or group rows of several shards, against all rows in one list.
+/// Compares sorting and aggregating queries over random shards with processing all rows in one
+/// list.
 class QueryAggregationProperties {
   private static final FieldSchema TEXT =
       FieldSchema.of(104, "s", DataType.VARCHAR).withTypeParams(Map.of("max_length", "9"));
@@ -40,7 +41,7 @@ class QueryAggregationProperties {
 
   private record Row(long id, @Nullable Long n, String s, double d) {}
 
-  /// Random rows and the shards that have them.
+  /// Random rows, distributed over one to three fake shards.
   private static final class Fixture {
     private final FakeCluster cluster;
     private final List<Row> rows = new ArrayList<>();
@@ -118,7 +119,7 @@ class QueryAggregationProperties {
           .join();
     }
 
-    /// The answer's rows as texts.
+    /// Formats each row of the response as a string.
     private static List<String> formattedRows(QueryReply reply) {
       List<String> formattedRows = new ArrayList<>();
       for (int i = 0; i < reply.columns().get(0).column().rows(); i++) {
@@ -262,7 +263,7 @@ class QueryAggregationProperties {
         "s");
   }
 
-  /// A pattern that tries every way to share the blanks out would take years.
+  /// Guards against catastrophic backtracking on whitespace in the aggregate pattern.
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void parsesLongAggregateWithoutBacktracking() {

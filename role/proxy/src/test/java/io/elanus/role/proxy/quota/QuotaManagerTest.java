@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
+/// Tests rate limits, force-deny switches, and memory and disk protection.
 class QuotaManagerTest {
   private static final String MB = Integer.toString(1 << 20);
 
@@ -101,7 +102,7 @@ class QuotaManagerTest {
       }
       throw e;
     }
-    throw new AssertionError(type + " was not refused");
+    throw new AssertionError(type + " was not rejected");
   }
 
   @Test
@@ -141,7 +142,7 @@ class QuotaManagerTest {
         .isEqualTo(2);
   }
 
-  /// A level that refuses must not cost the levels above it.
+  /// A rejection at the collection level must not consume cluster-level tokens.
   @Test
   void refundsRejectedRequests() {
     settings.put("quotaAndLimits.dql.enabled", "true");

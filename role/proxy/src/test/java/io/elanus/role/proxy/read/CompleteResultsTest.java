@@ -38,7 +38,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Reads of two shards with the even and the odd keys, whose hits all have the same score.
+/// Tests requeries and large results. Two fake shards hold the even and the odd keys, and all hits
+/// have the same score.
 class CompleteResultsTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Consistency EVENTUALLY =

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests that iterators pin their snapshot (rule C-08).
 final class IteratorSnapshotTest {
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
 

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests searches, hybrid searches and queries against fake shards.
 class ReadTasksTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Consistency STRONG = new Consistency(false, ConsistencyLevel.STRONG, 0);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the buckets of search aggregations.
 class BucketTreeTest {
   private static final FieldSchema BRAND = FieldSchema.of(101, "brand", DataType.VARCHAR);
   private static final FieldSchema SIZE = FieldSchema.of(102, "size", DataType.INT64);
@@ -28,7 +29,8 @@ class BucketTreeTest {
   private static final BucketTree.Metric MEAN =
       new BucketTree.Metric(Aggregation.Function.AVG, PRICE);
 
-  /// Hits of one query, by distance: a, b and null are brands, 1 and 2 are sizes.
+  /// Returns six hits of one query in distance order, with the brands a, b and null and the sizes 1
+  /// and 2.
   private static RankedRows hits() {
     ColumnBuilder brands = new ColumnBuilder(DataType.VARCHAR, 0, 6);
     ColumnBuilder sizes = new ColumnBuilder(DataType.INT64, 0, 6);

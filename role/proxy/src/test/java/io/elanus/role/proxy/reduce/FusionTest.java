@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
+/// Tests the rerankers and the post-processing of hits.
 class FusionTest {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
 
@@ -158,7 +159,7 @@ class FusionTest {
     }
   }
 
-  /// Keys 1 and 5 are a group (by the number's remainder), 2 and 6 another, 3 a third.
+  /// Fuses hits grouped by key modulo 4, which gives the groups {1, 5}, {2, 6} and {3}.
   private static PrimaryKeys groups(Fusion.ScoreMode score, int size, int offset, int limit) {
     long[] keys = keys(1, 2, 6, 3, 5);
     ColumnBuilder documents = new ColumnBuilder(DataType.JSON, 0, keys.length);

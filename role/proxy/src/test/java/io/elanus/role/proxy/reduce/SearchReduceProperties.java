@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
+/// Compares merging random shard responses with sorting all their rows (rule R-12).
 class SearchReduceProperties {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
   private static final ReadReply.Cost COST =
@@ -36,7 +37,7 @@ class SearchReduceProperties {
     return (metric.isLargerBetter() ? byScore.reversed() : byScore).thenComparingLong(Hit::key);
   }
 
-  /// Few distinct scores and keys, so that ties and duplicates are common.
+  /// Draws from few distinct scores and keys, so that ties and duplicates are common.
   private static List<Hit> randomHits(Rng rng, MetricType metric) {
     List<Hit> hits = new ArrayList<>();
     Set<Long> keys = new HashSet<>();

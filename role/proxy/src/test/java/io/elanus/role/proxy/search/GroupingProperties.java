@@ -32,11 +32,11 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Grouping searches over shards, each of which answers its own best, against all rows in one list.
+/// Compares grouping searches over random shards with grouping all rows in one list.
 class GroupingProperties {
   private static final FieldId NUMBER = new FieldId(102);
 
-  /// `scores` has one for every query.
+  /// A row with one score per query.
   private record Row(long key, Object group, float[] scores) {}
 
   private static List<Row> rows(Rng rng, int nq) {
@@ -60,7 +60,7 @@ class GroupingProperties {
     return rows;
   }
 
-  /// The groups of rows for a query, the best first; so are the rows in them.
+  /// Groups the rows for one query. Both the groups and their rows are ordered best first.
   private static Map<Object, List<Row>> grouped(List<Row> rows, int query) {
     List<Row> best = new ArrayList<>(rows);
     best.sort(Comparator.comparingDouble(row -> row.scores[query]));

@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the naming rules and their Milvus-compatible errors.
 class NameValidatorTest {
   private static final String LONG = "a".repeat(256);
 

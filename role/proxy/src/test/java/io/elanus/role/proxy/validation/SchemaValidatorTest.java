@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/// Tests the schema rules and their Milvus-compatible errors.
 class SchemaValidatorTest {
   private static final FieldSchema ID = key("id", DataType.INT64);
   private static final FieldSchema VECTOR = vector("v", "8");

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the validation of struct array fields.
 class StructFieldValidatorTest {
   private static final StructSchema STRUCT =
       new StructSchema(new FieldId(0), "s", "", Map.of("max_capacity", "9"));

@@ -46,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests inserts, upserts and deletes against a fake WAL.
 class WriteTasksTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
@@ -524,7 +525,7 @@ class WriteTasksTest {
     assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(5000L, 5001L));
   }
 
-  /// Others may have changed the rows by the end of a wait.
+  /// Other clients could change the rows during the wait.
   @Test
   void readModifyWriteDoesNotWaitForLoading() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
