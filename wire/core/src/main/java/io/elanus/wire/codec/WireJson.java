@@ -39,16 +39,20 @@ import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
-/// JSON of catalog values, DDL bodies and internal calls. Ids, timestamps and channels are bare
-/// numbers and strings; rows and keys are base64 of their binary form. Equal values have the same
-/// JSON. Unknown members are ignored, so that a newer writer can add some.
+/// The JSON encoding of catalog records, DDL message bodies and internal calls.
 ///
-/// Thread-safe: the mapper is immutable once built.
+/// Member names are record component names, unless `@JsonProperty` overrides them. Ids and
+/// timestamps are plain numbers, channels are strings, and columns and keys are base64 of
+/// [ColumnCodec]'s encoding. Equal values produce identical bytes, on which idempotency digests
+/// rely. Unknown members are ignored for forward compatibility.
+///
+/// Thread-safe.
 public final class WireJson {
   private static final JsonMapper MAPPER = builder().build();
 
   private WireJson() {}
 
+  /// A mix-in with the persisted type tags of default values, since `base` does not use Jackson.
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Bool.class, name = "bool"),
@@ -58,7 +62,7 @@ public final class WireJson {
   })
   private interface DefaultValueKinds {}
 
-  /// The settings of the mapper, for codecs that know more types.
+  /// Returns a mapper builder with this configuration, for codecs that register more types.
   public static JsonMapper.Builder builder() {
     SimpleModule values = new SimpleModule("elanus");
     registerAsNumber(values, DatabaseId.class, DatabaseId::value, DatabaseId::new);
@@ -79,9 +83,9 @@ public final class WireJson {
     registerAsBytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
     return JsonMapper.builder()
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-        // What once held one value and now holds several reads both.
+        // Lets a member that became a list read its older, single-valued form.
         .enable(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)
-        // Numbers that older records lack are 0.
+        // Primitives that older records lack default to 0 or false.
         .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .addModule(values)
         .addMixIn(FieldSchema.DefaultValue.class, DefaultValueKinds.class)
@@ -92,12 +96,14 @@ public final class WireJson {
                 .withFieldVisibility(Visibility.ANY));
   }
 
-  /// The JSON of `value`, UTF-8.
+  /// Serializes `value` as UTF-8 JSON.
   public static byte[] write(Object value) {
     return MAPPER.writeValueAsBytes(value);
   }
 
-  /// Reads what [#write] wrote; error 1009 when the bytes are not JSON of that type.
+  /// Deserializes the output of [#write].
+  ///
+  /// @throws DbException `DATA_INTEGRITY` if `json` is malformed or does not match `type`
   public static <T> T read(byte[] json, Class<T> type) {
     try {
       return MAPPER.readValue(json, type);

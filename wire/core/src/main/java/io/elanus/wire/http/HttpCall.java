@@ -5,10 +5,16 @@ import io.elanus.wire.service.CallContext;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// One HTTP request, body complete. Header names are lower case, and [#CLIENT] is one of them;
-/// `query` holds the decoded query parameters (the last of a name wins).
+/// An HTTP request whose body has been read completely.
 ///
-/// `body` is owned by the receiver. Immutable otherwise.
+/// Immutable, except for `body`, which the handler owns.
+///
+/// @param method the HTTP method, for example `POST`
+/// @param path the request path without the query string
+/// @param query the decoded query parameters; the last occurrence of a name wins
+/// @param headers keyed by lower-case name, including the pseudo-header [#CLIENT]
+/// @param body empty if the request has none
+/// @param context the request's deadline, cancellation and memory reservation
 public record HttpCall(
     String method,
     String path,
@@ -17,18 +23,18 @@ public record HttpCall(
     byte[] body,
     CallContext context) {
 
-  /// Stands for the address that the request came from; no real header has such a name.
+  /// Pseudo-header with the client's address. Clients cannot send a header with this name.
   public static final String CLIENT = ":client";
 
   /// Pseudo-header that identifies the connection; authenticated ones bypass login throttling.
   public static final String CONNECTION = ":connection";
 
-  /// The header of this lower-case name, or null.
+  /// Returns the header with this lower-case name, or null.
   public @Nullable String header(String name) {
     return headers.get(name);
   }
 
-  /// The same call, served by `span`.
+  /// Returns this request with `span` as the current span of its context.
   public HttpCall withSpan(Span span) {
     return span.equals(context.span())
         ? this

@@ -10,12 +10,15 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The answer to an [HttpCall].
+/// The response to an [HttpCall].
 ///
-/// Single use. Nobody may modify `body`.
+/// Not thread-safe: a streamed body can be consumed only once.
 ///
-/// @param body the whole body, or the first chunk of a streamed one
-/// @param remainingChunks produces the remaining chunks as the client reads them, on an event loop
+/// @param status the HTTP status code
+/// @param contentType the value of the `Content-Type` header
+/// @param headers additional response headers
+/// @param body the whole body, or the first chunk of a streamed body; must not be modified
+/// @param remainingChunks produces further chunks on an event loop as the client reads them
 public record HttpReply(
     int status,
     String contentType,
@@ -53,15 +56,18 @@ public record HttpReply(
             }));
   }
 
+  /// Creates a response from UTF-8 JSON.
   public static HttpReply json(int status, byte[] body) {
     return new HttpReply(status, "application/json; charset=utf-8", Map.of(), body);
   }
 
+  /// Creates a plain text response.
   public static HttpReply text(int status, String body) {
     return new HttpReply(
         status, "text/plain; charset=utf-8", Map.of(), body.getBytes(StandardCharsets.UTF_8));
   }
 
+  /// Creates an HTML response with status 200.
   public static HttpReply html(String body) {
     return new HttpReply(
         200, "text/html; charset=utf-8", Map.of(), body.getBytes(StandardCharsets.UTF_8));

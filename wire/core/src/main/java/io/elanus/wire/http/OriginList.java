@@ -23,7 +23,10 @@ public final class OriginList {
   }
 
   /// Parses comma-separated entries: `scheme://host`, `scheme://host:port`, `scheme://host:*`, or
-  /// `*` for every origin. Throws error 1100, naming `setting`, for anything else.
+  /// `*` for every origin.
+  ///
+  /// @param setting the name of the setting, for the error message
+  /// @throws DbException `PARAMETER_INVALID` if an entry is malformed
   public static OriginList parse(String setting, String value) {
     return new OriginList(
         Arrays.stream(value.split(","))

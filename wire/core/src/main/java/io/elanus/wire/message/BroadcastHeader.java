@@ -4,10 +4,15 @@ import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.VChannel;
 import java.util.List;
 
-/// Stamped on every copy of a broadcast message (rule B-04). With `ackSyncUp` the consumer of every
-/// target acknowledges; without it the Broadcaster does so itself after the appends.
+/// The header that every copy of a broadcast message carries (rule B-04).
 ///
 /// Immutable.
+///
+/// @param id shared by all copies; used to deduplicate appends
+/// @param targets the channels that receive a copy
+/// @param keys the resource locks that the broadcast holds
+/// @param ackSyncUp whether each target's consumer must acknowledge its copy. Otherwise the
+///   Broadcaster acknowledges the copies itself once they are appended.
 public record BroadcastHeader(
     BroadcastId id, List<VChannel> targets, List<ResourceKey> keys, boolean ackSyncUp) {
   public BroadcastHeader {

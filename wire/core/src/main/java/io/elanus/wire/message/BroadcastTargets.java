@@ -5,16 +5,17 @@ import io.elanus.base.id.VChannel;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Where the copies of a message go (rule B-05).
+/// The channels that receive the copies of a message (rule B-05). Every broadcast includes the
+/// control channel (CChannel).
 ///
 /// Immutable.
 public enum BroadcastTargets {
-  /// One channel: not a broadcast.
+  /// A single channel; the message is not broadcast.
   ONE("one channel"),
   CONTROL("CChannel"),
-  /// Every shard of a collection.
+  /// Every shard of a collection, and the control channel.
   SHARDS("VChannels + CChannel"),
-  /// The control channel's copy stands for its own PChannel.
+  /// Every PChannel. The control channel's copy serves as the copy for its own PChannel.
   PCHANNELS("all PChannels, the CChannel's copy for its own");
 
   private final String text;
@@ -23,8 +24,8 @@ public enum BroadcastTargets {
     this.text = text;
   }
 
-  /// Whether a broadcast to `channels` goes where it should. Only the caller knows how many shards
-  /// or PChannels there are.
+  /// Returns whether `channels` are of the required kinds. The caller must ensure that no shard or
+  /// PChannel is missing.
   public boolean matches(List<VChannel> channels) {
     TreeSet<PChannel> physical = new TreeSet<>();
     int control = 0;

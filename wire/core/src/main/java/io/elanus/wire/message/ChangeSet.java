@@ -3,28 +3,35 @@ package io.elanus.wire.message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// New states of named things of one kind, and the names of those that are gone.
+/// Upserts and deletions of named catalog objects of one kind.
 ///
 /// Immutable.
+///
+/// @param <T> the kind of object
+/// @param put the complete new state of each created or changed object
+/// @param dropped the names of the deleted objects
 public record ChangeSet<T>(List<T> put, List<String> dropped) {
   public ChangeSet {
     put = List.copyOf(put);
     dropped = List.copyOf(dropped);
   }
 
+  /// Returns an empty change set.
   public static <T> ChangeSet<T> none() {
     return new ChangeSet<>(List.of(), List.of());
   }
 
-  /// For messages from before they had such a change.
+  /// Substitutes an empty change set for one that an older message version lacks.
   static <T> ChangeSet<T> orNone(@Nullable ChangeSet<T> change) {
     return change == null ? none() : change;
   }
 
+  /// Returns a change set that creates or replaces one object.
   public static <T> ChangeSet<T> of(T put) {
     return new ChangeSet<>(List.of(put), List.of());
   }
 
+  /// Returns a change set that deletes one object.
   public static <T> ChangeSet<T> without(String dropped) {
     return new ChangeSet<>(List.of(), List.of(dropped));
   }

@@ -6,31 +6,32 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// The resource keys that a kind of broadcast takes, besides the shared cluster key that goes with
-/// every one that has no other key of the cluster.
+/// The combination of [ResourceKey]s that a kind of broadcast locks. Every broadcast also holds the
+/// shared cluster key, unless it holds the exclusive one.
 ///
 /// Immutable.
 public enum LockPattern {
-  /// Something of one collection.
+  /// Changes to one collection.
   COLLECTION(ResourceKey.sharedDatabase(""), ResourceKey.exclusiveCollection("", "")),
-  /// Names within one database, or several databases.
+  /// Changes to databases or to the names within a database.
   DATABASE(ResourceKey.exclusiveDatabase("")),
-  /// Another name for a collection: grants on it go along, so they must not change meanwhile.
+  /// A collection rename. Grants follow the collection, so they are locked too.
   RENAME(ResourceKey.exclusiveDatabase(""), ResourceKey.exclusivePrivilege()),
-  /// Users, and what they may do.
+  /// Changes to users, roles and privileges.
   ACCESS(ResourceKey.exclusivePrivilege()),
-  /// All of the cluster.
+  /// Cluster-wide changes.
   CLUSTER(ResourceKey.exclusiveCluster());
 
-  @SuppressWarnings("ImmutableEnumChecker") // The list is.
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
   private final List<ResourceKey> pattern;
 
   LockPattern(ResourceKey... pattern) {
     this.pattern = List.of(pattern);
   }
 
-  /// The keys for `collection` of `database`, by their real names; a shape that has no key for one
-  /// of them ignores it.
+  /// Returns the keys to lock. A name that this pattern does not use is ignored.
+  ///
+  /// @param collection the collection's real name, not an alias
   public List<ResourceKey> of(String database, String collection) {
     return pattern.stream()
         .map(key ->
@@ -44,7 +45,7 @@ public enum LockPattern {
         .toList();
   }
 
-  /// Whether `keys` are of this shape, whatever they name.
+  /// Returns whether `keys` have this pattern's domains and lock modes, regardless of their names.
   public boolean matches(Collection<ResourceKey> keys) {
     return kinds(keys).equals(kinds(pattern));
   }
@@ -59,7 +60,7 @@ public enum LockPattern {
     return kinds;
   }
 
-  /// As in the documented table: `SharedDBName + ExclusiveCollectionName`.
+  /// Returns Milvus's notation, for example `SharedDBName + ExclusiveCollectionName`.
   @Override
   public String toString() {
     return String.join(" + ", pattern.stream().map(ResourceKey::kind).toList());

@@ -27,24 +27,32 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The body of a WAL message. DDL bodies carry the whole new state of their object, so that
-/// applying one twice is harmless; times in them that are zero are set from the message's tick when
-/// applied.
+/// The body of a WAL message.
+///
+/// DDL bodies carry the complete new state of their object, so applying them is idempotent.
+/// Timestamps that are zero in a body are set from the message's time tick when it is applied.
 ///
 /// Immutable.
 public sealed interface Message {
+  /// Returns the entry of the message table that describes this body.
   default MessageType type() {
     return MessageType.of(getClass());
   }
 
-  /// What the Broadcaster sends: the catalog changes in its callback.
+  /// A DDL message that the Broadcaster appends to one or more channels. The catalog changes in its
+  /// ack callback.
   sealed interface Broadcast extends Message {}
 
-  /// No message with a tick up to this one's will follow (rule W-04).
+  /// A watermark: no later message has a time tick at or below this one (rule W-04).
   record TimeTick() implements Message {}
 
-  /// Rows for one partition. `segmentId` is 0 until the sequencer assigns one (rule W-09). Columns:
-  /// every field of the schema by id; the rows' MVCC timestamp is the message's tick (rule T-03).
+  /// Inserts rows into one partition. Their MVCC timestamp is the message's time tick (rule T-03).
+  ///
+  /// @param collectionId the target collection
+  /// @param partitionId the partition of all rows
+  /// @param segmentId [#UNASSIGNED] until the sequencer assigns a growing segment (rule W-09)
+  /// @param schemaVersion the schema version against which the rows were validated
+  /// @param rows one column per schema field
   record Insert(
       CollectionId collectionId,
       PartitionId partitionId,
@@ -59,51 +67,84 @@ public sealed interface Message {
     }
   }
 
-  /// Deletes keys in one partition, or in all of them when `partitionId` is [#ALL_PARTITIONS].
+  /// Deletes rows by primary key.
+  ///
+  /// @param collectionId the target collection
+  /// @param partitionId one partition, or [#ALL_PARTITIONS]
+  /// @param keys the keys to delete, which need not exist
   record Delete(CollectionId collectionId, PartitionId partitionId, PrimaryKeys keys)
       implements Message {
     public static final PartitionId ALL_PARTITIONS = new PartitionId(-1);
 
-    /// Whether a delete in `deletePartition`, a partition or [#ALL_PARTITIONS], reaches rows of
-    /// `partition`.
+    /// Returns whether a delete in `deletePartition`, which may be [#ALL_PARTITIONS], affects rows
+    /// of `partition`.
     public static boolean appliesTo(PartitionId deletePartition, PartitionId partition) {
       return deletePartition.equals(ALL_PARTITIONS) || deletePartition.equals(partition);
     }
   }
 
+  /// Starts the transaction identified by [MessageHeader#txnId].
+  ///
+  /// @param keepaliveMs the idle time after which the transaction expires
   record BeginTxn(long keepaliveMs) implements Message {}
 
-  /// `bodies` is how many messages lie between begin and commit; a mismatch on replay is damage.
+  /// Commits a transaction, making its messages visible at this message's time tick.
+  ///
+  /// @param bodies the number of messages between begin and commit; a mismatch on replay indicates
+  ///   corruption
   record CommitTxn(int bodies) implements Message {}
 
+  /// Discards the messages of a transaction.
   record RollbackTxn() implements Message {}
 
-  /// Written before the first insert into a segment.
+  /// Opens a growing segment. The sequencer writes this before the segment's first insert.
+  ///
+  /// @param collectionId the owning collection
+  /// @param partitionId the owning partition
+  /// @param segmentId the newly allocated id
+  /// @param schemaVersion the schema version of all rows in the segment
   record CreateSegment(
       CollectionId collectionId, PartitionId partitionId, SegmentId segmentId, int schemaVersion)
       implements Message {}
 
-  /// Seals a segment: no insert into it follows. Made by the sequencer.
+  /// Seals a growing segment. Written by the sequencer.
+  ///
+  /// @param collectionId the owning collection
+  /// @param partitionId the owning partition
+  /// @param segmentId the segment that receives no further inserts
   record Flush(CollectionId collectionId, PartitionId partitionId, SegmentId segmentId)
       implements Message {}
 
-  /// Seals all growing segments of the collection on this VChannel; `segmentIds` is filled by the
-  /// sequencer with what it sealed.
+  /// Seals all growing segments of a shard.
+  ///
+  /// @param collectionId the collection to flush
+  /// @param segmentIds the sealed segments, filled in by the sequencer
   record ManualFlush(CollectionId collectionId, List<SegmentId> segmentIds) implements Message {
     public ManualFlush {
       segmentIds = List.copyOf(segmentIds);
     }
   }
 
-  /// With `restore` its rows come from a snapshot, and its indexes with it.
+  /// Creates a collection.
+  ///
+  /// @param collection the complete definition, with ids and channels assigned
+  /// @param restore the snapshot that supplies its rows and indexes, or null for an empty
+  ///   collection
   record CreateCollection(CollectionMeta collection, @Nullable Restore restore)
       implements Broadcast {
     public CreateCollection(CollectionMeta collection) {
       this(collection, null);
     }
 
-    /// Job `jobId` brings in the rows of the snapshot, which is one of collection `source`, or the
-    /// one that was `exported`.
+    /// The snapshot from which a new collection is restored.
+    ///
+    /// @param jobId the job that copies the rows
+    /// @param source the collection of which the snapshot was taken
+    /// @param snapshotId identifies the snapshot within `source`
+    /// @param snapshotName the name reported in the job's status
+    /// @param indexes the indexes of the new collection
+    /// @param exported the metadata of an exported snapshot, or null if the snapshot is in the
+    ///   catalog
     public record Restore(
         long jobId,
         CollectionId source,
@@ -117,11 +158,20 @@ public sealed interface Message {
     }
   }
 
+  /// Drops a collection.
+  ///
+  /// @param databaseId the owning database
+  /// @param collectionId the collection to drop
+  /// @param name its name at the time of the drop
   record DropCollection(DatabaseId databaseId, CollectionId collectionId, String name)
       implements Broadcast {}
 
-  /// New state of a collection: properties, schema or name. `schemaChanged` moves `updateTs` and
-  /// seals growing segments. `index` comes with a field, null for none.
+  /// Changes the properties, schema or name of a collection.
+  ///
+  /// @param after the complete new state
+  /// @param nameBefore the previous name, which differs after a rename
+  /// @param schemaChanged whether to advance [CollectionMeta#updateTs] and seal growing segments
+  /// @param index an index that is created together with a new field, or null
   record AlterCollection(
       CollectionMeta after, String nameBefore, boolean schemaChanged, @Nullable IndexMeta index)
       implements Broadcast {
@@ -130,43 +180,60 @@ public sealed interface Message {
     }
   }
 
+  /// Adds `partition` to the collection `collectionId`.
   record CreatePartition(CollectionId collectionId, PartitionMeta partition) implements Broadcast {}
 
+  /// Drops the partition `partitionId` of the collection `collectionId`, including its rows.
   record DropPartition(CollectionId collectionId, PartitionId partitionId) implements Broadcast {}
 
-  /// Every row of the collection up to this message's tick on its VChannel is gone.
+  /// Deletes all rows of the collection `collectionId` up to this message's time tick on each
+  /// shard.
   record TruncateCollection(CollectionId collectionId) implements Broadcast {}
 
+  /// Adds the definition `index`. Segment indexes are built asynchronously.
   record CreateIndex(IndexMeta index) implements Broadcast {}
 
+  /// Replaces an index definition with `after`.
   record AlterIndex(IndexMeta after) implements Broadcast {}
 
+  /// Drops the indexes `indexIds` of the collection `collectionId`.
   record DropIndex(CollectionId collectionId, List<IndexId> indexIds) implements Broadcast {
     public DropIndex {
       indexIds = List.copyOf(indexIds);
     }
   }
 
+  /// Sets a collection's load configuration to `load`. Segments are loaded asynchronously.
   record AlterLoadConfig(LoadMeta load) implements Broadcast {}
 
+  /// Releases the collection `collectionId`.
   record DropLoadConfig(CollectionId collectionId) implements Broadcast {}
 
+  /// Adds `database` to the catalog.
   record CreateDatabase(DatabaseMeta database) implements Broadcast {}
 
+  /// Replaces a database's metadata with `after`.
   record AlterDatabase(DatabaseMeta after) implements Broadcast {}
 
+  /// Drops the database with this `databaseId` and `name`.
   record DropDatabase(DatabaseId databaseId, String name) implements Broadcast {}
 
   /// Seals all growing segments of the PChannel.
   record FlushAll() implements Broadcast {}
 
-  /// Creates an alias or moves it to another collection.
+  /// Creates `alias`, or points it to another collection.
   record AlterAlias(AliasMeta alias) implements Broadcast {}
 
+  /// Drops `alias` from the database `databaseId`.
   record DropAlias(DatabaseId databaseId, String alias) implements Broadcast {}
 
-  /// New states of users, roles and privilege groups, what is granted from here on, and what of all
-  /// that is gone. Version 1 had users only.
+  /// Changes RBAC metadata atomically. Version 1 of this message contained only users.
+  ///
+  /// @param users the new state of created or changed users
+  /// @param droppedUsers the names of deleted users
+  /// @param roles changes to roles
+  /// @param grants changes to grants, which are named by [GrantMeta#key]
+  /// @param groups changes to custom privilege groups
   record AlterAccess(
       List<UserMeta> users,
       List<String> droppedUsers,
@@ -202,22 +269,30 @@ public sealed interface Message {
     }
   }
 
-  /// New state of `groups`, which may be new.
+  /// Creates or replaces the resource groups in `groups`.
   record AlterResourceGroups(List<ResourceGroupMeta> groups) implements Broadcast {
     public AlterResourceGroups {
       groups = List.copyOf(groups);
     }
   }
 
+  /// Drops the resource group `name`.
   record DropResourceGroup(String name) implements Broadcast {}
 
-  /// Which clusters copy whose log from here on. With `forcePromote` this one becomes primary
-  /// without the cluster that it copied (rule B-32).
+  /// Replaces the cross-cluster replication topology.
+  ///
+  /// @param after the complete new topology
+  /// @param forcePromote whether this cluster becomes primary without the cooperation of its source
+  ///   (rule B-32)
   record AlterReplicateConfig(ReplicateConfig after, boolean forcePromote) implements Broadcast {}
 
-  /// Rows of `files` are to be written by import job `jobId`; each is a unit, most often of one
-  /// file. `partitionId` is 0 when a partition key chooses. Nothing follows from it on the log: the
-  /// job brings the rows in as segments.
+  /// Starts an import job. The rows bypass the WAL: the job writes them directly as segments.
+  ///
+  /// @param jobId the id of the new job
+  /// @param collectionId the target collection
+  /// @param partitionId the target partition, or [#HASHED] if the partition key selects it
+  /// @param files the import units: one file each, or a group of NumPy files
+  /// @param options the client's import options
   record Import(
       long jobId,
       CollectionId collectionId,
@@ -233,11 +308,13 @@ public sealed interface Message {
     }
   }
 
+  /// Adds `snapshot` to the catalog, which protects its files from garbage collection.
   record CreateSnapshot(SnapshotMeta snapshot) implements Broadcast {}
 
+  /// Drops the snapshot `snapshotId` of the collection `collectionId`.
   record DropSnapshot(CollectionId collectionId, long snapshotId) implements Broadcast {}
 
-  /// `pins` are all that the snapshot has from here on.
+  /// Replaces all pins of the snapshot `snapshotId` of the collection `collectionId` with `pins`.
   record PinSnapshot(CollectionId collectionId, long snapshotId, List<SnapshotMeta.Pin> pins)
       implements Broadcast {
     public PinSnapshot {
@@ -245,11 +322,16 @@ public sealed interface Message {
     }
   }
 
+  /// Registers the analyzer file `resource`.
   record AddFileResource(FileResourceMeta resource) implements Broadcast {}
 
+  /// Unregisters the analyzer file `name`.
   record RemoveFileResource(String name) implements Broadcast {}
 
-  /// The rows of import job `jobId`, which waits for this, become part of the collection, or they
-  /// never will.
+  /// Commits or aborts an import job that does not commit automatically.
+  ///
+  /// @param jobId the job that awaits the decision
+  /// @param collectionId the job's target collection
+  /// @param commit true to make the rows visible, false to discard them
   record EndImport(long jobId, CollectionId collectionId, boolean commit) implements Broadcast {}
 }

@@ -19,27 +19,31 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Bytes of a WAL message, little-endian:
+/// The binary encoding of a WAL message, using the little-endian primitives of [ByteWriter]:
 ///
-/// | part | bytes |
+/// | part | encoding |
 /// | --- | --- |
-/// | version | u8: low 4 bits the layout, high 4 bits [MessageType#version] − 1 |
-/// | type | varint, [MessageType#number] |
-/// | vchannel | text |
+/// | version | u8: layout in the low 4 bits, [MessageType#version] − 1 in the high 4 bits |
+/// | type | varint: [MessageType#number] |
+/// | vchannel | string |
 /// | time tick | i64 |
 /// | last confirmed | i64 |
 /// | txn id | varint |
-/// | broadcast header | blob, JSON; empty when absent |
-/// | replicate header | blob, JSON; in layout 2 only |
-/// | properties | varint count, then key and value texts |
+/// | broadcast header | JSON blob; empty if absent |
+/// | replicate header | JSON blob; only in layout 2 |
+/// | properties | varint count, then key and value strings |
 /// | body | see below |
 ///
-/// Layout 2 is that of messages with a replicate header, layout 1 that of all others.
+/// Messages with a replicate header use layout 2, all others layout 1. Alignment is relative to the
+/// first byte of the message.
 ///
-/// Insert: collection, partition, segment, schema version as varints, then the column batch.
-/// Delete: collection varint, partition i64, keys. Begin, commit, create-segment, flush: varints in
-/// component order. Every other body is the JSON of its record. Alignment counts from the first
-/// byte.
+/// | body | encoding |
+/// | --- | --- |
+/// | Insert | collection, partition, segment and schema version as varints; [ColumnCodec] batch |
+/// | Delete | collection as varint; partition as i64; [ColumnCodec] keys |
+/// | BeginTxn, CommitTxn, CreateSegment, Flush | the record components as varints |
+/// | TimeTick, RollbackTxn | empty |
+/// | all others | JSON blob |
 ///
 /// Thread-safe: stateless.
 public final class MessageCodec {
@@ -48,7 +52,7 @@ public final class MessageCodec {
 
   private MessageCodec() {}
 
-  /// Appends the bytes of `message`; `out` must be empty, for alignment counts from its start.
+  /// Encodes `message` into `out`, which must be empty because alignment is relative to its start.
   public static void encode(WalMessage message, ByteWriter out) {
     MessageHeader header = message.header();
     MessageType type = message.type();
@@ -67,6 +71,7 @@ public final class MessageCodec {
     encodeBody(message, out);
   }
 
+  /// Encodes `message` into a new array.
   public static byte[] encode(WalMessage message) {
     ByteWriter out = new ByteWriter(256);
     encode(message, out);
@@ -100,13 +105,15 @@ public final class MessageCodec {
     }
   }
 
-  /// Reads a message; column data stays a view of `bytes`, which must not change afterwards. Error
-  /// 1009 when the bytes are no message, 3000 when a newer version wrote it; the caller knows which
-  /// record it is and says so.
+  /// Decodes a message. Its columns are views of `bytes`, which must not be modified afterwards.
+  ///
+  /// @throws DbException `DATA_INTEGRITY` if the input is corrupt, `OPERATION_UNSUPPORTED` if a
+  ///   newer release wrote it. The caller should add the record's position to the message.
   public static WalMessage decode(byte[] bytes) {
     return decode(bytes, 0, bytes.length);
   }
 
+  /// Decodes the message in `bytes[from, to)`, with the same contract as for a whole array.
   public static WalMessage decode(byte[] bytes, int from, int to) {
     ByteReader in = new ByteReader(bytes, from, to);
     int version = in.u8();

@@ -10,11 +10,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What every WAL message carries besides its body (rule W-06). Before the append, `timeTick` is
-/// zero and `lastConfirmed` is [io.elanus.base.id.MessageId#NONE]; the sequencer sets both.
+/// The header of every WAL message (rule W-06).
 ///
-/// `txnId` is 0 outside transactions. `replicate` is there on messages of another cluster.
-/// `properties` holds the optional extras: trace context, `_ik`, `_ur`, `_wr`. Immutable.
+/// Immutable.
+///
+/// @param vchannel the channel that the message is appended to
+/// @param timeTick the message's timestamp; zero until the sequencer assigns it
+/// @param lastConfirmed a log position from which a reader misses no message with a later time
+///   tick; [MessageId#NONE] until the sequencer assigns it
+/// @param txnId the enclosing transaction, or 0
+/// @param broadcast null unless this is a copy of a broadcast
+/// @param replicate null unless the message was replicated from another cluster
+/// @param properties optional entries, such as the trace context, the idempotency key and the
+///   [WriteHeader]
 public record MessageHeader(
     VChannel vchannel,
     HybridTs timeTick,
@@ -23,15 +31,16 @@ public record MessageHeader(
     @Nullable BroadcastHeader broadcast,
     @Nullable ReplicateHeader replicate,
     Map<String, String> properties) {
+  /// The property with the idempotency key of a DDL request (rule B-41).
   public static final String IDEMPOTENCY_KEY = "_ik";
 
   /// The user who owns the idempotency key; absent when authorization is disabled.
   public static final String IDEMPOTENCY_USER = "_iku";
 
-  /// Digest of the request that came under the key: another request must not get its answer.
+  /// The digest of the request, which detects the reuse of its idempotency key by another request.
   public static final String REQUEST_DIGEST = "_ikd";
 
-  /// The W3C trace context of the step that made the message (rules W-06, B-04).
+  /// The W3C trace context of the span that produced the message (rules W-06, B-04).
   public static final String TRACE_PARENT = "traceparent";
 
   private static final String WRITE = "_wr";
@@ -41,21 +50,23 @@ public record MessageHeader(
         properties.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(properties));
   }
 
-  /// A header before the append.
+  /// Creates the header of a message that has not been appended yet.
   public static MessageHeader of(VChannel vchannel) {
     return new MessageHeader(vchannel, HybridTs.ZERO, MessageId.NONE, 0, null, null, Map.of());
   }
 
-  /// Whether the consumer of the channel acknowledges the message to the Broadcaster: copies of
-  /// broadcasts with AckSyncUp and of another cluster's broadcasts (rules B-13, B-31).
+  /// Returns whether the channel's consumer must acknowledge the message to the Broadcaster. This
+  /// applies to AckSyncUp broadcasts and to replicated broadcasts (rules B-13, B-31).
   public boolean requiresConsumerAck() {
     return broadcast != null && (broadcast.ackSyncUp() || replicate != null);
   }
 
+  /// Returns a copy with the time tick and the last confirmed position that the sequencer assigned.
   public MessageHeader stamped(HybridTs tick, MessageId confirmed) {
     return new MessageHeader(vchannel, tick, confirmed, txnId, broadcast, replicate, properties);
   }
 
+  /// Returns a copy that belongs to the transaction `id`.
   public MessageHeader inTxn(long id) {
     return new MessageHeader(
         vchannel, timeTick, lastConfirmed, id, broadcast, replicate, properties);
@@ -71,13 +82,13 @@ public record MessageHeader(
         target, timeTick, lastConfirmed, txnId, broadcast, replicate, properties);
   }
 
-  /// The header of a copy of another cluster's message; null makes it one of this cluster.
+  /// Returns a copy with this replicate header; null marks the message as local.
   public MessageHeader withReplicate(@Nullable ReplicateHeader source) {
     return new MessageHeader(
         vchannel, timeTick, lastConfirmed, txnId, broadcast, source, properties);
   }
 
-  /// The header of a message that `span` makes: what happens to it later belongs to the same trace.
+  /// Returns a copy that carries the trace context of `span`, or this header if it is not traced.
   public MessageHeader withTraceContext(Span span) {
     String traceparent = span.traceparent();
     if (traceparent.isEmpty()) {
@@ -86,12 +97,13 @@ public record MessageHeader(
     return withProperty(TRACE_PARENT, traceparent);
   }
 
-  /// The header of a message that is part of a client's write.
+  /// Returns a copy that belongs to the client write `write`.
   public MessageHeader withWrite(WriteHeader write) {
     return withProperty(WRITE, write.encode());
   }
 
-  /// The write that the message is part of; null when it is none of this cluster's clients.
+  /// Returns the client write that the message belongs to, or null if there is none or the message
+  /// was replicated.
   public @Nullable WriteHeader write() {
     String text = replicate == null ? properties.get(WRITE) : null;
     return text == null ? null : WriteHeader.parse(text);
@@ -104,7 +116,7 @@ public record MessageHeader(
         vchannel, timeTick, lastConfirmed, txnId, broadcast, replicate, extended);
   }
 
-  /// The step that made the message, however long ago and in whatever process.
+  /// Returns a handle to the span that produced the message, or [Span#NONE] (see [Tracer#resume]).
   public Span resumeTrace(Tracer tracer) {
     String traceparent = properties.get(TRACE_PARENT);
     return traceparent == null ? Span.NONE : tracer.resume(traceparent);

@@ -17,12 +17,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The table of WAL messages, shown in docs/internals/broadcast.md. An entry has the stored number,
-/// the version of the body, the body, and what the message locks on the WAL (rule W-08); one of a
-/// broadcast also has its targets, [Acks] when they are not FAST, and the shapes that its resource
-/// keys may have. Numbers are part of the stored format and never reused.
+/// The table of WAL message types, also shown in docs/internals/broadcast.md.
 ///
-/// A new kind of broadcast is an entry here, its body in [Message] and its callback.
+/// Each entry declares its persisted number, its body's version and class, and its WAL lock [Scope]
+/// (rule W-08). A broadcast also declares its [BroadcastTargets], its [Acks] if they are not
+/// `FAST`, and its permitted [LockPattern]s. Numbers are never reused.
+///
+/// A new broadcast needs an entry here, a body in [Message] and an ack callback in the coordinator.
 ///
 /// Immutable.
 public enum MessageType {
@@ -66,23 +67,22 @@ public enum MessageType {
   ALTER_RESOURCE_GROUPS(90, 1, Message.AlterResourceGroups.class, SHARED, CONTROL, CLUSTER),
   DROP_RESOURCE_GROUP(91, 1, Message.DropResourceGroup.class, SHARED, CONTROL, CLUSTER);
 
-  /// What the message takes on the WAL while it is appended. The copy on a control channel takes
-  /// SHARED, unless it stands for its whole PChannel.
+  /// The WAL lock that a message holds while it is appended. See also [WalMessage#scope].
   public enum Scope {
-    /// Made by the sequencer itself.
+    /// No lock, because the sequencer generates the message itself.
     NONE,
     SHARED,
-    /// Exclusive on its VChannel: fails open transactions there.
+    /// Exclusive on the VChannel, which aborts its open transactions.
     VCHANNEL,
     /// Exclusive on the PChannel.
     PCHANNEL
   }
 
-  /// Who acknowledges the copies of a broadcast (rule B-13).
+  /// The way in which the copies of a broadcast are acknowledged (rule B-13).
   public enum Acks {
-    /// The Broadcaster, once all are appended.
+    /// The Broadcaster acknowledges all copies once they are appended.
     FAST,
-    /// The consumer of each channel, once it has taken its copy in.
+    /// Each channel's consumer acknowledges its copy after processing it.
     SYNC_UP
   }
 
@@ -101,7 +101,7 @@ public enum MessageType {
   private final BroadcastTargets targets;
   private final Acks acks;
 
-  @SuppressWarnings("ImmutableEnumChecker") // The list is.
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
   private final List<LockPattern> keys;
 
   MessageType(int number, int version, Class<? extends Message> body, Scope scope) {
@@ -135,10 +135,11 @@ public enum MessageType {
     this.keys = List.of(keys);
   }
 
+  /// Returns the type of a concrete body class.
   public static MessageType of(Class<? extends Message> body) {
     MessageType type = BY_BODY.get(body);
     if (type == null) {
-      throw new IllegalStateException(body + " is not in the table of messages");
+      throw new IllegalStateException(body + " has no MessageType");
     }
     return type;
   }
@@ -171,12 +172,14 @@ public enum MessageType {
     return acks;
   }
 
-  /// One of these shapes has to fit the keys; empty for what is not broadcast.
+  /// Returns the lock patterns, one of which a broadcast's keys must match; empty for other
+  /// messages.
   public List<LockPattern> keys() {
     return keys;
   }
 
-  /// Whether a secondary cluster gets the message too; its sequencer makes the others itself.
+  /// Returns whether the message is replicated to secondary clusters, whose sequencers generate the
+  /// remaining types themselves.
   public boolean isReplicable() {
     return scope != Scope.NONE;
   }

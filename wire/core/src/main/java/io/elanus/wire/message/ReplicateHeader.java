@@ -4,11 +4,15 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 
-/// On a message that was copied from another cluster: which cluster, and what the message's place
-/// in that cluster's log is. `lastConfirmed` is where that log has to be read from to go on behind
-/// this message.
+/// The origin of a message that was replicated from another cluster.
 ///
 /// Immutable.
+///
+/// @param clusterId the source cluster
+/// @param vchannel the channel in the source cluster
+/// @param messageId the position in the source log
+/// @param lastConfirmed the source position from which replication resumes after this message
+/// @param timeTick the time tick in the source cluster
 public record ReplicateHeader(
     String clusterId,
     VChannel vchannel,

@@ -1,12 +1,17 @@
 package io.elanus.wire.message;
 
-/// What a broadcast locks (rule B-10). Sorted by domain, then key.
+/// A read-write lock on a named resource, held by a broadcast (rule B-10). Keys sort by domain and
+/// then by name.
 ///
 /// Immutable.
+///
+/// @param domain the kind of resource
+/// @param key the resource's name; empty for the cluster and privilege domains
+/// @param shared true for a shared lock, false for an exclusive lock
 public record ResourceKey(Domain domain, String key, boolean shared)
     implements Comparable<ResourceKey> {
 
-  /// Lock domains with their documented sort order.
+  /// The kinds of lockable resources, with their sort order.
   public enum Domain {
     COLLECTION_NAME(2, "CollectionName"),
     DB_NAME(3, "DBName"),
@@ -47,12 +52,12 @@ public record ResourceKey(Domain domain, String key, boolean shared)
     return new ResourceKey(Domain.PRIVILEGE, "", false);
   }
 
-  /// Collection names are unique within their database only.
+  /// Returns the exclusive key of a collection, qualified by its database.
   public static ResourceKey exclusiveCollection(String database, String name) {
     return new ResourceKey(Domain.COLLECTION_NAME, database + "/" + name, false);
   }
 
-  /// The key without what it names, as it is documented: `SharedDBName`.
+  /// Returns the lock mode and domain in Milvus's notation, for example `SharedDBName`.
   public String kind() {
     return (shared ? "Shared" : "Exclusive") + domain.text;
   }

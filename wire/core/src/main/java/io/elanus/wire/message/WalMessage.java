@@ -5,10 +5,12 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.codec.WireJson;
 import org.jspecify.annotations.Nullable;
 
-/// A message of the WAL: header and body. What is made of it with [#withHeader] shares the JSON of
-/// the body and of the broadcast header: the copies of a broadcast, and its task, write them once.
+/// A WAL message: a [MessageHeader] and a [Message] body.
 ///
-/// Immutable to its users; the JSON is made by whoever encodes a copy first.
+/// Copies made by [#withHeader] share a cache of the JSON of the body and of the broadcast header,
+/// so a broadcast serializes them once for all its channels and for its persisted task.
+///
+/// Immutable, apart from that lazily filled, thread-safe cache.
 public final class WalMessage {
   private static final byte[] NO_BYTES = {};
 
@@ -41,7 +43,7 @@ public final class WalMessage {
     return body;
   }
 
-  /// The body's JSON; nobody may write to it.
+  /// Returns the cached JSON of the body, which must not be modified.
   byte[] bodyJson() {
     byte[] cached = json.body;
     if (cached == null) {
@@ -51,8 +53,8 @@ public final class WalMessage {
     return cached;
   }
 
-  /// The broadcast header's JSON, empty without one; nobody may write to it.
-  @SuppressWarnings("ReferenceEquality") // An equal header costs more to compare than to write.
+  /// Returns the cached JSON of the broadcast header, which must not be modified; empty if absent.
+  @SuppressWarnings("ReferenceEquality") // Comparing headers costs more than encoding them.
   byte[] broadcastJson() {
     BroadcastHeader broadcast = header.broadcast();
     if (broadcast == null) {
@@ -66,7 +68,7 @@ public final class WalMessage {
     return cached.json();
   }
 
-  /// A message that is about to be appended to `vchannel`.
+  /// Creates a message to be appended to `vchannel`.
   public static WalMessage of(VChannel vchannel, Message body) {
     return new WalMessage(MessageHeader.of(vchannel), body);
   }
@@ -98,13 +100,13 @@ public final class WalMessage {
     return new WalMessage(newHeader, body, json);
   }
 
-  @SuppressWarnings("ReferenceEquality") // Only saves an object.
+  @SuppressWarnings("ReferenceEquality") // The identity check only avoids an allocation.
   public WalMessage withBody(Message newBody) {
     return newBody == body ? this : new WalMessage(header, newBody);
   }
 
-  /// What the message locks where it is appended (rule W-08). A control channel's copy never
-  /// blocks, save when it stands for the whole PChannel.
+  /// Returns the WAL lock of this copy (rule W-08). On the control channel the lock is shared,
+  /// unless the message addresses the whole PChannel.
   public MessageType.Scope scope() {
     return vchannel().isControlChannel() && type().targets() != BroadcastTargets.PCHANNELS
         ? MessageType.Scope.SHARED

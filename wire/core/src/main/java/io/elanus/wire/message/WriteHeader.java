@@ -1,11 +1,14 @@
 package io.elanus.wire.message;
 
-/// Names a client's write to a PChannel, so that it happens once however often its append is tried.
-/// A `writer` is a proxy's process; `sequence` counts its writes, and those before `settled` have
-/// been answered on this PChannel: they are not tried again and may be forgotten there. All
-/// messages of a transaction carry the same.
+/// Identifies a client's write so that retried appends take effect once (rule W-12), like Kafka's
+/// producer id and sequence number. All messages of a transaction carry the same header.
 ///
 /// Immutable.
+///
+/// @param writer identifies the proxy process
+/// @param sequence the writer's counter for this write
+/// @param settled the writer's low watermark on this PChannel: writes with a lower sequence are
+///   complete and will not be retried, so their deduplication state can be evicted
 public record WriteHeader(long writer, long sequence, long settled) {
   static WriteHeader parse(String text) {
     String[] parts = text.split("/", -1);

@@ -9,10 +9,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Who may log in, and what each may do: users, roles and privilege groups by name, grants by
-/// [GrantMeta#key]. `builtIn` are the groups of the settings, in their documented order.
+/// A snapshot of all authentication and RBAC metadata.
 ///
 /// Immutable.
+///
+/// @param users keyed by user name
+/// @param roles keyed by role name
+/// @param grants keyed by [GrantMeta#key]
+/// @param groups the custom privilege groups, keyed by name
+/// @param builtIn the built-in privilege groups as configured, in listing order
 public record AccessMeta(
     Map<String, UserMeta> users,
     Map<String, RoleMeta> roles,
@@ -30,14 +35,18 @@ public record AccessMeta(
     builtIn = List.copyOf(builtIn);
   }
 
-  /// Throws `PARAMETER_INVALID` when there is no such role.
+  /// Checks that a role exists.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if it does not
   public void requireRole(String role) {
     if (!roles.containsKey(role)) {
       throw notFound("role");
     }
   }
 
-  /// Throws `PARAMETER_INVALID` when there is no such user.
+  /// Returns the user with this name.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if there is none
   public UserMeta requireUser(String user) {
     UserMeta found = users.get(user);
     if (found == null) {
@@ -52,13 +61,13 @@ public record AccessMeta(
             .formatted(kind));
   }
 
-  /// Ordered by object, then privilege.
+  /// Returns the grants of `role`, ordered by object and then by privilege.
   public Collection<GrantMeta> grantsOf(String role) {
-    // The character after the slash: everything that begins with the role's name and a slash.
+    // '0' follows '/' in ASCII, so this range covers all keys with the prefix "role/".
     return grants.subMap(role + "/", role + "0").values();
   }
 
-  /// The group of this name, whoever made it; null when there is none.
+  /// Returns the built-in or custom privilege group with this name, or null.
   public @Nullable PrivilegeGroupMeta group(String name) {
     for (PrivilegeGroupMeta group : builtIn) {
       if (group.name().equals(name)) {

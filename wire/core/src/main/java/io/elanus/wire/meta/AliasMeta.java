@@ -4,8 +4,13 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.time.HybridTs;
 
-/// Another name of a collection within its database.
+/// An alternative name of a collection.
 ///
 /// Immutable.
+///
+/// @param databaseId the database of both the alias and the collection
+/// @param alias unique among the database's aliases and collection names
+/// @param collectionId the collection that the alias resolves to
+/// @param createdTs the time tick of the broadcast that set the alias
 public record AliasMeta(
     DatabaseId databaseId, String alias, CollectionId collectionId, HybridTs createdTs) {}

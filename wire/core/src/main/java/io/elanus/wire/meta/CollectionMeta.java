@@ -15,12 +15,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A collection as the catalog holds it. `vchannels` has one entry a shard, in shard order.
-///
-/// `updateTs` is the largest tick over all copies of its last schema-changing broadcast (rule
-/// C-04); it is also what clients send back as `schema_timestamp`.
+/// The catalog record of a collection.
 ///
 /// Immutable.
+///
+/// @param owner the collection's id and database
+/// @param schema the current schema, which includes the collection name
+/// @param vchannels one channel per shard, in shard order
+/// @param partitions all partitions, including the default partition or those of the partition key
+/// @param options the consistency level and the properties
+/// @param createdTs the time tick of the creating broadcast
+/// @param updateTs the highest time tick among the copies of the last schema-changing broadcast
+///   (rule C-04). Clients send it back as `schema_timestamp`.
 public record CollectionMeta(
     Owner owner,
     CollectionSchema schema,
@@ -30,10 +36,17 @@ public record CollectionMeta(
     HybridTs createdTs,
     HybridTs updateTs) {
 
-  /// Identity: never changes but by a rename into another database.
+  /// The identity of a collection.
+  ///
+  /// @param databaseId changes only when the collection is renamed into another database
+  /// @param databaseName the name of that database
+  /// @param collectionId never changes
   public record Owner(DatabaseId databaseId, String databaseName, CollectionId collectionId) {}
 
-  /// What AlterCollection may change besides the schema.
+  /// The alterable settings of a collection outside its schema.
+  ///
+  /// @param consistency the default consistency level of reads
+  /// @param properties the client's unparsed properties (see [PropertyKeys])
   public record Options(ConsistencyLevel consistency, Map<String, String> properties) {
     public Options {
       properties = SharedStrings.of(properties);
@@ -57,6 +70,7 @@ public record CollectionMeta(
     return vchannels.size();
   }
 
+  /// Returns the partition with this name, or null.
   public @Nullable PartitionMeta partition(String name) {
     for (PartitionMeta partition : partitions) {
       if (partition.name().equals(name)) {
@@ -66,6 +80,7 @@ public record CollectionMeta(
     return null;
   }
 
+  /// Returns the partition with this id, or null.
   public @Nullable PartitionMeta partition(PartitionId id) {
     for (PartitionMeta partition : partitions) {
       if (partition.id().equals(id)) {
@@ -75,7 +90,7 @@ public record CollectionMeta(
     return null;
   }
 
-  /// Where timestamps without an offset are local time: the property `timezone`, UTC without it.
+  /// Returns the time zone of timestamps without an offset; UTC by default.
   public ZoneId zone() {
     return PropertyKeys.timezone(options.properties());
   }
@@ -85,12 +100,13 @@ public record CollectionMeta(
     return PropertyKeys.ttlMs(options.properties());
   }
 
-  /// The TIMESTAMPTZ field that says when each row is gone; null without one.
+  /// Returns the name of the field that holds each row's expiry time, or null.
   public @Nullable String expiryField() {
     return options.properties().get(PropertyKeys.TTL_FIELD);
   }
 
-  /// The partitions in the order in which hashes of a partition key name them.
+  /// Returns the partitions in bucket order for partition key routing, which is the order of their
+  /// numeric name suffixes.
   public List<PartitionMeta> hashedPartitions() {
     return partitions.stream().sorted(Comparator.comparingInt(CollectionMeta::suffix)).toList();
   }
@@ -100,7 +116,7 @@ public record CollectionMeta(
     try {
       return Integer.parseInt(name.substring(name.lastIndexOf('_') + 1));
     } catch (NumberFormatException e) {
-      return Integer.MAX_VALUE; // Not made by hashing: never chosen before the hashed ones.
+      return Integer.MAX_VALUE; // Not a partition key bucket, so it sorts last.
     }
   }
 

@@ -6,9 +6,14 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A database.
+/// The catalog record of a database.
 ///
 /// Immutable.
+///
+/// @param id assigned by the coordinator
+/// @param name unique within the cluster
+/// @param properties the client's unparsed properties, such as quotas and the time zone
+/// @param createdTs the time tick of the creating broadcast
 public record DatabaseMeta(
     DatabaseId id, String name, Map<String, String> properties, HybridTs createdTs) {
   public static final String DEFAULT_NAME = "default";

@@ -4,10 +4,18 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 
-/// Deletes of one VChannel in the object store (a level-zero delta log): keys with their delete
-/// timestamps, all in `[minTs, maxTs]`.
+/// A delta log: an immutable file of deleted primary keys and their timestamps, comparable to a
+/// level-zero segment in Milvus.
 ///
 /// Immutable.
+///
+/// @param id identifies the delta log
+/// @param collectionId the owning collection
+/// @param vchannel the shard whose segments the deletes apply to
+/// @param path the object store key of the file
+/// @param entries the number of deletes
+/// @param minTs the inclusive lower bound of the delete timestamps
+/// @param maxTs the inclusive upper bound of the delete timestamps
 public record DeltaLogMeta(
     long id,
     CollectionId collectionId,
@@ -16,7 +24,7 @@ public record DeltaLogMeta(
     int entries,
     HybridTs minTs,
     HybridTs maxTs) {
-  /// With its file elsewhere.
+  /// Returns a copy that refers to the file `newPath`.
   public DeltaLogMeta withPath(String newPath) {
     return new DeltaLogMeta(id, collectionId, vchannel, newPath, entries, minTs, maxTs);
   }

@@ -2,27 +2,31 @@ package io.elanus.wire.meta;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/// A file that analyzers use, by a name that is the cluster's own: what lay at `path` of the object
-/// store when it was added. `contentPath` is a copy, where nobody else writes; it ends with the
-/// SHA-256.
+/// A file that analyzers use, such as a dictionary or a stop word list.
 ///
 /// Immutable.
+///
+/// @param id assigned by the coordinator
+/// @param name unique within the cluster
+/// @param path the object store key that the client registered
+/// @param contentPath the key of an immutable copy taken at registration, which ends with its
+///   SHA-256
 public record FileResourceMeta(
     long id, String name, String path, @JsonProperty("content") String contentPath) {
-  /// Where all copies lie.
+  /// The object store prefix of the immutable copies.
   public static final String DIRECTORY = "file-resources/";
 
-  /// Of the resource `id`.
+  /// Returns the object store key for the copy of resource `id`.
   public static String contentPath(long id, String sha256) {
     return DIRECTORY + id + "/" + sha256;
   }
 
-  /// What the file is called.
+  /// Returns the last component of [#path].
   public String fileName() {
     return nameOf(path);
   }
 
-  /// Whether the copy at `other` is of the same bytes.
+  /// Returns whether the copy with the key `other` has the same digest.
   public boolean hasSameContentAs(String other) {
     return nameOf(contentPath).equals(nameOf(other));
   }

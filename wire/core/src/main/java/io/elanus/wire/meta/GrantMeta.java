@@ -1,21 +1,25 @@
 package io.elanus.wire.meta;
 
-/// A privilege, or a group of them, that a role has on an object.
-///
-/// `privilege` is a name as clients say it; `grantor` the user who granted it.
+/// A privilege that a role holds on an object.
 ///
 /// Immutable.
+///
+/// @param role the grantee
+/// @param scope the objects that the grant applies to
+/// @param privilege the client-facing name of a privilege or privilege group, or [#ANY]
+/// @param grantor the user who issued the grant
 public record GrantMeta(String role, Scope scope, String privilege, String grantor) {
-  /// Stands for all databases, objects or privileges.
+  /// The wildcard for all databases, objects or privileges.
   public static final String ANY = "*";
 
-  /// Where a grant counts. `objectType` is `Collection`, `Global` or `User`; `database` and
-  /// `object` may be [#ANY].
+  /// The objects that a grant applies to.
   ///
-  /// Immutable.
+  /// @param database a database name or [#ANY]
+  /// @param objectType `Collection`, `Global` or `User`
+  /// @param object a collection or user name, or [#ANY]
   public record Scope(String database, String objectType, String object) {}
 
-  /// Two grants with the same key are the same one, whoever granted it. No part can hold a slash.
+  /// Returns the grant's identity, which excludes the grantor. No component can contain a slash.
   public String key() {
     return String.join("/", role, scope.database(), scope.objectType(), scope.object(), privilege);
   }

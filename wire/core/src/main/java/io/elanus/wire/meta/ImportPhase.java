@@ -1,25 +1,27 @@
 package io.elanus.wire.meta;
 
-/// Life of an import job: PENDING → PRE_IMPORTING → IMPORTING → INDEX_BUILDING → COMPLETED; one
-/// that its client commits goes IMPORTING → UNCOMMITTED → COMMITTING → INDEX_BUILDING. FAILED from
-/// each state before COMMITTING and INDEX_BUILDING, with nothing imported, or when its collection
-/// is dropped.
+/// The phases of an import job.
+///
+/// A job moves through PENDING → PRE_IMPORTING → IMPORTING → INDEX_BUILDING → COMPLETED. Without
+/// auto-commit, UNCOMMITTED → COMMITTING follow IMPORTING. Before COMMITTING or INDEX_BUILDING, any
+/// error leads to FAILED with no rows imported. Afterwards, a job fails only if its collection is
+/// dropped.
 ///
 /// Immutable.
 public enum ImportPhase {
-  /// Accepted; no file was looked at.
+  /// The job is accepted, but no file has been opened.
   PENDING("Pending"),
-  /// Every row is read and checked; nothing is written.
+  /// All rows are being read and validated; nothing is written.
   PRE_IMPORTING("PreImporting"),
-  /// Rows are written into segments that nobody sees.
+  /// Rows are being written to segments that are not yet visible.
   IMPORTING("Importing"),
-  /// All rows are written; the client decides what becomes of them.
+  /// All rows are written, and the job waits for the client to commit or abort.
   UNCOMMITTED("Uncommitted"),
-  /// The rows get the timestamp of the commit.
+  /// The rows are being stamped with the commit timestamp.
   COMMITTING("Committing"),
-  /// All rows are part of the collection; their indexes are built, and what is loaded loads them.
+  /// The segments belong to the collection. They are being indexed and, if necessary, loaded.
   INDEX_BUILDING("IndexBuilding"),
-  /// Reads find every row.
+  /// All rows are visible to reads.
   COMPLETED("Completed"),
   FAILED("Failed");
 
@@ -29,7 +31,7 @@ public enum ImportPhase {
     this.text = text;
   }
 
-  /// As clients read it in messages.
+  /// Returns the name shown to clients.
   public String text() {
     return text;
   }

@@ -3,9 +3,17 @@ package io.elanus.wire.meta;
 import io.elanus.base.id.CollectionId;
 import java.util.List;
 
-/// How an import job stands. `progress` is in percent; `reason` says why it failed.
+/// The progress of an import job.
 ///
 /// Immutable.
+///
+/// @param jobId the id returned when the job was started
+/// @param target the collection that receives the rows
+/// @param phase the current phase
+/// @param progress a percentage from 0 to 100
+/// @param reason the error message of a failed job, otherwise empty
+/// @param times the creation and completion times
+/// @param files the progress of each import unit
 public record ImportStatus(
     long jobId,
     Target target,
@@ -15,18 +23,29 @@ public record ImportStatus(
     Times times,
     List<File> files) {
 
-  /// The collection, by its present name, or its last one when it is gone.
+  /// The target collection of a job.
+  ///
+  /// @param collectionId remains valid across renames
+  /// @param name the current name, or the last known name if the collection was dropped
   public record Target(CollectionId collectionId, String name) {}
 
-  /// Milliseconds since 1970; `finishedMs` is 0 before the end.
+  /// The wall-clock times of a job.
+  ///
+  /// @param createdMs epoch milliseconds
+  /// @param finishedMs epoch milliseconds, or 0 while the job runs
   public record Times(long createdMs, long finishedMs) {
-    /// 0 before the end.
+    /// Returns the job's duration, or 0 while it runs.
     public long durationMs() {
       return finishedMs == 0 ? 0 : finishedMs - createdMs;
     }
   }
 
-  /// `totalRows` is 0 until the file was checked, `importedRows` until its rows are written.
+  /// The progress of one import unit.
+  ///
+  /// @param path the unit's path or paths, for display
+  /// @param sizeBytes the size of the input
+  /// @param totalRows 0 until the unit has been validated
+  /// @param importedRows 0 until its rows have been written
   public record File(String path, long sizeBytes, long totalRows, long importedRows) {}
 
   public ImportStatus {

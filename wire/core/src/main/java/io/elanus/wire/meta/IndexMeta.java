@@ -8,10 +8,17 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// An index definition. `userParams` are what the client gave and DescribeIndex echoes
-/// (`index_type`, `metric_type`, ...); `buildParams` are complete, after AUTOINDEX and defaults.
+/// The definition of an index. [SegmentIndexMeta] describes the index files of each segment.
 ///
 /// Immutable.
+///
+/// @param id assigned by the coordinator
+/// @param collectionId the owning collection
+/// @param fieldId the indexed field
+/// @param name unique within the collection
+/// @param userParams the client's parameters, which DescribeIndex returns
+/// @param buildParams the effective parameters after resolving AUTOINDEX and defaults
+/// @param createdTs the time tick of the creating broadcast
 public record IndexMeta(
     IndexId id,
     CollectionId collectionId,

@@ -8,11 +8,18 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// That a collection is to be loaded, and how. `partitions` lists what to load; `wholeCollection`
-/// says that partitions made later are loaded too. Empty `fields` means all. `groups` has the
-/// resource group of each replica, ordered by name; null when all are in the default one.
+/// The desired load configuration of a collection.
 ///
 /// Immutable.
+///
+/// @param collectionId the collection to load
+/// @param wholeCollection whether partitions that are created later are loaded too
+/// @param partitions the partitions to load
+/// @param fields the fields to load; empty for all
+/// @param replicas the number of copies of each sealed segment
+/// @param groups the resource group of each replica, sorted by name; null if all use the default
+///   group
+/// @param createdTs the time tick of the load broadcast
 public record LoadMeta(
     CollectionId collectionId,
     boolean wholeCollection,
@@ -29,7 +36,7 @@ public record LoadMeta(
     groups = allDefault ? null : List.copyOf(groups);
   }
 
-  /// All replicas in the default resource group.
+  /// Creates a configuration with all replicas in the default resource group.
   public LoadMeta(
       CollectionId collectionId,
       boolean wholeCollection,
@@ -40,7 +47,7 @@ public record LoadMeta(
     this(collectionId, wholeCollection, partitions, fields, replicas, null, createdTs);
   }
 
-  /// The resource group of each replica.
+  /// Returns the resource group of each replica, never null.
   public List<String> replicaGroups() {
     return groups == null
         ? Collections.nCopies(replicas, ResourceGroupMeta.DEFAULT.name())
@@ -51,6 +58,7 @@ public record LoadMeta(
     return new LoadMeta(collectionId, whole, newPartitions, fields, replicas, groups, createdTs);
   }
 
+  /// Returns a copy with one replica per entry of `newGroups`.
   public LoadMeta withGroups(List<String> newGroups) {
     return new LoadMeta(
         collectionId, wholeCollection, partitions, fields, newGroups.size(), newGroups, createdTs);

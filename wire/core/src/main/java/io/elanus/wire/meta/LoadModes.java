@@ -13,15 +13,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// How a collection wants the data of its fields and indexes loaded, by their ids. What it doesn't
-/// say is up to the node.
+/// The resolved [LoadMode]s of a collection. The QueryNode's settings decide what is unspecified.
 ///
-/// A field's own properties come before those of its struct, these before the collection's. An
-/// index's own come first too; a collection says when its indexes are read, but not whether they
-/// are mapped (Milvus 2.6, `applyCollectionSettings`). DISKANN is always mapped: it is made to be
-/// read from the disk.
+/// A field's properties override its struct's, which override the collection's. As in Milvus 2.6,
+/// an index inherits the collection's warmup policy but not its mmap setting. DISKANN indexes are
+/// designed for disk access and are always mapped.
 ///
 /// Immutable.
+///
+/// @param fields the modes keyed by field id, without unspecified entries
+/// @param indexes the modes keyed by index id, without unspecified entries
 public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes) {
   public static final LoadModes UNSPECIFIED = new LoadModes(Map.of(), Map.of());
 
@@ -30,6 +31,7 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
     indexes = Collections.unmodifiableMap(new TreeMap<>(indexes));
   }
 
+  /// Resolves the modes of a collection's fields and indexes from their properties.
   public static LoadModes of(CollectionMeta collection, List<IndexMeta> indexes) {
     CollectionSchema schema = collection.schema();
     Map<String, String> properties = collection.options().properties();
@@ -59,7 +61,7 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
     return new LoadModes(fieldModes, indexModes);
   }
 
-  /// The same, but with everything mapped.
+  /// Returns a copy in which every field and index is memory-mapped.
   public LoadModes withAllMapped(CollectionMeta collection, List<IndexMeta> collectionIndexes) {
     LoadMode mapped = new LoadMode(true, null);
     Map<Long, LoadMode> allFields = new TreeMap<>();

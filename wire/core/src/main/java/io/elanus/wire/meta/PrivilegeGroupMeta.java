@@ -2,9 +2,12 @@ package io.elanus.wire.meta;
 
 import java.util.List;
 
-/// Privileges under one name, which is granted like a privilege. Members may be groups too.
+/// A named set of privileges that is granted like a single privilege.
 ///
 /// Immutable.
+///
+/// @param name the name used in grants
+/// @param privileges the names of privileges or of other groups
 public record PrivilegeGroupMeta(String name, List<String> privileges) {
   public PrivilegeGroupMeta {
     privileges = List.copyOf(privileges);

@@ -4,12 +4,15 @@ import io.elanus.base.id.PChannel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Which clusters copy whose log. A cluster that copies nobody's is primary; so is one that isn't
-/// named.
+/// The topology of cross-cluster WAL replication. A cluster is primary unless it is the target of a
+/// link.
 ///
 /// Immutable.
+///
+/// @param clusters the participating clusters
+/// @param links the directed replication edges between them
 public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
-  /// No cluster but this one.
+  /// The topology of a cluster without replication.
   public static final ReplicateConfig NONE = new ReplicateConfig(List.of(), List.of());
 
   public ReplicateConfig {
@@ -17,24 +20,29 @@ public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
     links = List.copyOf(links);
   }
 
-  /// The `i`-th PChannel of a target copies the `i`-th of its source.
+  /// A participating cluster.
+  ///
+  /// @param id the name that links refer to
+  /// @param connection the cluster's client endpoint
+  /// @param pchannels a target's `i`-th channel replicates its source's `i`-th channel
   public record Cluster(String id, Connection connection, List<PChannel> pchannels) {
     public Cluster {
       pchannels = List.copyOf(pchannels);
     }
   }
 
-  /// Where the cluster's clients connect, and their credentials.
+  /// The client endpoint `uri` of a cluster and the authentication `token` for it.
   public record Connection(String uri, String token) {
     @Override
     public String toString() {
-      return uri; // The token must not get into logs.
+      return uri; // Keeps the token out of logs.
     }
   }
 
-  /// `target` copies the log of `source`.
+  /// An edge along which the cluster `target` replicates the WAL of the cluster `source`.
   public record Link(String source, String target) {}
 
+  /// Returns the cluster with this id, or null.
   public @Nullable Cluster cluster(String id) {
     for (Cluster cluster : clusters) {
       if (cluster.id().equals(id)) {
@@ -44,7 +52,7 @@ public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
     return null;
   }
 
-  /// The cluster whose log cluster `id` copies; null for a primary one.
+  /// Returns the source of the cluster `id`, or null if that cluster is primary.
   public @Nullable String sourceOf(String id) {
     for (Link link : links) {
       if (link.target().equals(id)) {
@@ -54,7 +62,7 @@ public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
     return null;
   }
 
-  /// The cluster whose log is copied to `pchannel`; null on a primary cluster.
+  /// Returns the source of the cluster that owns `pchannel`, or null if that cluster is primary.
   public @Nullable String sourceOf(PChannel pchannel) {
     for (Cluster cluster : clusters) {
       if (cluster.pchannels().contains(pchannel)) {
@@ -64,7 +72,7 @@ public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
     return null;
   }
 
-  /// The same without credentials.
+  /// Returns a copy with the credentials removed.
   public ReplicateConfig withoutTokens() {
     return new ReplicateConfig(
         clusters.stream()

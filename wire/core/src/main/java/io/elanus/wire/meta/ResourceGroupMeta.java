@@ -6,20 +6,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A named share of the nodes that serve reads. Which nodes it has follows from the configurations
-/// of all groups, the nodes that are up and where they were before.
+/// A named set of QueryNodes. Its members are derived from the configurations of all groups, the
+/// live nodes and their previous assignment.
 ///
 /// Immutable.
+///
+/// @param name unique within the cluster
+/// @param config the desired size and the placement constraints
+/// @param createdTs the time tick of the creating broadcast
 public record ResourceGroupMeta(String name, Config config, HybridTs createdTs) {
-  /// Has every node that no other group asks for; can't be dropped.
+  /// The group of all nodes that no other group claims. It cannot be dropped.
   public static final ResourceGroupMeta DEFAULT =
       new ResourceGroupMeta(
           "__default_resource_group",
           new Config(0, 1_000_000, List.of(), List.of(), Map.of()),
           HybridTs.ZERO);
 
-  /// Numbers of nodes that the group must have and may have, the groups that it rather takes nodes
-  /// from and gives nodes to, and labels that its nodes must bear.
+  /// The declarative configuration of a resource group.
+  ///
+  /// @param requests the number of nodes that the group should have at least
+  /// @param limits the number of nodes that the group should have at most
+  /// @param transferFrom the preferred sources of missing nodes
+  /// @param transferTo the preferred recipients of surplus nodes
+  /// @param nodeLabels the labels that member nodes must have
   public record Config(
       int requests,
       int limits,

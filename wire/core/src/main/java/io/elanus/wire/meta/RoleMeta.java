@@ -1,16 +1,19 @@
 package io.elanus.wire.meta;
 
-/// What users can be given: its grants say what it allows.
+/// An RBAC role. Its privileges are stored separately as [GrantMeta]s.
 ///
 /// Immutable.
+///
+/// @param name unique within the cluster
+/// @param description free text supplied by the user
 public record RoleMeta(String name, String description) {
-  /// Passes every check.
+  /// The built-in role that passes every authorization check.
   public static final String ADMIN = "admin";
 
-  /// Everybody has it.
+  /// The built-in role that every user has implicitly.
   public static final String PUBLIC = "public";
 
-  /// Whether it is there from the first start on and stays as it is.
+  /// Returns whether `name` is a built-in role, which cannot be altered or dropped.
   public static boolean isDefault(String name) {
     return name.equals(ADMIN) || name.equals(PUBLIC);
   }

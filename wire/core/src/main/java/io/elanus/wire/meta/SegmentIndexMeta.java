@@ -3,9 +3,15 @@ package io.elanus.wire.meta;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 
-/// A finished index of one segment. An empty `path` means that the segment is too small for a real
-/// index and is searched exactly.
+/// The completed index of one segment.
 ///
 /// Immutable.
+///
+/// @param indexId the definition from which it was built
+/// @param fieldId the indexed field
+/// @param path the object store key; empty if no file is needed, as for a small segment that is
+///   searched by brute force
+/// @param sizeBytes the size of the index file
+/// @param rows the number of rows that the index covers
 public record SegmentIndexMeta(
     IndexId indexId, FieldId fieldId, String path, long sizeBytes, int rows) {}

@@ -9,9 +9,18 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import java.util.List;
 
-/// A segment in the object store, or on its way there. `path` is its folder of immutable objects.
+/// The metadata of a segment.
 ///
 /// Immutable.
+///
+/// @param id unique within the cluster
+/// @param location the collection, partition and shard of its rows
+/// @param state the lifecycle state
+/// @param path the object store directory of its immutable files
+/// @param stats the row count, size and timestamp range
+/// @param deletesAppliedTs rows deleted up to this timestamp have been physically removed; zero for
+///   a newly flushed segment
+/// @param indexes the completed indexes
 public record SegmentMeta(
     SegmentId id,
     @JsonProperty("place") Location location,
@@ -21,9 +30,13 @@ public record SegmentMeta(
     HybridTs deletesAppliedTs,
     List<SegmentIndexMeta> indexes) {
 
-  /// Where its rows belong.
+  /// The position of a segment in the data model.
+  ///
+  /// @param collectionId the owning collection
+  /// @param partitionId the partition of all its rows
+  /// @param vchannel the shard of all its rows
   public record Location(CollectionId collectionId, PartitionId partitionId, VChannel vchannel) {
-    /// The folder of the segment `id` there.
+    /// Returns the object store directory for the segment `id`.
     public String directory(SegmentId id) {
       return "segments/" + collectionId + "/" + partitionId + "/" + id;
     }
@@ -33,7 +46,7 @@ public record SegmentMeta(
     indexes = List.copyOf(indexes);
   }
 
-  /// One whose files in the folder `path` were just written.
+  /// Describes a segment that was just written to the directory `path` and has no indexes yet.
   public static SegmentMeta flushed(
       SegmentId id, Location location, String path, SegmentStats stats) {
     return new SegmentMeta(
@@ -44,17 +57,17 @@ public record SegmentMeta(
     return new SegmentMeta(id, location, newState, path, stats, deletesAppliedTs, indexes);
   }
 
-  /// With its files in another folder.
+  /// Returns a copy that refers to the directory `newPath`.
   public SegmentMeta withPath(String newPath) {
     return new SegmentMeta(id, location, state, newPath, stats, deletesAppliedTs, indexes);
   }
 
-  /// With other files of the same rows.
+  /// Returns a copy with the statistics of rewritten files.
   public SegmentMeta withStats(SegmentStats newStats) {
     return new SegmentMeta(id, location, state, path, newStats, deletesAppliedTs, indexes);
   }
 
-  /// Without the rows that were deleted up to `ts`.
+  /// Returns a copy that records the removal of rows deleted up to `ts`.
   public SegmentMeta withDeletesApplied(HybridTs ts) {
     return new SegmentMeta(id, location, state, path, stats, ts, indexes);
   }

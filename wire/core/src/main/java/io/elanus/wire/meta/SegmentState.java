@@ -1,17 +1,17 @@
 package io.elanus.wire.meta;
 
-/// Life of a segment as the coordinator sees it: GROWING → SEALED → FLUSHED → DROPPED. A segment
-/// made by compaction starts as FLUSHED. Numbers are the wire's.
+/// The lifecycle of a segment: GROWING → SEALED → FLUSHED → DROPPED. Compaction output starts as
+/// FLUSHED. The numbers are those of Milvus's `common.proto`.
 ///
 /// Immutable.
 public enum SegmentState {
-  /// Takes rows; lives in the WAL and in its delegator.
+  /// Accepts inserts. Its rows are in the WAL and in the shard delegator.
   GROWING(2),
-  /// Takes no more rows, not yet in the object store.
+  /// Accepts no more inserts, but is not yet in the object store.
   SEALED(3),
-  /// In the object store.
+  /// Persisted in the object store.
   FLUSHED(4),
-  /// Replaced or deleted; its files go when no view pins it.
+  /// Replaced or deleted. Its files are garbage-collected once nothing references them.
   DROPPED(6);
 
   private final int number;

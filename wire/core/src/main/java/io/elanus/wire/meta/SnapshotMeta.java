@@ -5,10 +5,18 @@ import io.elanus.base.time.HybridTs;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// A collection as it was at one moment: its definition, and where the rows of that moment lie.
-/// What it names stays in the object store as long as it exists.
+/// A point-in-time snapshot of a collection. The files that it references are not garbage-collected
+/// while it exists.
 ///
 /// Immutable.
+///
+/// @param id assigned by the coordinator
+/// @param name unique within the collection
+/// @param description free text supplied by the user
+/// @param collection the collection's definition at that time
+/// @param indexes the index definitions at that time
+/// @param contents the files that hold the rows
+/// @param pins the leases of external readers
 public record SnapshotMeta(
     long id,
     String name,
@@ -18,8 +26,10 @@ public record SnapshotMeta(
     Contents contents,
     List<Pin> pins) {
 
-  /// Somebody reads the files: until `untilMs` (since 1970; 0 for no end) the snapshot can't be
-  /// dropped.
+  /// A lease that prevents a snapshot from being dropped while its files are read.
+  ///
+  /// @param id the handle with which the client unpins
+  /// @param untilMs the expiry in epoch milliseconds, or 0 for none
   public record Pin(long id, long untilMs) {
     public boolean isActiveAt(long ms) {
       return untilMs == 0 || untilMs > ms;
@@ -28,7 +38,7 @@ public record SnapshotMeta(
 
   public SnapshotMeta {
     indexes = List.copyOf(indexes);
-    pins = pins == null ? List.of() : List.copyOf(pins); // The first snapshots had none.
+    pins = pins == null ? List.of() : List.copyOf(pins); // Absent in older records.
   }
 
   public SnapshotMeta withId(long newId) {
@@ -39,7 +49,7 @@ public record SnapshotMeta(
     return new SnapshotMeta(id, name, description, collection, indexes, contents, newPins);
   }
 
-  /// The same with its files elsewhere; `pathMapper` says where from where they were.
+  /// Returns a copy with `pathMapper` applied to the path of every segment and delta log.
   public SnapshotMeta relocate(UnaryOperator<String> pathMapper) {
     return new SnapshotMeta(
         id,
@@ -58,8 +68,11 @@ public record SnapshotMeta(
         pins);
   }
 
-  /// The rows with timestamps up to `ts` that no delete up to `ts` covers; segments and delta logs
-  /// may hold later ones too.
+  /// The data of a snapshot: the rows that are visible at `ts`.
+  ///
+  /// @param ts the MVCC read timestamp
+  /// @param segments may also contain rows written after `ts`
+  /// @param deltas may also contain deletes after `ts`
   public record Contents(HybridTs ts, List<SegmentMeta> segments, List<DeltaLogMeta> deltas) {
     public Contents {
       segments = List.copyOf(segments);
@@ -70,7 +83,7 @@ public record SnapshotMeta(
       return segments.stream().anyMatch(segment -> segment.id().equals(id));
     }
 
-    /// Those that may delete rows of the segment.
+    /// Returns the delta logs of the segment's shard.
     public List<DeltaLogMeta> deltasOf(SegmentMeta segment) {
       return deltas.stream()
           .filter(delta -> delta.vchannel().equals(segment.location().vchannel()))

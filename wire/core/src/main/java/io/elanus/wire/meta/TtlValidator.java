@@ -7,16 +7,21 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 
-/// Checks of the properties that let rows expire: `collection.ttl.seconds` for all alike, or
-/// `ttl_field`, which names a field with each row's end.
+/// Validates the mutually exclusive time-to-live properties [PropertyKeys#TTL_SECONDS] and
+/// [PropertyKeys#TTL_FIELD].
 ///
 /// Thread-safe: stateless.
 public final class TtlValidator {
+  /// 100 years.
   private static final long MAX_SECONDS = 3_155_760_000L;
 
   private TtlValidator() {}
 
-  /// Of a collection with the properties `before`, which gets those of `set`.
+  /// Validates a change of collection properties.
+  ///
+  /// @param before the current properties; empty for a new collection
+  /// @param set the properties being set
+  /// @throws DbException `PARAMETER_INVALID` if a value is invalid or both properties would be set
   public static void check(
       CollectionSchema schema, Map<String, String> before, Map<String, String> set) {
     String seconds = set.get(PropertyKeys.TTL_SECONDS);

@@ -2,25 +2,29 @@ package io.elanus.wire.meta;
 
 import java.util.List;
 
-/// Somebody who may log in, with the names of the roles given to the user. The hash is a
-/// [io.elanus.base.secret.Bcrypt] of the password.
+/// A user account.
 ///
 /// Immutable.
+///
+/// @param name unique within the cluster
+/// @param passwordHash the bcrypt hash of the password
+/// @param description free text supplied by the client
+/// @param roles the names of the roles granted to the user
 public record UserMeta(String name, String passwordHash, String description, List<String> roles) {
-  /// There from the first start on; can't be dropped.
+  /// The built-in user, which is created on first start and cannot be dropped.
   public static final String ROOT = "root";
 
   public UserMeta {
-    roles = roles == null ? List.of() : List.copyOf(roles); // Users had none at first.
+    roles = roles == null ? List.of() : List.copyOf(roles); // Absent in older records.
   }
 
-  /// Without roles.
+  /// Creates a user without roles.
   public UserMeta(String name, String passwordHash, String description) {
     this(name, passwordHash, description, List.of());
   }
 
   @Override
   public String toString() {
-    return name; // The hash must not get into logs.
+    return name; // Keeps the password hash out of logs.
   }
 }

@@ -4,15 +4,15 @@ import io.elanus.base.error.DbException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// When a loaded segment's data is read from the disk: the values of `warmup` properties.
+/// The values of the `warmup` properties, which control when a loaded segment is read from disk.
 ///
 /// Immutable.
 public enum WarmupPolicy {
-  /// Before the segment is served.
+  /// Read before the segment serves requests.
   SYNC,
-  /// In the background, while it is served.
+  /// Read in the background while the segment serves requests.
   ASYNC,
-  /// By the first read that needs it.
+  /// Read lazily on first access.
   DISABLE;
 
   private static @Nullable WarmupPolicy find(String text) {
@@ -24,7 +24,7 @@ public enum WarmupPolicy {
     return null;
   }
 
-  /// Error 1100, which begins with `context`, for a text that is none of the values.
+  /// Validates `text` like [#of], prefixing the error message with `context`.
   public static void check(String text, String context) {
     try {
       of(text);
@@ -33,7 +33,9 @@ public enum WarmupPolicy {
     }
   }
 
-  /// Error 1100 for a text that is none of the values.
+  /// Parses a lower-case policy name.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if the name is unknown
   public static WarmupPolicy of(String text) {
     WarmupPolicy found = find(text);
     if (found == null) {
@@ -43,7 +45,8 @@ public enum WarmupPolicy {
     return found;
   }
 
-  /// What a stored property says: null for none, and for values of old catalogs that meant nothing.
+  /// Parses a stored property leniently. Returns null if it is absent or invalid, as it can be in
+  /// old catalogs.
   static @Nullable WarmupPolicy ofStored(@Nullable String text) {
     return text == null ? null : find(text);
   }

@@ -1,5 +1,9 @@
-/// Values that describe catalog objects: carried by messages, stored in the catalog, answered by
-/// services.
+/// Immutable metadata records, such as [CollectionMeta], [SegmentMeta], [IndexMeta] and
+/// [AccessMeta].
+///
+/// The same records are carried by WAL messages, persisted in the catalog and returned by services.
+/// Their component names and enum constants are therefore a storage format: a renamed component
+/// keeps its stored name with `@JsonProperty`, and a new one must tolerate being absent.
 @NullMarked
 package io.elanus.wire.meta;
 

@@ -4,16 +4,20 @@ import io.elanus.base.id.MessageId;
 import io.elanus.wire.message.WalMessage;
 import java.util.concurrent.CompletableFuture;
 
-/// What the consumers of channels tell the Broadcaster (rule B-13).
+/// The Broadcaster's endpoint for acknowledgements from channel consumers (rule B-13).
 ///
 /// Thread-safe.
 public interface BroadcastService {
-  /// The consumer of a channel has taken in a copy that [io.elanus.wire.message.MessageHeader]
-  /// `wantsAck`, and won't need the message again, also after a restart. Answers when that is
-  /// durable; until then the consumer repeats it, and goes on with the next copy afterwards only.
-  /// Late and repeated calls change nothing.
+  /// Acknowledges a copy that requires a consumer's ack. The consumer must have processed the copy
+  /// and must not need it again, even after a restart. It retries until this call succeeds and only
+  /// then acknowledges the next copy. Late and duplicate calls have no effect.
+  ///
+  /// @return completes once the acknowledgement is durable
   CompletableFuture<Done> ack(CallContext context, AckCopy request);
 
-  /// A copy as read at `position` of its log.
+  /// The acknowledgement of one copy of a broadcast.
+  ///
+  /// @param copy the message as read from the WAL
+  /// @param position its position in the PChannel's log
   record AckCopy(WalMessage copy, MessageId position) {}
 }

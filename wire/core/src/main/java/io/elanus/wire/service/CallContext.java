@@ -9,18 +9,20 @@ import io.elanus.base.work.FairPool;
 import io.elanus.wire.access.Caller;
 import java.util.concurrent.CompletableFuture;
 
-/// What accompanies every call between roles: by when it must be answered, the id of the client
-/// request that it serves (in logs and on every error), the client's idempotency key, empty for
-/// none, under which a DDL runs once (rule B-41), and the step of the request's trace that makes
-/// the call, [io.elanus.base.trace.Span#NONE] when it is not traced.
+/// The per-request state that accompanies every call between roles.
 ///
 /// Thread-safe.
 ///
-/// @param cancellation is cancelled when the deadline passes or the client disconnects
-/// @param memory holds the memory that the request uses in this process. Whoever allocates grows it
-///   first; the creator of the context closes it once the response is written.
-/// @param caller is [io.elanus.wire.access.Caller#NONE] in a new context. A context derived from
-///   another must keep its caller, which binds the request's names to the ids that were authorized.
+/// @param deadline the time by which the call must complete
+/// @param requestId identifies the client request in logs and error responses
+/// @param idempotencyKey the client's key under which a DDL runs at most once (rule B-41); empty if
+///   there is none
+/// @param span the calling span, or [Span#NONE] if the request is not traced
+/// @param cancellation cancelled when the deadline passes or the client disconnects
+/// @param memory the request's memory in this process. Code grows it before allocating, and the
+///   creator of the context closes it once the response is written.
+/// @param caller [Caller#NONE] in a new context. A derived context must keep its caller, which
+///   binds the request's names to the ids that were authorized.
 public record CallContext(
     Deadline deadline,
     String requestId,
@@ -41,22 +43,22 @@ public record CallContext(
         Caller.NONE);
   }
 
-  /// Not traced.
+  /// Creates an untraced context.
   public CallContext(Deadline deadline, String requestId, String idempotencyKey) {
     this(deadline, requestId, idempotencyKey, Span.NONE);
   }
 
-  /// Without an idempotency key, not traced.
+  /// Creates an untraced context without an idempotency key.
   public CallContext(Deadline deadline, String requestId) {
     this(deadline, requestId, "", Span.NONE);
   }
 
-  /// For work that no client waits for.
+  /// Creates a context without a deadline for internal work; `taskName` serves as the request id.
   public static CallContext background(String taskName) {
     return new CallContext(Deadline.NONE, taskName);
   }
 
-  /// The same for calls that `newSpan` makes.
+  /// Returns this context with another current span.
   public CallContext withSpan(Span newSpan) {
     return newSpan.equals(span)
         ? this
@@ -64,7 +66,7 @@ public record CallContext(
             deadline, requestId, idempotencyKey, newSpan, cancellation, memory, caller);
   }
 
-  /// Returns the same context with another caller.
+  /// Returns this context with another caller.
   public CallContext withCaller(Caller other) {
     return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, memory, other);
   }
@@ -84,7 +86,7 @@ public record CallContext(
     return new Execution(pool, key, cancellation, memory);
   }
 
-  /// Reserves `bytes` for the request, waiting for them while the request lives.
+  /// Reserves `bytes` for the request, waiting until they are free or the request is cancelled.
   ///
   /// @see Reservation#growWhenFree
   public CompletableFuture<Void> reserve(long bytes) {

@@ -21,79 +21,96 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// DDL and catalog look-ups of the active coordinator.
+/// DDL and catalog lookups, served by the active coordinator. The counterpart of Milvus's RootCoord
+/// API.
 ///
 /// Thread-safe.
 public interface CatalogService {
-  /// Runs one DDL to its end: when the future completes, every proxy's cache has been invalidated.
-  /// Fails with 109, without effect, if a name that the caller bound resolves differently now.
+  /// Executes a DDL request.
+  ///
+  /// @return completes once the change is applied and every proxy's cache is invalidated. Fails
+  ///   with the request's validation error, or with `COLLECTION_SCHEMA_MISMATCH`, without effect,
+  ///   if a name no longer resolves to the id that was authorized.
   CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request);
 
-  /// A collection by name, alias or id; 800 when the database, 100 when the collection is missing.
+  /// Looks up a collection by name, alias or id. Fails with `DATABASE_NOT_FOUND` or
+  /// `COLLECTION_NOT_FOUND`.
   CompletableFuture<CollectionView> collection(CallContext context, FindCollection request);
 
-  /// All collections of a database, ordered by name; 800 when it is missing.
+  /// Lists the collections of a database. Fails with `DATABASE_NOT_FOUND`.
   CompletableFuture<CollectionList> collections(CallContext context, ListCollections request);
 
+  /// Lists all databases.
   CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request);
 
-  /// 1600 when missing.
+  /// Looks up an alias. Fails with `ALIAS_NOT_FOUND`.
   CompletableFuture<AliasView> alias(CallContext context, FindAlias request);
 
-  /// The aliases of a database, or of one collection.
+  /// Lists the aliases of a database or of one collection.
   CompletableFuture<AliasList> aliases(CallContext context, ListAliases request);
 
-  /// Who may log in, with the hashes of their passwords.
+  /// Returns all RBAC metadata, including password hashes.
   CompletableFuture<AccessMeta> access(CallContext context, FindAccess request);
 
-  /// Which clusters copy whose log; tokens are left out.
+  /// Returns the replication topology without credentials.
   CompletableFuture<ReplicateConfig> replication(CallContext context, FindReplication request);
 
-  /// One resource group, error 300 when it is missing, or all, ordered by name.
+  /// Returns one or all resource groups. Fails with `RESOURCE_GROUP_NOT_FOUND`.
   CompletableFuture<ResourceGroupList> resourceGroups(
       CallContext context, FindResourceGroups request);
 
-  /// Files that analyzers use, ordered by name.
+  /// Lists the analyzer file resources.
   CompletableFuture<FileResourceList> fileResources(CallContext context, ListFileResources request);
 
-  /// A part of the content of one of them, for who has no access to the object store; error 1000
-  /// when it isn't there.
+  /// Reads a chunk of a file resource, for callers without access to the object store. Fails with
+  /// `IO_KEY_NOT_FOUND`.
   CompletableFuture<FilePart> readFile(CallContext context, ReadFile request);
 
-  /// Import jobs, ordered by id; error 2101 when one is asked for that is not known (any more).
+  /// Returns the status of import jobs. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is
+  /// unknown or has expired.
   CompletableFuture<ImportList> imports(CallContext context, FindImports request);
 
-  /// The snapshots of a collection, ordered by name; error 2600 when one is asked for that it
-  /// doesn't have.
+  /// Returns one or all snapshots of a collection. Fails with `SNAPSHOT_NOT_FOUND`.
   CompletableFuture<SnapshotList> snapshots(CallContext context, FindSnapshots request);
 
-  /// Copies a snapshot with all its files to a folder of the object store. Answers when it is
-  /// there; repeated, it goes on where it was.
+  /// Copies a snapshot and all its files to a directory of the object store. A retry resumes an
+  /// interrupted export.
+  ///
+  /// @return completes once all files are copied
   CompletableFuture<SnapshotExported> exportSnapshot(CallContext context, ExportSnapshot request);
 
-  /// Jobs that restore snapshots, ordered by id; error 2101 when one is asked for that is not known
-  /// (any more).
+  /// Returns the status of snapshot restore jobs. Fails with `IMPORT_SYSTEM_FAILED` if the
+  /// requested job is unknown or has expired.
   CompletableFuture<RestoreList> restores(CallContext context, FindImports request);
 
-  /// `effectiveTs` is the largest tick of the broadcast, or a fresh timestamp when nothing changed;
-  /// `jobId` the job of an import or a restored snapshot, or the new pin of one, else 0; `copies`
-  /// are where the broadcast lies. `passwordHash` is that of the one user whom the broadcast
-  /// stored, else null; it is never sent to clients.
+  /// The result of a DDL request.
+  ///
+  /// @param effectiveTs the highest time tick of the broadcast, or a fresh timestamp if nothing
+  ///   changed
+  /// @param jobId the id of the new import job, restore job or snapshot pin, otherwise 0
+  /// @param copies the WAL position of each copy of the broadcast
+  /// @param passwordHash the hash of the user that the broadcast stored, if it stored exactly one,
+  ///   otherwise null. It is never sent to clients.
   record DdlReply(
       HybridTs effectiveTs, long jobId, List<Copy> copies, @Nullable String passwordHash) {
     public DdlReply {
       copies = List.copyOf(copies);
     }
 
-    /// Nothing was broadcast.
+    /// Creates the result of a request that needed no broadcast.
     public DdlReply(HybridTs effectiveTs) {
       this(effectiveTs, 0, List.of(), null);
     }
 
+    /// The log `position` and time `tick` at which a broadcast was appended to `vchannel`.
     public record Copy(VChannel vchannel, MessageId position, HybridTs tick) {}
   }
 
-  /// Give `name`, or `id` (then the database is not looked at).
+  /// Selects a collection by either name or id.
+  ///
+  /// @param database ignored in a lookup by id
+  /// @param name a collection name or alias; null in a lookup by id
+  /// @param id null in a lookup by name
   record FindCollection(String database, @Nullable String name, @Nullable CollectionId id) {
     public static FindCollection byName(String database, String name) {
       return new FindCollection(database, name, null);
@@ -104,35 +121,48 @@ public interface CatalogService {
     }
   }
 
+  /// A collection's catalog record, `meta`, and the `aliases` that resolve to it.
   record CollectionView(CollectionMeta meta, List<String> aliases) {
     public CollectionView {
       aliases = List.copyOf(aliases);
     }
   }
 
+  /// Requests the collections of the named `database`.
   record ListCollections(String database) {}
 
+  /// The `collections` of a database, ordered by name.
   record CollectionList(List<CollectionView> collections) {}
 
+  /// Requests all databases.
   record ListDatabases() {}
 
+  /// All `databases`, including the default one.
   record DatabaseList(List<DatabaseMeta> databases) {}
 
+  /// Requests the RBAC metadata.
   record FindAccess() {}
 
+  /// Requests the replication topology.
   record FindReplication() {}
 
-  /// An empty `name` asks for all.
+  /// Requests the resource group `name`, or all groups if it is empty.
   record FindResourceGroups(String name) {}
 
+  /// The requested resource `groups`, ordered by name.
   record ResourceGroupList(List<ResourceGroupView> groups) {
     public ResourceGroupList {
       groups = List.copyOf(groups);
     }
   }
 
-  /// A resource group with its nodes and, by collection: how many replicas are loaded in it, how
-  /// many nodes of others serve them, and how many of its nodes serve replicas of others.
+  /// The state of a resource group. The maps are keyed by collection name.
+  ///
+  /// @param meta the group's configuration
+  /// @param nodes its current members
+  /// @param replicas the number of replicas loaded in this group
+  /// @param outgoing the number of other groups' nodes that serve this group's replicas
+  /// @param incoming the number of this group's nodes that serve other groups' replicas
   record ResourceGroupView(
       ResourceGroupMeta meta,
       List<NodeId> nodes,
@@ -147,46 +177,69 @@ public interface CatalogService {
     }
   }
 
+  /// Requests all file resources.
   record ListFileResources() {}
 
+  /// All file `resources`, ordered by name.
   record FileResourceList(List<FileResourceMeta> resources) {
     public FileResourceList {
       resources = List.copyOf(resources);
     }
   }
 
-  /// `contentPath` is [io.elanus.wire.meta.FileResourceMeta#contentPath].
+  /// Requests a chunk of a file resource. The coordinator chooses its length.
+  ///
+  /// @param contentPath the value of [FileResourceMeta#contentPath()]
+  /// @param offset the position of the first byte
   record ReadFile(@JsonProperty("content") String contentPath, long offset) {}
 
-  /// Nobody may write the bytes.
+  /// A chunk of a file resource.
+  ///
+  /// @param bytes the content, which must not be modified
+  /// @param last whether the chunk reaches the end of the file
   record FilePart(byte[] bytes, boolean last) {}
 
+  /// Requests the `alias` of the named `database`.
   record FindAlias(String database, String alias) {}
 
+  /// An `alias` and the current `collectionName` of its target.
   record AliasView(AliasMeta alias, String collectionName) {}
 
+  /// Requests the aliases of `collection` in `database`, or of all its collections if that is null.
   record ListAliases(String database, @Nullable String collection) {}
 
+  /// The requested `aliases`.
   record AliasList(List<AliasView> aliases) {}
 
-  /// One job, or with `jobId` 0 all of a collection, or of all collections. A non-empty `database`
-  /// excludes the jobs of collections in other databases.
+  /// Selects import or restore jobs.
+  ///
+  /// @param jobId one job, or 0 for all jobs that match the other components
+  /// @param collectionId the target collection, or null for any
+  /// @param database the target collection's database, or empty for any
   record FindImports(long jobId, @Nullable CollectionId collectionId, String database) {
     public FindImports(long jobId, @Nullable CollectionId collectionId) {
       this(jobId, collectionId, "");
     }
   }
 
-  /// An empty `name` asks for all.
+  /// Requests the snapshot `name` of the collection `collectionId`, or all its snapshots if the
+  /// name is empty.
   record FindSnapshots(CollectionId collectionId, String name) {}
 
+  /// The requested `snapshots`, ordered by name.
   record SnapshotList(List<SnapshotView> snapshots) {
     public SnapshotList {
       snapshots = List.copyOf(snapshots);
     }
   }
 
-  /// `collection` is the present name of the collection.
+  /// The client-visible description of a snapshot.
+  ///
+  /// @param name unique within the collection
+  /// @param description free text supplied by the user
+  /// @param collection the collection's current name
+  /// @param partitions the names of the partitions in the snapshot
+  /// @param ts the timestamp at which the snapshot was taken
   record SnapshotView(
       String name, String description, String collection, List<String> partitions, HybridTs ts) {
     public SnapshotView {
@@ -194,21 +247,31 @@ public interface CatalogService {
     }
   }
 
+  /// Requests the export of a snapshot.
+  ///
+  /// @param collectionId the collection that owns the snapshot
+  /// @param name the snapshot's name
+  /// @param directory the destination in the object store
   record ExportSnapshot(
       CollectionId collectionId, String name, @JsonProperty("folder") String directory) {}
 
-  /// `uri` leads to all of it.
+  /// The `uri` of an exported snapshot, as [DdlRequest.RestoreExternalSnapshot] expects it.
   record SnapshotExported(String uri) {}
 
+  /// The requested `restores`, ordered by job id.
   record RestoreList(List<RestoreStatus> restores) {
     public RestoreList {
       restores = List.copyOf(restores);
     }
   }
 
-  /// `job` is the import of the snapshot's rows into the new collection.
+  /// The progress of a restore job.
+  ///
+  /// @param job the import of the snapshot's rows into the new collection
+  /// @param database the new collection's database
+  /// @param snapshot the name of the snapshot
   record RestoreStatus(ImportStatus job, String database, String snapshot) {
-    /// The contract's name of what the job does now.
+    /// Returns the name of the job's state in the client protocol.
     public String state() {
       return switch (job.phase()) {
         case PENDING -> "RestoreSnapshotPending";
@@ -220,6 +283,7 @@ public interface CatalogService {
     }
   }
 
+  /// The requested `imports`, ordered by job id.
   record ImportList(List<ImportStatus> imports) {
     public ImportList {
       imports = List.copyOf(imports);

@@ -15,92 +15,137 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Segments, flush, indexes and compaction, as the active coordinator sees them.
+/// Segment metadata, flushes, index progress and compaction, served by the active coordinator.
 ///
 /// Thread-safe.
 public interface DataCoordService {
-  /// Seals all growing segments of a collection; answers when they are sealed, not when stored.
+  /// Seals all growing segments of a collection.
+  ///
+  /// @return completes once they are sealed; poll [#flushState] to learn when they are persisted
   CompletableFuture<FlushReply> flush(CallContext context, FlushCollection request);
 
-  /// Whether the given segments are stored and the channels' checkpoints have passed `flushTs`.
+  /// Returns whether the segments are persisted and every shard's checkpoint has passed the flush
+  /// timestamp.
   CompletableFuture<FlushState> flushState(CallContext context, FindFlushState request);
 
-  /// Rows in flushed segments less the rows known to be deleted by compaction.
+  /// Counts the rows of flushed segments. Deleted rows count until a compaction removes them.
   CompletableFuture<RowCount> countRows(CallContext context, CountRows request);
 
+  /// Lists the live flushed segments of a collection. Fails with `COLLECTION_NOT_FOUND`.
   CompletableFuture<SegmentList> segments(CallContext context, ListSegments request);
 
-  /// Bytes of stored segments by partition, of all collections.
+  /// Returns the size of the flushed segments per partition, for disk quotas.
   CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request);
 
-  /// Index definitions with honest progress; empty when there are none.
+  /// Returns a collection's index definitions and their build progress.
   CompletableFuture<IndexList> indexes(CallContext context, ListIndexes request);
 
+  /// Starts a manual compaction without waiting for it. Fails with `COLLECTION_NOT_FOUND`, or with
+  /// `COMPACTION_CLUSTERING_UNSUPPORTED` if a clustering compaction has no clustering key.
   CompletableFuture<CompactionStarted> compact(CallContext context, CompactCollection request);
 
+  /// Returns the progress of a manual compaction. An unknown id is reported as completed.
   CompletableFuture<CompactionStatus> compactionStatus(CallContext context, FindCompaction request);
 
-  /// Keeps compactions that are planned from now on from dropping rows visible at or after a
-  /// timestamp, until the pin has not been renewed for `elanus.iterator.idleTimeout`.
+  /// Prevents compactions planned from now on from removing rows that are visible at or after a
+  /// timestamp. The pin expires unless it is renewed within `elanus.iterator.idleTimeout`.
   CompletableFuture<Done> pinReads(CallContext context, PinReads request);
 
-  // What workers report.
+  // The remaining methods are called by the consumers of the WAL.
 
-  /// A segment is in the object store: registers it, durably, before answering. Idempotent.
+  /// Registers a segment whose files are in the object store. Idempotent.
+  ///
+  /// @return completes once the registration is durable
   CompletableFuture<Done> reportFlushed(CallContext context, SegmentMeta segment);
 
-  /// A delta log is in the object store. Idempotent.
+  /// Registers a delta log whose file is in the object store. Idempotent.
   CompletableFuture<Done> reportDelta(CallContext context, DeltaLogMeta delta);
 
-  /// Everything of the channel up to `position` is stored; replay may start behind it. Never moves
-  /// backwards. With a later `truncatedTo`, stored rows up to that are dropped.
+  /// Advances a shard's checkpoint, which never moves backwards. If `truncatedTo` advances, the
+  /// persisted rows up to that tick are dropped.
   CompletableFuture<Done> reportCheckpoint(CallContext context, ChannelCheckpoint checkpoint);
 
-  /// Where a consumer of the channel starts, and what is stored already. 100 when the collection is
-  /// gone.
+  /// Returns the state from which a consumer recovers a shard. Fails with `COLLECTION_NOT_FOUND` if
+  /// the collection was dropped.
   CompletableFuture<ChannelRecovery> channelRecovery(
       CallContext context, FindChannelRecovery request);
 
+  /// Requests that the collection `collectionId` stay readable at `readTs`.
   record PinReads(CollectionId collectionId, HybridTs readTs) {}
 
+  /// Requests the storage usage of all collections.
   record ListStoredSizes() {}
 
+  /// The storage usage, with one entry of `sizes` per partition.
   record StoredSizes(List<StoredSize> sizes) {
     public StoredSizes {
       sizes = List.copyOf(sizes);
     }
   }
 
+  /// The storage usage of a partition.
+  ///
+  /// @param database the name of the owning database
+  /// @param collectionId the owning collection
+  /// @param partitionId the measured partition
+  /// @param bytes the total size of its flushed segments
   record StoredSize(
       String database, CollectionId collectionId, PartitionId partitionId, long bytes) {}
 
+  /// Requests a flush of every shard of the collection `collectionId`.
   record FlushCollection(CollectionId collectionId) {}
 
+  /// The result of sealing a collection's segments.
+  ///
+  /// @param sealed the segments that this call sealed
+  /// @param flushed the other segments, which are already persisted
+  /// @param flushTs the time tick of the flush
   record FlushReply(List<SegmentId> sealed, List<SegmentId> flushed, HybridTs flushTs) {}
 
+  /// Requests the state of a flush.
+  ///
+  /// @param collectionId the flushed collection
+  /// @param segmentIds the segments to check, usually [FlushReply#sealed]
+  /// @param flushTs the tick that the checkpoints must reach, usually [FlushReply#flushTs]
   record FindFlushState(CollectionId collectionId, List<SegmentId> segmentIds, HybridTs flushTs) {}
 
+  /// The state of a flush; `flushed` is true once all its data is persisted.
   record FlushState(boolean flushed) {}
 
+  /// Requests the row count of `partitionId`, or of all of `collectionId` if the partition is null.
   record CountRows(CollectionId collectionId, @Nullable PartitionId partitionId) {}
 
+  /// The number of `rows` in flushed segments.
   record RowCount(long rows) {}
 
+  /// Requests the segments of the collection `collectionId`.
   record ListSegments(CollectionId collectionId) {}
 
+  /// The live `segments`, each with its completed indexes.
   record SegmentList(List<SegmentMeta> segments) {}
 
-  /// `asOf` limits progress to segments that began before it, so that an index becomes finished
-  /// under constant writes too; zero = all there are now.
+  /// Requests index definitions and progress.
+  ///
+  /// @param collectionId the indexed collection
+  /// @param asOf restricts progress to segments that began before this timestamp, so that an index
+  ///   can finish under continuous writes; zero for all current segments
   record ListIndexes(CollectionId collectionId, HybridTs asOf) {
     public ListIndexes(CollectionId collectionId) {
       this(collectionId, HybridTs.ZERO);
     }
   }
 
+  /// The status of a collection's `indexes`; empty if it has none.
   record IndexList(List<IndexStatus> indexes) {}
 
-  /// Numbers and states of the wire: 1 unissued, 2 in progress, 3 finished, 4 failed.
+  /// The build progress of an index.
+  ///
+  /// @param index the definition
+  /// @param state Milvus's `IndexState`: 1 unissued, 2 in progress, 3 finished, 4 failed
+  /// @param failReason the errors of failed builds, or empty
+  /// @param totalRows the rows of all segments considered
+  /// @param indexedRows the rows of the segments whose index is complete
+  /// @param pendingRows `totalRows - indexedRows`
   record IndexStatus(
       IndexMeta index,
       int state,
@@ -109,14 +154,30 @@ public interface DataCoordService {
       long indexedRows,
       long pendingRows) {}
 
+  /// Requests a manual compaction.
+  ///
+  /// @param collectionId the collection to compact
+  /// @param major whether to run a clustering compaction
   record CompactCollection(CollectionId collectionId, boolean major) {}
 
-  /// `compactionId` -1 and 0 plans when there is nothing to do.
+  /// A started compaction job.
+  ///
+  /// @param compactionId the job's id, or -1 if there is nothing to compact
+  /// @param plans the number of merges that the job consists of
   record CompactionStarted(long compactionId, int plans) {}
 
+  /// Requests the progress of the job `compactionId`.
   record FindCompaction(long compactionId) {}
 
-  /// `collectionId` is null for an unknown compaction.
+  /// The progress of a compaction job.
+  ///
+  /// @param collectionId the compacted collection, or null if the job is unknown
+  /// @param completed whether no plan is still executing
+  /// @param executing the number of unfinished plans
+  /// @param failed the number of failed plans
+  /// @param done the number of successful plans
+  /// @param merges the inputs and outputs of the successful plans
+  /// @param failReason the error of a failed plan, or empty
   record CompactionStatus(
       @Nullable CollectionId collectionId,
       boolean completed,
@@ -126,12 +187,20 @@ public interface DataCoordService {
       List<MergedSegments> merges,
       String failReason) {}
 
-  /// `targets` have the rows that `sources` had; segment -1 when none were left.
+  /// The result of one compaction plan.
+  ///
+  /// @param sources the replaced segments
+  /// @param targets the new segments, or the single id -1 if no row survived
   record MergedSegments(List<SegmentId> sources, List<SegmentId> targets) {}
 
-  /// Rows with ticks up to `truncatedTo` were truncated; zero when that never happened. `emptiedTo`
-  /// is the latest tick up to which a compaction applied deletes and left no row, and so no segment
-  /// to record that tick; only the coordinator sets it.
+  /// The point up to which a shard's WAL is persisted in segments and delta logs.
+  ///
+  /// @param vchannel the shard
+  /// @param position the log position at which replay starts, inclusive
+  /// @param tick the time tick up to which all writes are persisted
+  /// @param truncatedTo rows up to this tick were truncated; zero if the collection never was
+  /// @param emptiedTo the highest tick up to which a compaction applied deletes and left no rows,
+  ///   and hence no segment to record that tick. Only the coordinator sets it.
   record ChannelCheckpoint(
       VChannel vchannel,
       MessageId position,
@@ -139,7 +208,7 @@ public interface DataCoordService {
       HybridTs truncatedTo,
       HybridTs emptiedTo) {
     public ChannelCheckpoint {
-      // Checkpoints stored before there was truncation don't say.
+      // Both are absent in older checkpoints.
       truncatedTo = Objects.requireNonNullElse(truncatedTo, HybridTs.ZERO);
       emptiedTo = Objects.requireNonNullElse(emptiedTo, HybridTs.ZERO);
     }
@@ -164,9 +233,15 @@ public interface DataCoordService {
     }
   }
 
+  /// Requests the recovery state of the shard `vchannel`.
   record FindChannelRecovery(VChannel vchannel) {}
 
-  /// `checkpoint.position` is where to start reading (inclusive). `segments` are the flushed ones.
+  /// The persisted state of a shard.
+  ///
+  /// @param collection the current collection metadata
+  /// @param checkpoint the point from which to replay the WAL
+  /// @param segments the flushed segments
+  /// @param deltas the flushed deletes
   record ChannelRecovery(
       CollectionMeta collection,
       ChannelCheckpoint checkpoint,

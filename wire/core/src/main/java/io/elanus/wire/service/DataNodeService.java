@@ -15,39 +15,58 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Work on stored data: index builds, compactions, imports of files. Each call answers when its
-/// result is in the object store; running one twice gives the same result under another path.
+/// Background tasks on persisted data: index builds, compactions, imports and restores.
+///
+/// A task completes once its output is in the object store. The output takes effect only when the
+/// coordinator registers it, so a task can be retried with a new output path.
 ///
 /// Thread-safe.
 public interface DataNodeService {
+  /// Builds one index for one flushed segment and uploads it.
   CompletableFuture<IndexBuilt> buildIndex(CallContext context, BuildIndex request);
 
-  /// Writes the rows of `inputs` that no delete with a tick ≤ `readTs` covers anew, each with its
-  /// own row timestamp. Answers the segments that have any.
+  /// Rewrites segments without the rows that were deleted up to the read timestamp. The surviving
+  /// rows keep their timestamps.
   CompletableFuture<Compacted> compact(CallContext context, Compact request);
 
-  /// Reads files and checks every row as an insert would; error 2100 says what is wrong with one.
+  /// Validates every row of an import unit by the rules of an insert. Fails with `IMPORT_FAILED` at
+  /// the first invalid row.
   CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request);
 
-  /// Writes the rows of files that were checked as segments, one or more a shard and partition.
+  /// Writes the rows of a validated import unit as segments, split by shard and partition. Fails
+  /// with `IMPORT_FAILED` if the files changed since they were validated.
   CompletableFuture<FileImported> importFile(CallContext context, ImportFile request);
 
-  /// Nobody wants rows of this timestamp any more: an [#importFile] that writes some ends soon,
-  /// without a result, and later ones are refused.
+  /// Cancels the running [#importFile] calls with this row timestamp and rejects later ones.
   CompletableFuture<Done> stopImport(CallContext context, StopImport request);
 
-  /// Gives all rows of imported segments, which nobody reads yet, another timestamp.
+  /// Replaces the row timestamps of imported segments that are not yet visible.
   CompletableFuture<FileImported> stampSegments(CallContext context, StampSegments request);
 
-  /// Writes the rows that a segment had at some moment as a new one; none when it had none.
+  /// Copies the visible rows of a snapshot's segment to a new segment.
+  ///
+  /// @return no segment if no row is visible
   CompletableFuture<FileImported> restoreSegment(CallContext context, RestoreSegment request);
 
+  /// An index build task.
+  ///
+  /// @param segment the segment to index
+  /// @param collection supplies the schema
+  /// @param index the index definition
+  /// @param path the object store key of the output
   record BuildIndex(SegmentMeta segment, CollectionMeta collection, IndexMeta index, String path) {}
 
+  /// The result of a build, in which `index` describes the uploaded file.
   record IndexBuilt(SegmentIndexMeta index) {}
 
-  /// With `sortedBy` the rows go in the order of that field and spread evenly over `outputs`, so
-  /// that ranges of these share at most a value; without it they go as they come into the only one.
+  /// A compaction task.
+  ///
+  /// @param collection supplies the schema and the TTL properties
+  /// @param inputs the segments to merge
+  /// @param deltas the delta logs that may apply to the inputs
+  /// @param outputs the segments to write; exactly one unless `sortedBy` is set
+  /// @param sortedBy the clustering key, or null to keep the input order. Sorted rows are divided
+  ///   evenly among the outputs, whose key ranges overlap in at most one value.
   record Compact(
       CollectionMeta collection,
       List<SegmentMeta> inputs,
@@ -60,7 +79,7 @@ public interface DataNodeService {
       outputs = List.copyOf(outputs);
     }
 
-    /// Into one segment.
+    /// Creates a task that merges the inputs into one segment.
     public Compact(
         CollectionMeta collection,
         List<SegmentMeta> inputs,
@@ -69,57 +88,84 @@ public interface DataNodeService {
       this(collection, inputs, deltas, List.of(output), null);
     }
 
-    /// Id and folder of a new segment; deletes up to `readTs`, the same for all, are applied.
+    /// A segment to be written.
+    ///
+    /// @param id the preallocated segment id
+    /// @param path the object store directory
+    /// @param readTs deletes up to this timestamp are applied; equal for all outputs of a task
     public record Output(SegmentId id, String path, HybridTs readTs) {}
   }
 
+  /// The non-empty output `segments` of a compaction.
   record Compacted(List<SegmentMeta> segments) {
     public Compacted {
       segments = List.copyOf(segments);
     }
   }
 
-  /// What rows are read from: a unit of files (see `ImportFileFormat`), as the client named them,
-  /// and the options of the import.
+  /// The unit of an import: one file, or a group of NumPy files with one column each.
+  ///
+  /// @param paths the paths as the client supplied them
+  /// @param options the options of the import job
   record FileUnit(List<String> paths, Map<String, String> options) {
     public FileUnit {
       paths = List.copyOf(paths);
       options = Map.copyOf(options);
     }
 
-    /// The files in one line.
+    /// Returns the comma-separated paths, for messages.
     public String name() {
       return String.join(", ", paths);
     }
   }
 
+  /// Requests the validation of `files` against the schema of `collection`.
   record CheckFile(CollectionMeta collection, FileUnit files) {}
 
+  /// The number of `rows` and the total `sizeBytes` of a valid import unit.
   record FileChecked(long rows, long sizeBytes) {}
 
-  /// `partitionId` counts unless the collection has a partition key. `checked` is what the check of
-  /// `files` found; error 2100 when they have changed since.
+  /// An import task.
+  ///
+  /// @param collection the target collection
+  /// @param partitionId the target partition; ignored if the collection has a partition key
+  /// @param files the input
+  /// @param checked the result of validation, which detects modified files; null skips that check
+  /// @param output the timestamp and ids to use
   record ImportFile(
       CollectionMeta collection,
       PartitionId partitionId,
       FileUnit files,
       @Nullable FileChecked checked,
       Destination output) {
-    /// All rows get timestamp `ts`; automatic keys count from `firstKey`; segments take their ids
-    /// from `segmentIds` and begin anew at `maxSegmentBytes`.
+    /// The values that the coordinator allocated for an import task.
+    ///
+    /// @param ts the timestamp of all rows
+    /// @param firstKey the first of the consecutive auto ids
+    /// @param segmentIds the ids available for new segments
+    /// @param maxSegmentBytes the size at which a new segment is started
     public record Destination(
         HybridTs ts, long firstKey, TsoService.IdRange segmentIds, long maxSegmentBytes) {}
   }
 
+  /// Selects the import tasks whose row timestamp is `ts`.
   record StopImport(HybridTs ts) {}
 
+  /// Requests that all rows of the imported `segments` of `collection` get the commit timestamp
+  /// `ts`.
   record StampSegments(CollectionMeta collection, List<SegmentMeta> segments, HybridTs ts) {
     public StampSegments {
       segments = List.copyOf(segments);
     }
   }
 
-  /// Rows of `from` go to segment `id` at `location` of `collection`, all with timestamp `ts`.
+  /// A restore task for one segment.
+  ///
+  /// @param collection the new collection
+  /// @param from the data to copy
+  /// @param id the id of the new segment
+  /// @param location the new segment's partition and shard
+  /// @param ts the timestamp of all restored rows
   record RestoreSegment(
       CollectionMeta collection,
       Origin from,
@@ -127,8 +173,13 @@ public interface DataNodeService {
       @JsonProperty("place") SegmentMeta.Location location,
       HybridTs ts) {
 
-    /// Rows with timestamps up to `readTs` that no delete up to it covers and that had not expired
-    /// by then in `collection`, as it was.
+    /// The source of a restore task.
+    ///
+    /// @param collection the snapshot's collection metadata, whose TTL applies
+    /// @param segment the segment to copy
+    /// @param deltas the delta logs that may apply to it
+    /// @param readTs only rows that are written, not deleted and not expired at this timestamp are
+    ///   copied
     public record Origin(
         CollectionMeta collection,
         SegmentMeta segment,
@@ -140,6 +191,7 @@ public interface DataNodeService {
     }
   }
 
+  /// The `segments` that an import or restore task wrote.
   record FileImported(List<SegmentMeta> segments) {
     public FileImported {
       segments = List.copyOf(segments);

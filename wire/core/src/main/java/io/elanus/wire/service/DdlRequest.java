@@ -16,39 +16,70 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A change of the catalog, checked in form by the proxy and against the catalog by the
-/// coordinator. Names may be aliases where the contract says so.
+/// A request to change the catalog. The proxy validates its syntax, and the coordinator validates
+/// it against the catalog.
+///
+/// Objects are identified by name. Throughout, `database` is a database name and `collection` is
+/// the name of a collection in it, or an alias for the operations where Milvus accepts one.
+///
+/// The records' simple names are RPC type tags and metric labels, and their JSON is hashed for
+/// idempotency, so neither the names nor the order of components may change.
 ///
 /// Immutable.
 public sealed interface DdlRequest {
+  /// Creates the database `name` with the initial `properties`.
   record CreateDatabase(String name, Map<String, String> properties) implements DdlRequest {}
 
-  /// `set` and `deleteKeys` are not both filled.
+  /// Changes the properties of a database.
+  ///
+  /// @param name the database to alter
+  /// @param set the properties to add or replace
+  /// @param deleteKeys the properties to remove; mutually exclusive with `set`
   record AlterDatabase(String name, Map<String, String> set, List<String> deleteKeys)
       implements DdlRequest {}
 
+  /// Drops the database `name`, which must have no collections.
   record DropDatabase(String name) implements DdlRequest {}
 
-  /// Field ids in `schema` are ignored and assigned by the coordinator. `partitions` is 0 without a
-  /// partition key.
+  /// Creates a collection.
+  ///
+  /// @param schema includes the collection name. Its field ids are ignored; the coordinator assigns
+  ///   them.
+  /// @param shards the number of VChannels
+  /// @param partitions the number of partition key buckets; 0 for the default or without a
+  ///   partition key
+  /// @param options the settings outside the schema
   record CreateCollection(
       String database, CollectionSchema schema, int shards, int partitions, Options options)
       implements DdlRequest {
+    /// The default `consistency` level of reads and the initial collection `properties`.
     public record Options(ConsistencyLevel consistency, Map<String, String> properties) {}
   }
 
+  /// Drops the collection `name` and its data.
   record DropCollection(String database, String name) implements DdlRequest {}
 
-  /// Deletes all rows; schema, indexes and load stay.
+  /// Deletes all rows of the collection `name`, keeping its schema, indexes and load state.
   record TruncateCollection(String database, String name) implements DdlRequest {}
 
+  /// Renames the collection `name` to `newName` in `newDatabase`. Its id does not change.
   record RenameCollection(String database, String name, String newDatabase, String newName)
       implements DdlRequest {}
 
+  /// Changes the properties of a collection.
+  ///
+  /// @param name the collection to alter
+  /// @param set the properties to add or replace
+  /// @param deleteKeys the properties to remove; mutually exclusive with `set`
   record AlterCollection(
       String database, String name, Map<String, String> set, List<String> deleteKeys)
       implements DdlRequest {}
 
+  /// Changes the type parameters or the description of a field.
+  ///
+  /// @param field the name of a field or struct
+  /// @param set the parameters to add or replace
+  /// @param deleteKeys the parameters to remove
   record AlterField(
       String database,
       String collection,
@@ -57,16 +88,19 @@ public sealed interface DdlRequest {
       List<String> deleteKeys)
       implements DdlRequest {}
 
-  /// Fields come to a collection, or leave it.
+  /// A request that adds or drops fields.
   sealed interface FieldChanges extends DdlRequest {
+    /// Returns the name of the collection's database.
     String database();
 
+    /// Returns the name or alias of the collection to alter.
     String collection();
   }
 
+  /// Adds `field`. Existing rows read as its default value or as null.
   record AddField(String database, String collection, FieldSchema field) implements FieldChanges {}
 
-  /// An array of structs, which may be null, with the fields that its members are stored as.
+  /// Adds the nullable array of structs `struct`, which is stored as the fields `members`.
   record AddStruct(
       String database, String collection, StructSchema struct, List<FieldSchema> members)
       implements FieldChanges {
@@ -75,29 +109,38 @@ public sealed interface DdlRequest {
     }
   }
 
-  /// Fields leave a collection, with all that is stored of them and their indexes.
+  /// A request that drops fields, including their data and indexes.
   sealed interface FieldDrops extends FieldChanges {}
 
-  /// A field or an array of structs: by its `name`, or by its `id` when that is null.
+  /// Drops a field or an array of structs.
+  ///
+  /// @param name the field's name, or null to select it by id
+  /// @param id used only if `name` is null
   record DropField(String database, String collection, @Nullable String name, @Nullable FieldId id)
       implements FieldDrops {}
 
-  /// A function, and the fields that it computes.
+  /// Drops the named `function` and its output fields.
   record DropFunctionFields(String database, String collection, String function)
       implements FieldDrops {}
 
-  /// A change of a collection's functions.
+  /// A request that changes the functions of a collection.
   sealed interface Functions extends DdlRequest {
+    /// Returns the name of the collection's database.
     String database();
 
+    /// Returns the name or alias of the collection to alter.
     String collection();
   }
 
+  /// Adds `function`, whose input and output fields must exist.
   record AddFunction(String database, String collection, FunctionSchema function)
       implements Functions {}
 
-  /// A function that doesn't embed texts, with the field that it fills, of old rows too, and that
-  /// field's index.
+  /// Adds a function together with its output field, which is also computed for existing rows.
+  ///
+  /// @param field the new output field
+  /// @param function must not be a text embedding function
+  /// @param index the index of the new field; also identifies the collection
   record AddFunctionField(FieldSchema field, FunctionSchema function, CreateIndex index)
       implements Functions {
     @Override
@@ -111,26 +154,36 @@ public sealed interface DdlRequest {
     }
   }
 
-  /// `function` takes the place of the one of its name.
+  /// Replaces the function of the same name with `function`.
   record AlterFunction(String database, String collection, FunctionSchema function)
       implements Functions {}
 
+  /// Drops the function `name` and keeps its output fields.
   record DropFunction(String database, String collection, String name) implements Functions {}
 
+  /// Creates the named `partition`.
   record CreatePartition(String database, String collection, String partition)
       implements DdlRequest {}
 
+  /// Drops the named `partition` and its rows.
   record DropPartition(String database, String collection, String partition)
       implements DdlRequest {}
 
+  /// Creates `alias` for a collection.
   record CreateAlias(String database, String collection, String alias) implements DdlRequest {}
 
+  /// Points the existing `alias` to another collection.
   record AlterAlias(String database, String collection, String alias) implements DdlRequest {}
 
+  /// Drops `alias` without affecting its collection.
   record DropAlias(String database, String alias) implements DdlRequest {}
 
-  /// `userParams` as given by the client, flattened; `buildParams` after AUTOINDEX and defaults,
-  /// made by the proxy. An empty `indexName` means the default name.
+  /// Defines an index, which is then built asynchronously.
+  ///
+  /// @param field the name of the field to index
+  /// @param indexName empty for the default name
+  /// @param userParams the client's parameters, flattened
+  /// @param buildParams the effective parameters, after the proxy resolved AUTOINDEX and defaults
   record CreateIndex(
       String database,
       String collection,
@@ -140,6 +193,7 @@ public sealed interface DdlRequest {
       Map<String, String> buildParams)
       implements DdlRequest {}
 
+  /// Adds or replaces the properties `set`, or removes `deleteKeys`, on the index `indexName`.
   record AlterIndex(
       String database,
       String collection,
@@ -148,13 +202,18 @@ public sealed interface DdlRequest {
       List<String> deleteKeys)
       implements DdlRequest {}
 
+  /// Drops the index `indexName`.
   record DropIndex(String database, String collection, String indexName) implements DdlRequest {}
 
   /// Seals every growing segment of the cluster.
   record FlushAll() implements DdlRequest {}
 
-  /// Empty `partitions` means the whole collection; `replicas` 0 and empty `groups` mean the
-  /// default. `groups` are resource groups: one for all replicas, or one for each.
+  /// Starts loading a collection or some of its partitions.
+  ///
+  /// @param partitions partition names; empty for the whole collection
+  /// @param replicas the number of replicas, or 0 for the default
+  /// @param groups one resource group for all replicas, one per replica, or empty for the default
+  /// @param fields the names of the fields to load; empty for all
   record Load(
       String database,
       String collection,
@@ -163,7 +222,7 @@ public sealed interface DdlRequest {
       List<String> groups,
       List<String> fields)
       implements DdlRequest {
-    /// Where replicas are by default.
+    /// Creates a request that uses the default resource groups.
     public Load(
         String database,
         String collection,
@@ -174,23 +233,32 @@ public sealed interface DdlRequest {
     }
   }
 
-  /// Moves `replicas` replicas of a loaded collection from one resource group to another.
+  /// Moves a number of `replicas` of a loaded collection from the resource group `source` to
+  /// `target`.
   record TransferReplica(
       String database, String collection, String source, String target, int replicas)
       implements DdlRequest {}
 
-  /// Empty `partitions` means the whole collection.
+  /// Unloads the named `partitions`, or the whole collection if the list is empty.
   record Release(String database, String collection, List<String> partitions)
       implements DdlRequest {}
 
-  /// A change of who may log in, and of who may do what.
+  /// A request that changes users, roles or privileges.
   sealed interface Access extends DdlRequest {}
 
-  /// Passwords come as their [io.elanus.base.secret.Bcrypt].
+  /// Creates a user.
+  ///
+  /// @param username must not exist yet
+  /// @param passwordHash the bcrypt hash; the plaintext password never leaves the proxy
+  /// @param description free text
   record CreateCredential(String username, String passwordHash, String description)
       implements Access {}
 
-  /// What is null stays as it is.
+  /// Changes a user.
+  ///
+  /// @param username an existing user
+  /// @param passwordHash the new bcrypt hash, or null to keep the password
+  /// @param description the new description, or null to keep it
   record UpdateCredential(
       String username, @Nullable String passwordHash, @Nullable String description)
       implements Access {
@@ -201,31 +269,40 @@ public sealed interface DdlRequest {
     }
   }
 
+  /// Deletes the user `username`.
   record DeleteCredential(String username) implements Access {}
 
+  /// Creates `role` with a free-text `description` and no grants.
   record CreateRole(String role, String description) implements Access {}
 
+  /// Replaces the `description` of `role`.
   record AlterRole(String role, String description) implements Access {}
 
-  /// With `force` also one that has grants.
+  /// Drops `role`, which must have no grants unless `force` is set.
   record DropRole(String role, boolean force) implements Access {}
 
-  /// Gives the user a role, or takes it away.
+  /// Grants `role` to the user `username` if `add` is set, and revokes it otherwise.
   record OperateUserRole(String username, String role, boolean add) implements Access {}
 
-  /// Grants or revokes. `typed` is what the contract calls the first version: the client says the
-  /// object's type, and groups can't be granted.
+  /// Grants or revokes a privilege.
+  ///
+  /// @param grant the role, object and privilege
+  /// @param typed true for Milvus's v1 API, in which the client supplies the object type and cannot
+  ///   grant privilege groups
+  /// @param revoke true to revoke, false to grant
   record OperatePrivilege(GrantMeta grant, boolean typed, boolean revoke) implements Access {}
 
+  /// Creates the empty custom privilege group named `group`.
   record CreatePrivilegeGroup(String group) implements Access {}
 
+  /// Drops the custom privilege group named `group`.
   record DropPrivilegeGroup(String group) implements Access {}
 
-  /// Adds privileges to a group, or takes them out.
+  /// Adds `privileges` to `group` if `add` is set, and removes them otherwise.
   record OperatePrivilegeGroup(String group, List<String> privileges, boolean add)
       implements Access {}
 
-  /// Adds what a backup holds, all or nothing.
+  /// Atomically adds the `users`, `roles`, `grants` and privilege `groups` of an RBAC backup.
   record RestoreRBAC(
       List<UserMeta> users,
       List<RoleMeta> roles,
@@ -237,36 +314,45 @@ public sealed interface DdlRequest {
     }
   }
 
-  /// A change of resource groups.
+  /// A request that changes resource groups.
   sealed interface ResourceGroups extends DdlRequest {}
 
+  /// Creates the resource group `name` with the initial `config`.
   record CreateResourceGroup(String name, ResourceGroupMeta.Config config)
       implements ResourceGroups {}
 
-  /// New configurations by name, all at once.
+  /// Atomically replaces the configurations in `configs`, which is keyed by group name.
   record UpdateResourceGroups(Map<String, ResourceGroupMeta.Config> configs)
       implements ResourceGroups {}
 
+  /// Drops the resource group `name`.
   record DropResourceGroup(String name) implements ResourceGroups {}
 
-  /// Lets `target` ask for `nodes` nodes more, and `source` for as many less.
+  /// Lowers the requested node count of the group `source` by `nodes` and raises that of `target`.
   record TransferNode(String source, String target, int nodes) implements ResourceGroups {}
 
-  /// A change of the files that analyzers use.
+  /// A request that changes the file resources of analyzers.
   sealed interface FileResources extends DdlRequest {}
 
-  /// Takes what lies at `path` of the object store now.
+  /// Registers a copy of the object at `path` as the file resource `name`.
   record AddFileResource(String name, String path) implements FileResources {}
 
+  /// Unregisters the file resource `name`.
   record RemoveFileResource(String name) implements FileResources {}
 
-  /// Replaces the whole replication of clusters by `config`. With `forcePromote` a secondary
-  /// cluster becomes primary without the one that it copies; `config` then names it alone.
+  /// Replaces the replication topology.
+  ///
+  /// @param config the complete new topology
+  /// @param forcePromote makes this secondary cluster primary without the cooperation of its
+  ///   source; `config` must then list only this cluster
   record AlterReplication(ReplicateConfig config, boolean forcePromote) implements DdlRequest {}
 
-  /// Rows of files into a collection, by a job that goes on after the answer. An empty `partition`
-  /// means the default one, or those that a partition key chooses. Each of `files` is a unit (see
-  /// `ImportFileFormat`).
+  /// Starts an asynchronous import job.
+  ///
+  /// @param partition the target partition; empty for the default partition or partition key
+  ///   routing
+  /// @param files the import units: one file each, or a group of NumPy files
+  /// @param options the client's options, such as `auto_commit` and the CSV dialect
   record Import(
       String database,
       String collection,
@@ -275,30 +361,36 @@ public sealed interface DdlRequest {
       Map<String, String> options)
       implements DdlRequest {}
 
-  /// Something with the snapshots of a collection, which has their names to itself.
+  /// A request on snapshots. Snapshot names are unique per collection.
   sealed interface Snapshots extends DdlRequest {}
 
-  /// Keeps the collection as it is now.
+  /// Captures the collection's current state as the snapshot `name`, with a free-text
+  /// `description`.
   record CreateSnapshot(String database, String collection, String name, String description)
       implements Snapshots {}
 
+  /// Drops the snapshot `name`, which must not be pinned.
   record DropSnapshot(String database, String collection, String name) implements Snapshots {}
 
-  /// Keeps the snapshot from being dropped for `ttlSeconds`; 0 for no end.
+  /// Prevents the snapshot `name` from being dropped for `ttlSeconds`, or until unpinned if that is
+  /// 0.
   record PinSnapshotData(String database, String collection, String name, long ttlSeconds)
       implements Snapshots {}
 
+  /// Releases the pin `pinId` that [PinSnapshotData] returned.
   record UnpinSnapshotData(long pinId) implements Snapshots {}
 
-  /// Makes collection `target` of the snapshot, by a job that goes on after the answer.
+  /// Creates the collection `target` in `targetDatabase` and starts an asynchronous job that fills
+  /// it from the snapshot `name`.
   record RestoreSnapshot(
       String database, String collection, String name, String targetDatabase, String target)
       implements Snapshots {}
 
-  /// The same with a snapshot that was exported; `uri` is what the export answered.
+  /// Like [RestoreSnapshot], for an exported snapshot at the `uri` that its export returned.
   record RestoreExternalSnapshot(String uri, String targetDatabase, String target)
       implements Snapshots {}
 
-  /// Brings in the rows of an import with option `auto_commit` = `false`, or gives it up.
+  /// Ends the import job `jobId`, which has `auto_commit=false`: makes its rows visible if `commit`
+  /// is set, and discards them otherwise.
   record EndImport(long jobId, boolean commit) implements DdlRequest {}
 }

@@ -9,43 +9,69 @@ import io.elanus.wire.meta.LoadMeta;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Shard delegators of a StreamingNode: growing data here, sealed data on QueryNodes, one complete
-/// view for each read (rules C-01, C-06, R-23).
+/// The shard delegators of a StreamingNode. A delegator holds a shard's growing segments and fans
+/// reads out to the QueryNodes that hold its sealed segments. Each read sees one complete view of
+/// the shard (rules C-01, C-06, R-23).
 ///
 /// Thread-safe.
 public interface DelegatorService {
-  /// Starts serving a shard: follows its WAL from the recovery's checkpoint and routes to the
-  /// view's segments, which are loaded already. Answers when the WAL has been caught up.
-  /// Idempotent.
+  /// Starts serving a shard, replaying its WAL from the checkpoint. Idempotent.
+  ///
+  /// @return completes once the delegator has caught up with the WAL
   CompletableFuture<Done> watch(CallContext context, WatchShard request);
 
+  /// Stops serving a shard and frees its growing segments. Idempotent.
   CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request);
 
-  /// Switches to a newer view: its segments are loaded already; growing copies of segments in it
-  /// are dropped in the same step, deletes known here are applied to new ones before. Answers when
-  /// no read uses an older view any more, so that replaced segments can be released.
+  /// Switches to a newer view. The delegator first forwards its buffered deletes to the new
+  /// segments, and then atomically replaces their growing copies.
+  ///
+  /// @return completes once no read uses an older view, so that replaced segments can be released
   CompletableFuture<Done> updateView(CallContext context, UpdateView request);
 
-  /// Errors: 503 shard not watched here (retriable), 10001 when the guarantee was not reached
-  /// before the deadline, 1100 for parameters that the index refuses and for too large an answer.
+  /// Executes a read once the shard has reached its guarantee timestamp.
+  ///
+  /// @return the [ReadReply] variant that corresponds to the request. Fails with the retriable
+  ///   `CHANNEL_NOT_AVAILABLE` if the shard is not served here, with `DEADLINE_EXCEEDED` if the
+  ///   guarantee is not reached in time, or with `PARAMETER_INVALID` for invalid search parameters
+  ///   or a result above the output limit.
   CompletableFuture<ReadReply> read(CallContext context, ReadRequest request);
 
+  /// Returns the state of a shard. Fails with `CHANNEL_NOT_AVAILABLE` if it is not served here.
   CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request);
 
+  /// The initial state of a delegator.
+  ///
+  /// @param recovery the shard's checkpoint and persisted data
+  /// @param load the partitions and fields to serve
+  /// @param indexes the collection's index definitions
+  /// @param view the sealed segments, which must already be loaded
   record WatchShard(
       DataCoordService.ChannelRecovery recovery,
       LoadMeta load,
       List<IndexMeta> indexes,
       QueryView view) {}
 
+  /// Requests that the shard `vchannel` no longer be served.
   record UnwatchShard(VChannel vchannel) {}
 
+  /// The new state of a delegator.
+  ///
+  /// @param vchannel the shard
+  /// @param load the partitions and fields to serve
+  /// @param indexes the collection's index definitions
+  /// @param view the sealed segments, which must already be loaded
   record UpdateView(VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view) {}
 
-  /// Sealed segments of one shard and where each is loaded. Deletes with ticks up to `deltaTick`
-  /// are in delta logs that every segment of the view has loaded; later ones come from the WAL.
-  /// `replaced` are segments whose rows are in this view under another id (compaction). Segments
-  /// lack rows that were deleted up to `readableFrom`: a read at an earlier moment would miss them.
+  /// A version of the distribution of a shard's sealed segments.
+  ///
+  /// @param version increases with every change
+  /// @param segments the sealed segments and the nodes that hold them
+  /// @param replaced compacted segments whose rows this view contains under other ids
+  /// @param deltaTick every segment has loaded the deletes up to this tick from delta logs; later
+  ///   deletes come from the WAL
+  /// @param readableFrom the lowest valid read timestamp, because compaction removed the rows
+  ///   deleted up to it
   record QueryView(
       long version,
       List<ViewSegment> segments,
@@ -53,14 +79,20 @@ public interface DelegatorService {
       HybridTs deltaTick,
       HybridTs readableFrom) {}
 
+  /// A sealed `segment` and a `node` on which it is loaded.
   record ViewSegment(SegmentId segment, NodeId node) {}
 
+  /// Requests the state of the shard `vchannel`.
   record FindShardStatus(VChannel vchannel) {}
 
   /// The state of a served shard.
   ///
-  /// @param shortOfMemory asks for flushed segments to replace their growing copies without waiting
-  ///   for their indexes
+  /// @param vchannel the shard
+  /// @param serviceTime the time tick up to which the WAL is applied (Milvus's tSafe)
+  /// @param viewVersion the version of the current [QueryView]
+  /// @param growing the growing segments that the delegator holds
+  /// @param shortOfMemory requests that flushed segments replace their growing copies without
+  ///   waiting for their indexes
   record ShardStatus(
       VChannel vchannel,
       HybridTs serviceTime,
@@ -68,5 +100,6 @@ public interface DelegatorService {
       List<GrowingStatus> growing,
       boolean shortOfMemory) {}
 
+  /// The number of `rows` and the `memoryBytes` of a growing `segment`.
   record GrowingStatus(SegmentId segment, long rows, long memoryBytes) {}
 }

@@ -1,6 +1,6 @@
 package io.elanus.wire.service;
 
-/// The answer of a call that has nothing to say but that it is done.
+/// The empty response of a call that has no result.
 ///
 /// Immutable.
 public record Done() {

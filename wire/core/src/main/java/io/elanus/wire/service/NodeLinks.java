@@ -4,24 +4,30 @@ import io.elanus.base.id.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Links of the coordinator and of delegators to the nodes of one kind. `server` fills them, in
-/// process or over gRPC; the order of [#nodes] is stable.
+/// Service discovery for the nodes of one role. The `server` module implements it with in-process
+/// references or gRPC clients.
 ///
 /// Thread-safe.
+///
+/// @param <S> the service interface of the nodes
 public interface NodeLinks<S> {
-  /// Nodes that are up.
+  /// Returns the live nodes in a stable order. A node that just joined may be missing until
+  /// [#refresh] completes.
   List<NodeId> nodes();
 
-  /// Completes when [#nodes] shows every node that was up at the time of this call; without it a
-  /// node that came just now may be missing.
+  /// Updates the membership.
+  ///
+  /// @return completes once [#nodes] includes every node that was live at the time of this call
   default CompletableFuture<Void> refresh() {
     return CompletableFuture.completedFuture(null);
   }
 
-  /// Makes a node end that can't be reached from here but may well serve others: it leaves [#nodes]
-  /// within the time after which a silent node counts as gone. Does nothing within one process.
+  /// Forces a node out of the cluster that is unreachable from here but may still serve others. It
+  /// leaves [#nodes] within the session timeout. Does nothing in a standalone server.
   default void evict(NodeId id) {}
 
-  /// The service of a node; error 901 when it is not (any more) known.
+  /// Returns the client for a node.
+  ///
+  /// @throws io.elanus.base.error.DbException `NODE_NOT_FOUND` if the node is unknown or has left
   S node(NodeId id);
 }

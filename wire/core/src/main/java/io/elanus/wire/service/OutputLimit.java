@@ -3,12 +3,14 @@ package io.elanus.wire.service;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.error.DbException;
 
-/// The most bytes that a `operation`, a query or a search, may answer. Whoever gathers the answer
-/// checks it before the memory is taken.
+/// The maximum size of a read's output fields, which is checked before they are allocated.
 ///
 /// Immutable.
+///
+/// @param operation `query` or `search`, for the error message
+/// @param bytes the limit, capped at 2 GB
 public record OutputLimit(@JsonProperty("read") String operation, long bytes) {
-  /// Much more fits neither an array nor a message.
+  /// Slightly below the maximum size of a Java array and of a protobuf message.
   private static final long MAX_BYTES = 2_000_000_000;
 
   public static final OutputLimit LARGEST = new OutputLimit("query", MAX_BYTES);
@@ -17,7 +19,9 @@ public record OutputLimit(@JsonProperty("read") String operation, long bytes) {
     bytes = Math.min(bytes, MAX_BYTES);
   }
 
-  /// Error 1100 when an answer takes `responseBytes` bytes and may not.
+  /// Checks the size of a response.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if it exceeds the limit
   public void check(long responseBytes) {
     if (responseBytes > bytes) {
       throw DbException.invalid(operation + " results exceed the maxOutputSize Limit " + bytes);

@@ -4,21 +4,26 @@ import io.elanus.base.id.CollectionId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// What the coordinator asks of every proxy.
+/// The endpoint through which the coordinator invalidates a proxy's metadata cache.
 ///
 /// Thread-safe.
 public interface ProxyCacheService {
-  /// Forgets what is cached of the collection and names; answers when no request that starts later
-  /// can use it (rule R-11).
+  /// Evicts cache entries. Idempotent.
+  ///
+  /// @return completes once no new request can observe the stale entries (rule R-11)
   CompletableFuture<Done> invalidate(CallContext context, InvalidateCache request);
 
-  /// `names` may be collection names and aliases of `database`.
+  /// The cache entries to evict.
+  ///
+  /// @param database the database of `names`
+  /// @param names collection names and aliases
+  /// @param collectionId the collection to evict under any name
   record InvalidateCache(String database, List<String> names, CollectionId collectionId) {
-    /// All that is cached, of whatever database.
+    /// Evicts all entries of all databases.
     public static final InvalidateCache EVERYTHING =
         new InvalidateCache("", List.of(), new CollectionId(0));
 
-    /// Who may log in.
+    /// Evicts the credentials and RBAC metadata.
     public static final InvalidateCache ACCESS =
         new InvalidateCache("", List.of(), new CollectionId(-1));
   }

@@ -10,31 +10,39 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Load state and routing of reads, as the active coordinator sees them.
+/// Load state and read routing, served by the active coordinator.
 ///
 /// Thread-safe.
 public interface QueryCoordService {
-  /// Load state of a collection, or of the partitions given. Never fails for "not loaded".
+  /// Returns the load state of a collection or of some partitions. Not being loaded is not an
+  /// error.
   CompletableFuture<LoadStatus> loadStatus(CallContext context, FindLoad request);
 
-  /// Who serves reads of each shard; 101 when the collection is not loaded, 103 while it is
-  /// loading.
+  /// Returns the leader of each shard. Fails with `COLLECTION_NOT_LOADED`, or with
+  /// `COLLECTION_NOT_FULLY_LOADED` while loading is in progress.
   CompletableFuture<ShardList> shards(CallContext context, FindShards request);
 
-  /// Loaded segments with where they are; 101 when the collection is not loaded.
+  /// Lists the loaded segments and their nodes. Fails with `COLLECTION_NOT_LOADED`.
   CompletableFuture<LoadedSegmentList> loadedSegments(
       CallContext context, ListLoadedSegments request);
 
+  /// Requests the load state of `partitions`, or of all of `collectionId` if the list is empty.
   record FindLoad(CollectionId collectionId, List<PartitionId> partitions) {}
 
+  /// The load state of a collection or a set of partitions.
   enum LoadState {
     NOT_LOADED,
     LOADING,
     LOADED
   }
 
-  /// `progress` 0..100; `loadedPartitions` are those asked for by a load. `memoryError` says why a
-  /// node has no memory for what is being loaded, null when it has; that is tried again and again.
+  /// The progress of a load.
+  ///
+  /// @param state the combined state of the requested partitions
+  /// @param progress a percentage from 0 to 100
+  /// @param loadedPartitions the partitions in the load configuration
+  /// @param memoryError the error of a node that lacks the memory to load a segment, or null. The
+  ///   coordinator keeps retrying.
   record LoadStatus(
       LoadState state,
       int progress,
@@ -45,21 +53,39 @@ public interface QueryCoordService {
     }
   }
 
+  /// Requests the routing table of the collection `collectionId`.
   record FindShards(CollectionId collectionId) {}
 
+  /// The shard `vchannel` and its `leader`, the node that runs its delegator.
   record Shard(VChannel vchannel, NodeId leader) {}
 
+  /// The routing table of a loaded collection.
+  ///
+  /// @param shards one entry per shard
+  /// @param loadedPartitions the partitions that can be read
+  /// @param replicas the placement of the sealed segments
   record ShardList(
       List<Shard> shards, List<PartitionId> loadedPartitions, List<Replica> replicas) {}
 
-  /// A copy of everything sealed: its resource group, and the nodes of that which have some of it.
-  /// Replicas of one group share its nodes.
+  /// A complete copy of a collection's sealed segments.
+  ///
+  /// @param resourceGroup the hosting group; replicas in the same group share its nodes
+  /// @param nodes the group's nodes that hold some of the segments
   record Replica(String resourceGroup, List<NodeId> nodes) {}
 
+  /// Requests the loaded segments of the collection `collectionId`.
   record ListLoadedSegments(CollectionId collectionId) {}
 
+  /// A segment that is loaded on a node.
+  ///
+  /// @param id the segment
+  /// @param partitionId its partition
+  /// @param rows its row count, including deleted rows
+  /// @param memoryBytes its size as the node reported it
+  /// @param node the node that holds it
   record LoadedSegment(
       SegmentId id, PartitionId partitionId, long rows, long memoryBytes, NodeId node) {}
 
+  /// The loaded `segments` of a collection.
   record LoadedSegmentList(List<LoadedSegment> segments) {}
 }

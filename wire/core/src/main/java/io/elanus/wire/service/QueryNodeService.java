@@ -17,39 +17,52 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Sealed segments loaded on a QueryNode.
+/// The sealed segments of a QueryNode. The coordinator loads and releases them; delegators read
+/// them and forward deletes.
 ///
 /// Thread-safe.
 public interface QueryNodeService {
-  /// Loads a segment from the object store, with the deletes of the delta logs given; loading it
-  /// again with more indexes swaps them in. 604 when a file is missing, damaged or of a newer
-  /// version; the message names the object. 3 when data that is to be held in memory doesn't fit.
+  /// Loads a segment from the object store and applies its delta logs. Loading it again with more
+  /// indexes swaps those in.
+  ///
+  /// @return completes once the segment is readable. Fails with `SEGMENT_LOAD_FAILED`, naming the
+  ///   object, if a file is missing, corrupt or too new, or with `MEMORY_LIMIT_EXCEEDED` if
+  ///   unmapped data does not fit.
   CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request);
 
+  /// Unloads segments. Idempotent.
   CompletableFuture<Done> release(CallContext context, ReleaseSegments request);
 
-  /// Every segment that is loaded here, whoever asked for it.
+  /// Lists all segments on this node, including those loaded by a previous coordinator.
   CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request);
 
-  /// Marks keys as deleted at their timestamps in the segments given. Answers when every later read
-  /// sees them. Idempotent.
+  /// Marks keys as deleted at their timestamps. Idempotent.
+  ///
+  /// @return completes once all later reads observe the deletes
   CompletableFuture<Done> applyDeletes(CallContext context, ApplyDeletes request);
 
-  /// Searches some segments. 601 when one is not loaded here.
+  /// Runs a vector search and merges the hits of the segments. Fails with `SEGMENT_NOT_LOADED` if
+  /// one of them is not on this node.
   CompletableFuture<SegmentHits> search(CallContext context, SearchSegments request);
 
+  /// Finds or counts the rows that match a filter. Fails with `SEGMENT_NOT_LOADED` like [#search].
   CompletableFuture<SegmentRows> query(CallContext context, QuerySegments request);
 
-  /// Counts the rows of some segments for BM25.
+  /// Collects BM25 corpus statistics from segments.
   CompletableFuture<SegmentTerms> countTerms(CallContext context, CountSegmentTerms request);
 
-  /// Output fields of single rows, in the order asked for. 1100 when they exceed the limit.
+  /// Reads the output fields of rows that [#search] or [#query] found. Fails with
+  /// `PARAMETER_INVALID` if they exceed the output limit.
   CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request);
 
-  /// `modes` say which files are mapped and which held in memory, and when they are read.
+  /// Requests that a segment be loaded.
+  ///
+  /// @param segment the segment and the indexes to load
+  /// @param deltas the delta logs to apply
+  /// @param modes the mmap and warmup preferences; null is read as unspecified
   record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, @Nullable LoadModes modes) {
     public LoadSegment {
-      modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Coordinators of 0.1 may send none.
+      modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Version 0.1 may omit it.
     }
 
     public LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas) {
@@ -62,22 +75,32 @@ public interface QueryNodeService {
     }
   }
 
+  /// The number of `rows` and the `memoryBytes` of the newly loaded `segment`.
   record SegmentLoaded(SegmentId segment, long rows, long memoryBytes) {}
 
+  /// Requests that `segments` be unloaded; unknown ids are ignored.
   record ReleaseSegments(List<SegmentId> segments) {}
 
+  /// Requests the node's inventory of segments.
   record ListHeldSegments() {}
 
+  /// The `id` of a loaded segment and the `location` of its rows.
   record HeldSegment(SegmentId id, @JsonProperty("place") SegmentMeta.Location location) {}
 
+  /// All `segments` that are loaded on a node.
   record HeldSegments(List<HeldSegment> segments) {}
 
-  /// Deletes in `partition`, or in all of them with `Message.Delete.ALL_PARTITIONS`; segments of
-  /// others stay as they are. `ticks[i]` is the delete timestamp of key `i`.
+  /// A batch of deletes forwarded from the WAL.
+  ///
+  /// @param segments the candidate segments
+  /// @param partition restricts the deletes to one partition, unless it is null or
+  ///   [Message.Delete#ALL_PARTITIONS]
+  /// @param keys the deleted primary keys
+  /// @param ticks the delete timestamp of each key
   record ApplyDeletes(
       List<SegmentId> segments, @Nullable PartitionId partition, PrimaryKeys keys, long[] ticks) {
     public ApplyDeletes {
-      // Delegators of 0.1 may send none.
+      // Version 0.1 may omit it.
       partition = partition == null ? Message.Delete.ALL_PARTITIONS : partition;
     }
 
@@ -91,19 +114,32 @@ public interface QueryNodeService {
     }
   }
 
-  /// When a read takes place, and what the collection is then: segments may have been loaded before
-  /// it was altered. Rows with ticks up to `truncatedTo` are gone then.
+  /// The MVCC snapshot of a read. It carries the collection's state, which may have changed since
+  /// the segments were loaded.
+  ///
+  /// @param readTs inserts and deletes up to this timestamp are visible
+  /// @param truncatedTo rows up to this timestamp are hidden by a truncation
+  /// @param schema the schema with which to read
+  /// @param ttlMs the time to live of rows, or 0 for none
   record ReadSnapshot(HybridTs readTs, HybridTs truncatedTo, CollectionSchema schema, long ttlMs) {}
 
+  /// Requests that `search` run on `segments` as of `snapshot`.
   record SearchSegments(
       List<SegmentId> segments,
       @JsonProperty("moment") ReadSnapshot snapshot,
       ReadRequest.Search search) {}
 
-  /// Hits of all queries one after another (`counts[i]` for query `i`), best first; `rowTs` is the
-  /// insert timestamp, by which duplicates of a key are told apart; `rows` locates each hit. With
-  /// grouping, a column of `groups` has each hit's group, under the grouping field's id; another
-  /// one is [io.elanus.base.schema.CollectionSchema#ELEMENT] when hits are elements of structs.
+  /// The concatenated hits of all query vectors, best first within each query. Except for `counts`,
+  /// all arrays and columns have one entry per hit.
+  ///
+  /// @param counts the number of hits of each query vector
+  /// @param keys the primary keys
+  /// @param scores the distances or similarities under the search's metric
+  /// @param rowTs the insert timestamps, which resolve duplicates of a key
+  /// @param rows the addresses for [QueryNodeService#fetch]
+  /// @param groups the group values under the grouping field's id, if grouped, and
+  ///   [CollectionSchema#ELEMENT] if hits are struct elements
+  /// @param searched the number of visible rows that were searched
   record SegmentHits(
       int[] counts,
       PrimaryKeys keys,
@@ -113,10 +149,17 @@ public interface QueryNodeService {
       ColumnBatch groups,
       long searched) {}
 
+  /// The address of a row: its `segment` and its zero-based `offset` there.
   record RowRef(SegmentId segment, int offset) {}
 
-  /// `countOnly` answers no keys, only `count`. At most `limit` rows with the smallest keys (-1 =
-  /// all).
+  /// Requests a filtered scan.
+  ///
+  /// @param segments the segments to scan
+  /// @param snapshot determines which rows are visible
+  /// @param filter as in [ReadRequest#filter]
+  /// @param partitionIds the partitions to read; empty for all
+  /// @param limit returns at most this many rows, those with the lowest keys; -1 for no limit
+  /// @param countOnly whether to return only the count
   record QuerySegments(
       List<SegmentId> segments,
       @JsonProperty("moment") ReadSnapshot snapshot,
@@ -125,20 +168,31 @@ public interface QueryNodeService {
       long limit,
       boolean countOnly) {}
 
-  /// `count` is how many rows match; with a limit, how many are answered.
+  /// The rows that a scan found.
+  ///
+  /// @param keys the primary keys; empty if only the count was requested
+  /// @param rowTs the insert timestamp of each key
+  /// @param rows the address of each key, for [QueryNodeService#fetch]
+  /// @param count the number of matching rows or, with a limit, of returned rows
   record SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count) {}
 
+  /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.
   record CountSegmentTerms(
       List<SegmentId> segments,
       @JsonProperty("moment") ReadSnapshot snapshot,
       ReadRequest.CountTerms request) {}
 
-  /// As in [ReadReply.TermCounts].
+  /// The BM25 statistics of some segments. The components are those of [ReadReply.TermCounts].
   record SegmentTerms(long rows, long length, long[] rowsWithTerm) {}
 
+  /// Requests the values of individual rows.
+  ///
+  /// @param rows the addresses, in the order of the result
+  /// @param fields the fields to read
+  /// @param limit bounds the result's size; null is read as [OutputLimit#LARGEST]
   record FetchRows(RowRef[] rows, List<FieldSchema> fields, @Nullable OutputLimit limit) {
     public FetchRows {
-      limit = limit == null ? OutputLimit.LARGEST : limit; // Delegators of 0.1 may send none.
+      limit = limit == null ? OutputLimit.LARGEST : limit; // Version 0.1 may omit it.
     }
 
     @Override
@@ -147,5 +201,6 @@ public interface QueryNodeService {
     }
   }
 
+  /// The requested `fields`, with one row per requested address.
   record FetchedRows(ColumnBatch fields) {}
 }

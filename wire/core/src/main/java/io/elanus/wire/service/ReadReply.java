@@ -7,10 +7,11 @@ import io.elanus.base.time.HybridTs;
 import java.util.Collection;
 import java.util.Comparator;
 
-/// Answers of one shard.
+/// The response of one shard to a [ReadRequest].
 ///
-/// Immutable.
+/// Immutable, provided that the arrays are not modified.
 public sealed interface ReadReply {
+  /// Returns the read timestamp and the execution statistics.
   Cost cost();
 
   /// Returns the approximate size on the heap.
@@ -26,22 +27,36 @@ public sealed interface ReadReply {
     };
   }
 
-  /// `readTs` at which the shard was read, microseconds of work, the wait for the guarantee, reads
-  /// in the shard's queue.
+  /// The execution statistics of a read.
+  ///
+  /// @param readTs the MVCC timestamp at which the shard was read
+  /// @param serviceUs the execution time in microseconds
+  /// @param waited the wait for the guarantee timestamp
+  /// @param queued the number of tasks queued in the node's read pool
   record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued) {}
 
-  /// How long a read waited until the shard's ServiceTime had reached `tick` (rule P-04).
+  /// The time that a read waited for a shard's ServiceTime (rule P-04).
+  ///
+  /// @param vchannel the shard
+  /// @param tick the timestamp that ServiceTime had to reach
+  /// @param us the duration in microseconds
   record Wait(VChannel vchannel, HybridTs tick, long us) {
-    /// The longest one; there must be one.
+    /// Returns the longest of `waits`, which must not be empty.
     public static Wait longest(Collection<Wait> waits) {
       return waits.stream().max(Comparator.comparingLong(Wait::us)).orElseThrow();
     }
   }
 
-  /// Hits of all queries one after another, best first within a query: query `i` has `counts[i]`.
-  /// `fields` is aligned with `keys`. Keys are unique within a query, unless hits are elements of
-  /// structs: then `fields` has [io.elanus.base.schema.CollectionSchema#ELEMENT]. `searchedRows`
-  /// counts visible rows.
+  /// The result of a search: the concatenated hits of all query vectors, best first within each
+  /// query.
+  ///
+  /// @param counts the number of hits of each query vector
+  /// @param keys one per hit; unique within a query unless hits are struct elements
+  /// @param scores one distance or similarity per hit
+  /// @param fields the output fields, one row per hit. For struct elements they include
+  ///   `CollectionSchema.ELEMENT`.
+  /// @param searchedRows the number of visible rows that were searched
+  /// @param cost the execution statistics
   record Hits(
       int[] counts,
       PrimaryKeys keys,
@@ -51,12 +66,24 @@ public sealed interface ReadReply {
       Cost cost)
       implements ReadReply {}
 
-  /// Rows ordered by primary key; keys are unique.
+  /// The result of a query.
+  ///
+  /// @param keys unique primary keys in ascending order
+  /// @param fields the output fields, one row per key
+  /// @param cost the execution statistics
   record Rows(PrimaryKeys keys, ColumnBatch fields, Cost cost) implements ReadReply {}
 
+  /// The result of a count.
+  ///
+  /// @param rows the number of matching rows
+  /// @param cost the execution statistics
   record Counted(long rows, Cost cost) implements ReadReply {}
 
-  /// `length` is the sum of the rows' lengths in terms; `rowsWithTerm` is aligned with the terms
-  /// asked for.
+  /// The BM25 corpus statistics of a shard.
+  ///
+  /// @param rows the number of documents
+  /// @param length the total length of the documents in tokens
+  /// @param rowsWithTerm the document frequency of each requested term, in request order
+  /// @param cost the execution statistics
   record TermCounts(long rows, long length, long[] rowsWithTerm, Cost cost) implements ReadReply {}
 }

@@ -16,21 +16,27 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Reads of one shard.
+/// A read of one shard, sent by a proxy to the shard's delegator. All variants share the components
+/// [#scope], [#guarantee] and [#filter].
 ///
-/// `filter` is the canonical text of a checked expression, templates filled in; empty = all rows.
-/// `outputs` are fetched for the winners only, and none when they exceed the `outputLimit`.
-///
-/// Immutable.
+/// Immutable, provided that the arrays are not modified.
 public sealed interface ReadRequest {
+  /// Returns the shard and partitions to read.
   Scope scope();
 
+  /// Returns the consistency requirement.
   Guarantee guarantee();
 
+  /// Returns the canonical text of a type-checked filter with its template values substituted, or
+  /// an empty string to match all rows.
   String filter();
 
-  /// What is read: a shard, the partitions (empty = all loaded ones), and whether growing segments
-  /// are left out.
+  /// The data that a read covers.
+  ///
+  /// @param vchannel the shard
+  /// @param collectionId the shard's collection
+  /// @param partitions empty for all loaded partitions
+  /// @param ignoreGrowing whether to skip growing segments
   record Scope(
       VChannel vchannel,
       CollectionId collectionId,
@@ -41,9 +47,10 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// The read waits until ServiceTime ≥ `guaranteeTs`; it reads at `readTs`, or, when that is null,
-  /// at max(guarantee, ServiceTime) of the shard (rule C-05).
+  /// The consistency requirement of a read (rule C-05).
   ///
+  /// @param guaranteeTs the read waits until the shard's ServiceTime reaches this timestamp
+  /// @param readTs the MVCC timestamp, or null for the greater of `guaranteeTs` and ServiceTime
   /// @param iterating whether this is a page of an iterator, which must fail rather than miss the
   ///   rows of a partition that was released or dropped after `readTs`
   record Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {
@@ -52,9 +59,13 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// Vector search: the best `k` for each row of `queries`, a column of the field's type. `params`
-  /// are the index search parameters plus `radius`, `range_filter`. `grouping` is null when hits
-  /// are not grouped.
+  /// A vector search, which returns [ReadReply.Hits].
+  ///
+  /// @param target the query vectors and search parameters
+  /// @param outputs the fields to fetch for the shard's final hits
+  /// @param grouping null for an ungrouped search
+  /// @param boosting null if scores are not adjusted
+  /// @param outputLimit bounds the size of the outputs; null is read as [OutputLimit#LARGEST]
   record Search(
       Scope scope,
       Guarantee guarantee,
@@ -65,15 +76,23 @@ public sealed interface ReadRequest {
       @Nullable Boosting boosting,
       @Nullable OutputLimit outputLimit)
       implements ReadRequest {
-    /// A search that takes hits as they are.
+    /// Creates a search without grouping or boosting.
     public Search(
         Scope scope, Guarantee guarantee, String filter, Target target, List<FieldId> outputs) {
       this(scope, guarantee, filter, target, outputs, null, null, OutputLimit.LARGEST);
     }
 
+    /// The nearest-neighbor part of a search.
+    ///
+    /// @param field the vector field to search
+    /// @param metric the metric of the field's index
+    /// @param queries one row per query (`nq`), of the field's vector type
+    /// @param k the maximum number of hits per query
+    /// @param params the index's search parameters, plus `radius` and `range_filter` for a range
+    ///   search
     public record Target(
         FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
-      /// The parameter whose presence asks for exact results whatever the index.
+      /// A parameter whose presence forces an exact search regardless of the index.
       public static final String EXHAUSTIVE = "elanus.exhaustive";
     }
 
@@ -92,18 +111,23 @@ public sealed interface ReadRequest {
           scope, guarantee, newFilter, target, outputs, grouping, boosting, outputLimit);
     }
 
+    /// Returns a copy whose output fields are limited to `outputBytes`.
     public Search withOutputLimit(long outputBytes) {
       OutputLimit limit = new OutputLimit("search", outputBytes);
       return new Search(scope, guarantee, filter, target, outputs, grouping, boosting, limit);
     }
   }
 
-  /// Groups hits by a scalar field, or by the value at `path` of a JSON one, which has to be a
-  /// `jsonType` (null = any, compared as text; with `strict` another type is an error); and by the
-  /// scalar fields `additionalFields` too.
+  /// The grouping of a search, which runs in up to two phases. The first returns the best hit of
+  /// each of the top `k` groups; the second returns the best `size` hits of the selected groups.
   ///
-  /// Without `selectedGroups` the answer is the best hit of each of the `k` best groups; with it,
-  /// the best `size` hits of each of those groups.
+  /// @param field the scalar or JSON field to group by
+  /// @param path the path within a JSON field
+  /// @param jsonType the expected type at `path`, or null to compare any value as a string
+  /// @param strict whether a JSON value of another type is an error
+  /// @param additionalFields further scalar fields of a composite group key
+  /// @param size the maximum number of hits per group
+  /// @param selectedGroups null in the first phase
   record Grouping(
       FieldSchema field,
       List<String> path,
@@ -118,25 +142,39 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// Groups of all queries one after another, `counts[i]` of query `i`: rows of the one column of
-  /// `values`, which has the grouping field's id.
+  /// The concatenated group keys of all query vectors.
+  ///
+  /// @param counts the number of groups of each query vector
+  /// @param values one row per group, in a single column under the grouping field's id
   record Groups(int[] counts, ColumnBatch values) {}
 
-  /// Changes the scores of a segment's hits. A row's boosts are multiplied, or added with
-  /// `sumFunctions`, and so is the result with its score, by `sumScores`.
+  /// Adjusts the scores of each segment's hits.
+  ///
+  /// @param boosts the boost functions
+  /// @param sumScores whether the combined boost is added to the score instead of multiplied with
+  ///   it
+  /// @param sumFunctions whether a row's boosts are combined by addition instead of multiplication
   record Boosting(List<Boost> boosts, boolean sumScores, boolean sumFunctions) {
     public Boosting {
       boosts = List.copyOf(boosts);
     }
   }
 
-  /// A boost of the rows that pass `filter`; with `random` it is a random part of the weight.
+  /// One boost function.
+  ///
+  /// @param filter selects the rows to boost
+  /// @param weight the value of the boost
+  /// @param random scales the weight by a pseudorandom fraction; null for a constant boost
   record Boost(String filter, float weight, @Nullable RandomScore random) {}
 
-  /// Random numbers that are the same for the same seed and value of the field.
+  /// A pseudorandom factor that is determined by `seed` and the row's value of `field`.
   record RandomScore(long seed, FieldSchema field) {}
 
-  /// Rows that match, ordered by primary key, at most `limit` (-1 = no limit).
+  /// A scalar query, which returns [ReadReply.Rows].
+  ///
+  /// @param outputs the fields to fetch for the returned rows
+  /// @param limit returns at most this many rows, those with the lowest keys; -1 for no limit
+  /// @param outputLimit bounds the size of the outputs; null is read as [OutputLimit#LARGEST]
   record Query(
       Scope scope,
       Guarantee guarantee,
@@ -160,19 +198,22 @@ public sealed interface ReadRequest {
       return Objects.requireNonNull(outputLimit);
     }
 
+    /// Returns a copy whose output fields are limited to `outputBytes`.
     public Query withOutputLimit(long outputBytes) {
       OutputLimit outputLimit = new OutputLimit("query", outputBytes);
       return new Query(scope, guarantee, filter, outputs, limit, outputLimit);
     }
   }
 
-  /// Proxies of 0.1 may send none.
+  /// Supplies the default for proxies of version 0.1, which may omit the limit.
   private static OutputLimit orLargest(@Nullable OutputLimit limit) {
     return limit == null ? OutputLimit.LARGEST : limit;
   }
 
-  /// What BM25 has to know of the loaded rows: `terms` are indices of the sparse field, by rising
-  /// unsigned value.
+  /// A request for BM25 corpus statistics, which returns [ReadReply.TermCounts].
+  ///
+  /// @param field the sparse output field of the BM25 function
+  /// @param terms the terms' sparse vector indices in ascending unsigned order
   record CountTerms(Scope scope, Guarantee guarantee, FieldId field, int[] terms)
       implements ReadRequest {
     @Override
@@ -181,6 +222,6 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// How many rows match.
+  /// A count of the matching rows, which returns [ReadReply.Counted].
   record Count(Scope scope, Guarantee guarantee, String filter) implements ReadRequest {}
 }

@@ -12,63 +12,91 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The WAL of the PChannels that a StreamingNode owns. In front of several nodes stands a router
-/// with the same interface. Thread-safe.
+/// The write side of the WAL for the PChannels that a StreamingNode owns. In a cluster, a router
+/// with the same interface forwards calls to the owner.
+///
+/// Thread-safe.
 public interface StreamingService {
-  /// Opens the WAL of a PChannel under `term`, recovering its state; answers when appends and reads
-  /// are served. An older term is refused (error 503).
+  /// Takes ownership of a PChannel and recovers its state.
+  ///
+  /// @return completes once appends and reads are served. Fails with `CHANNEL_NOT_AVAILABLE` if the
+  ///   term is stale.
   CompletableFuture<ChannelOpened> open(CallContext context, OpenChannel request);
 
+  /// Gives up a PChannel. Does nothing if it is not open here or is open under a higher term.
   CompletableFuture<Done> close(CallContext context, CloseChannel request);
 
-  /// The channels that the node serves now, with the terms that it serves them under.
+  /// Lists the PChannels that this node currently serves.
   CompletableFuture<OpenChannels> openChannels(CallContext context, FindOpenChannels request);
 
-  /// Appends to one VChannel; answers when durable. Several messages are one transaction when
-  /// `atomic`: all visible at the commit's tick, or none. A message with a broadcast header whose
-  /// id was appended to this VChannel before is not appended again: the first position is answered
-  /// (rule B-12); so is the first result of a client's write that has a name (rule W-12). Errors:
-  /// 503 channel not owned here (retriable), 100 the collection is not (any more) on this channel,
-  /// 109 the insert's schema version is not the channel's, 4 when the sequencer's queue is full,
-  /// 1001 when the log can't be written, 10000 when the write was settled before it came, 2200 when
-  /// its [Precondition] does not hold. Error 8 is backpressure; 3 means that the append exceeds the
-  /// memory budget.
+  /// Appends messages to one VChannel.
+  ///
+  /// Broadcast copies (rule B-12) and writes with a [WriteHeader] (rule W-12) are deduplicated: a
+  /// retry returns the result of the first append.
+  ///
+  /// | error | cause |
+  /// | --- | --- |
+  /// | `CHANNEL_NOT_AVAILABLE` | this node does not own the channel; retriable |
+  /// | `COLLECTION_NOT_FOUND` | the collection does not exist on this channel |
+  /// | `COLLECTION_SCHEMA_MISMATCH` | an insert's schema version is not the channel's |
+  /// | `INCONSISTENT_REQUERY` | the [Precondition] does not hold |
+  /// | `TOO_MANY_REQUESTS` | the sequencer's queue is full |
+  /// | `RATE_LIMIT` | backpressure |
+  /// | `MEMORY_LIMIT_EXCEEDED` | the append exceeds the memory budget |
+  /// | `IO_FAILED` | the log cannot be written |
+  /// | `CANCELED` | the write arrived after its writer had settled it |
+  ///
+  /// @return completes once all messages are durable
   CompletableFuture<AppendReply> append(CallContext context, AppendRequest request);
 
   /// Releases the keys that a failed [Precondition] locked for a write that will not be retried.
   /// Idempotent.
   CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request);
 
-  /// The broadcast became a tombstone: its append positions may be forgotten.
+  /// Evicts the deduplication state of a broadcast that has become a tombstone.
   CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request);
 
+  /// The assignment of `pchannel` to a node under `term`, which fences all lower terms.
   record OpenChannel(PChannel pchannel, long term) {}
 
+  /// Confirms that `pchannel` is served; `lastTick` is its highest time tick.
   record ChannelOpened(PChannel pchannel, HybridTs lastTick) {}
 
+  /// Requests the node's channel assignments.
   record FindOpenChannels() {}
 
-  /// A channel with the term that it is served under, and the largest tick decided there.
+  /// The assignment of a served `channel` and its highest time tick, `lastTick`.
   record ServedChannel(OpenChannel channel, HybridTs lastTick) {}
 
+  /// All `channels` that a node serves.
   record OpenChannels(List<ServedChannel> channels) {
     public OpenChannels {
       channels = List.copyOf(channels);
     }
   }
 
+  /// Revokes the assignments of `pchannel` up to and including `term`.
   record CloseChannel(PChannel pchannel, long term) {}
 
-  /// Requires that no key of an append was written after `readTs` (rule W-13). Otherwise the append
-  /// is rejected, and its keys are locked for up to `leaseMs` so that a retry under the same
-  /// [io.elanus.wire.message.WriteHeader] succeeds.
+  /// The optimistic concurrency check of a read-modify-write (rule W-13). If it fails, the append
+  /// is rejected and its keys are locked so that a retry under the same [WriteHeader] succeeds.
   ///
+  /// @param readTs no key of the append may have been written after this timestamp
+  /// @param leaseMs the maximum time for which the keys stay locked
   /// @param retry whether an earlier attempt was rejected, so that other appends may be waiting for
   ///   this one
   record Precondition(HybridTs readTs, long leaseMs, boolean retry) {}
 
+  /// Selects the keys that are locked on `vchannel` for `write`.
   record UnlockKeys(VChannel vchannel, WriteHeader write) {}
 
+  /// A batch of messages to append.
+  ///
+  /// @param vchannel the channel of all messages
+  /// @param messages appended in this order
+  /// @param atomic whether the messages form a transaction that becomes visible at its commit's
+  ///   time tick, or not at all
+  /// @param precondition null for an unconditional append
   record AppendRequest(
       VChannel vchannel,
       List<WalMessage> messages,
@@ -84,11 +112,17 @@ public interface StreamingService {
     }
   }
 
-  /// One result a message, in order; in a transaction all carry the commit's tick.
+  /// The `results` of an append, one per message in request order.
   record AppendReply(List<AppendResult> results) {}
 
-  /// `sealed` lists the segments that a ManualFlush sealed.
+  /// The result of appending one message.
+  ///
+  /// @param vchannel the channel that it was appended to
+  /// @param id its log position
+  /// @param timeTick its time tick or, in a transaction, that of the commit
+  /// @param sealed the segments that a ManualFlush sealed
   record AppendResult(VChannel vchannel, MessageId id, HybridTs timeTick, List<SegmentId> sealed) {}
 
+  /// Selects the copies of the broadcast `broadcastId` on `vchannels`.
   record ForgetBroadcast(BroadcastId broadcastId, List<VChannel> vchannels) {}
 }

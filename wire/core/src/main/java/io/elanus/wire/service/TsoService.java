@@ -9,28 +9,35 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public interface TsoService {
-  /// Grants `count` timestamps, strictly larger than every one granted before. With `tickFor` set,
-  /// refused (error 503) once a higher term of that PChannel is persisted (rule W-04).
+  /// Allocates consecutive timestamps that are greater than all earlier ones, even across
+  /// coordinator failovers.
+  ///
+  /// @return the allocated range. Fails with `CHANNEL_NOT_AVAILABLE` if `tickFor` is set and a
+  ///   higher term of that PChannel has been persisted (rule W-04).
   CompletableFuture<TimestampRange> allocTimestamp(CallContext context, AllocTimestamp request);
 
-  /// Grants `count` ids, never granted before and never again.
+  /// Allocates consecutive ids that are unique for the lifetime of the cluster.
   CompletableFuture<IdRange> allocId(CallContext context, AllocId request);
 
-  /// `count` in 1 .. 2^18.
+  /// Requests timestamps.
+  ///
+  /// @param count from 1 to 2^18
+  /// @param tickFor the channel ownership to verify, or null for no fencing
   record AllocTimestamp(int count, @Nullable ChannelTerm tickFor) {}
 
-  /// The owner of a PChannel.
+  /// A node's claim to own `pchannel` under `term`.
   record ChannelTerm(PChannel pchannel, long term) {}
 
-  /// `first`, `first + 1`, ... `count` of them.
+  /// The timestamps `[first, first + count)`.
   record TimestampRange(HybridTs first, int count) {
     public HybridTs last() {
       return first.plus(count - 1L);
     }
   }
 
+  /// Requests `count` ids, at least one.
   record AllocId(int count) {}
 
-  /// `first`, `first + 1`, ... `count` of them; positive.
+  /// The ids `[first, first + count)`, which are all positive.
   record IdRange(long first, int count) {}
 }

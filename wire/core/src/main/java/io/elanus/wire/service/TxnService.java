@@ -7,41 +7,50 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Transactions of several appends to one VChannel, on the node that owns its PChannel (rule W-07).
-/// Nothing of a transaction is visible, or on the log, before its commit; all of it is at the
-/// commit's tick.
+/// Transactions that span several appends to one VChannel, served by the owner of its PChannel
+/// (rule W-07). Messages are buffered in memory until the commit and then become visible together
+/// at the commit's time tick.
 ///
-/// A transaction ends without effect, and every later call for it fails with error 10000, when it
-/// gets no message for its keepalive, when a DDL takes the VChannel for itself, and when the
-/// channel moves or its node ends. Its caller begins another one then.
+/// A transaction is aborted when its keepalive expires, when a DDL locks the VChannel exclusively,
+/// or when the channel moves or its node stops. Later appends and commits then fail with
+/// `CANCELED`, and the caller must start a new transaction.
 ///
 /// Thread-safe.
 public interface TxnService {
-  /// Errors: 503 the channel is not owned here, 1100 a keepalive above the limit.
+  /// Starts a transaction. Fails with `CHANNEL_NOT_AVAILABLE` if this node does not own the
+  /// channel, or with `PARAMETER_INVALID` if the keepalive exceeds the limit.
   CompletableFuture<TxnBegun> beginTxn(CallContext context, BeginTxn request);
 
-  /// Adds inserts and deletes, in the order of the calls, and renews the keepalive. Errors: 10000
-  /// the transaction is not open, 1100 and 1102 as of an append, 4 when open transactions hold too
-  /// much memory.
+  /// Buffers inserts and deletes in call order and renews the keepalive. Fails with `CANCELED` if
+  /// the transaction is not open, with `PARAMETER_INVALID` or `PARAMETER_TOO_LARGE` for invalid
+  /// messages, or with `TOO_MANY_REQUESTS` if open transactions hold too much memory.
   CompletableFuture<Done> appendToTxn(CallContext context, TxnMessages request);
 
-  /// Appends the whole; answers when durable, with one result a message. The transaction is over
-  /// whatever the answer is; errors are those of an append, and 10000 when it was not open.
+  /// Appends the buffered messages atomically. The transaction ends whether or not this succeeds.
+  ///
+  /// @return one result per message, once they are durable. Fails like [StreamingService#append],
+  ///   or with `CANCELED` if the transaction is not open.
   CompletableFuture<AppendReply> commitTxn(CallContext context, EndTxn request);
 
-  /// Drops the transaction; no error when it was not open.
+  /// Discards a transaction. Succeeds even if it is not open.
   CompletableFuture<Done> rollbackTxn(CallContext context, EndTxn request);
 
-  /// @param keepalive how long the transaction may stay without a message; zero for the default
+  /// Requests a new transaction.
+  ///
+  /// @param vchannel the only channel that it can write to
+  /// @param keepalive the idle time after which it is aborted; zero for the default
   record BeginTxn(VChannel vchannel, Duration keepalive) {}
 
+  /// The new transaction `txnId` on `vchannel`, with its effective `keepalive`.
   record TxnBegun(VChannel vchannel, long txnId, Duration keepalive) {}
 
+  /// The `messages` to add to the transaction `txnId` on `vchannel`.
   record TxnMessages(VChannel vchannel, long txnId, List<WalMessage> messages) {
     public TxnMessages {
       messages = List.copyOf(messages);
     }
   }
 
+  /// Selects the transaction `txnId` on `vchannel` for commit or rollback.
   record EndTxn(VChannel vchannel, long txnId) {}
 }

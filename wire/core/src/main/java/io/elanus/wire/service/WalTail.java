@@ -7,34 +7,44 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import java.util.List;
 
-/// Reads of the WAL within a StreamingNode's process: what delegators follow.
+/// The read side of the WAL, through which delegators follow their shards. It is only available
+/// within the StreamingNode's process.
 ///
 /// Thread-safe.
 public interface WalTail {
-  /// Delivers all messages of `vchannel` from position `from` on (inclusive) to `listener`, on
-  /// `loop`, in tick order, first from the log, then from the in-memory tail. Transactions arrive
-  /// whole: their bodies carry the commit's tick. Error 503 when the PChannel is not open here.
+  /// Subscribes to the messages of `vchannel` in time tick order, first from the log and then from
+  /// the in-memory tail. A transaction is delivered whole, with the commit's time tick on every
+  /// message.
+  ///
+  /// @param from the first log position to read, inclusive
+  /// @param loop the event loop on which `listener` is called
+  /// @throws io.elanus.base.error.DbException `CHANNEL_NOT_AVAILABLE` if the PChannel is not open
+  ///   here
   Subscription subscribe(VChannel vchannel, MessageId from, Loop loop, Listener listener);
 
-  /// Asks for a tick of the channel's PChannel that is at least `atLeast`: one is published as soon
-  /// as everything smaller is durable, without waiting for an interval (rule W-05).
+  /// Requests a time tick of at least `atLeast` on the channel's PChannel. It is published as soon
+  /// as all earlier messages are durable, without waiting for the periodic tick (rule W-05).
   void demandTick(VChannel vchannel, HybridTs atLeast);
 
-  /// Receives batches, one at a time.
+  /// The callbacks of a subscription, which run one at a time on its event loop.
   interface Listener {
+    /// Receives the next batch, which may contain only a time tick.
     void onBatch(TailBatch batch);
 
-    /// The channel was closed or its log can't be read; nothing follows.
+    /// Reports that the channel was closed or its log is unreadable. No further calls follow.
     void onClosed(Throwable reason);
   }
 
-  /// `messages` (never a TimeTick, Begin, Commit or Rollback), and the tick up to which nothing
-  /// more will come: ServiceTime may advance to it when they are applied. `position` is behind
-  /// them.
+  /// Consecutive messages of a channel.
+  ///
+  /// @param messages excludes time ticks and transaction markers
+  /// @param tick the watermark to which ServiceTime can advance once the messages are applied
+  /// @param position the log position that follows the messages
   record TailBatch(List<WalMessage> messages, HybridTs tick, MessageId position) {}
 
-  /// Cancelling twice does nothing; no batch arrives after `cancel` returned on the loop.
+  /// A handle to an active subscription.
   interface Subscription {
+    /// Ends the subscription. If called on its event loop, no batch arrives afterwards. Idempotent.
     void cancel();
   }
 }

@@ -10,16 +10,16 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// Failures as the wire's `Status` and back (error contract, sections 1 to 3). Business errors are
-/// always a `Status` in an answer that is fine for gRPC.
+/// Converts between exceptions and Milvus's `Status` message. Application errors travel as a
+/// `Status` inside a response whose gRPC status is OK.
 ///
 /// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // The old code must be filled: old SDKs read nothing else.
+@SuppressWarnings("deprecation") // Older SDKs read only the deprecated error_code field.
 public final class WireStatus {
-  /// `extra_info` key that says whether the caller is to blame.
+  /// The `extra_info` key that marks an input error.
   public static final String IS_INPUT_ERROR = "is_input_error";
 
-  /// `extra_info` key with the id under which the server logged the request.
+  /// The `extra_info` key of the id under which the server logged the request.
   public static final String REQUEST_ID = "request_id";
 
   private static final Status SUCCESS = Status.getDefaultInstance();
@@ -30,12 +30,14 @@ public final class WireStatus {
     return SUCCESS;
   }
 
-  /// Whether an SDK takes the status for a success: both codes are zero.
+  /// Returns whether both the code and the legacy code are zero, which SDKs treat as success.
   public static boolean isSuccess(Status status) {
     return status.getCode() == 0 && status.getErrorCodeValue() == 0;
   }
 
-  /// The status of a failure that happened while serving `requestId` (left out when empty).
+  /// Converts a failure to a status.
+  ///
+  /// @param requestId reported in `extra_info` unless it is empty
   public static Status of(Throwable failure, String requestId) {
     DbException error = classify(failure);
     String text = String.valueOf(error.getMessage());
@@ -55,14 +57,15 @@ public final class WireStatus {
     return status.build();
   }
 
-  /// The same status under another old code, as access-control calls want it (section 4).
+  /// Overrides the legacy code of a failed status, as Milvus's RBAC calls do. A successful status
+  /// is returned unchanged.
   public static Status withLegacyCode(
       Status status, io.elanus.wire.proto.common.ErrorCode legacyCode) {
     return isSuccess(status) ? status : status.toBuilder().setErrorCode(legacyCode).build();
   }
 
-  /// The product's error in `failure`: unwrapped from the wrappers of futures, and code 65535 for
-  /// whatever nobody foresaw.
+  /// Unwraps a future's failure and converts it to a [DbException]. Timeouts, cancellations and
+  /// rejected tasks map to their own codes, and any other exception to `UNEXPECTED`.
   public static DbException classify(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return switch (cause) {
@@ -78,7 +81,7 @@ public final class WireStatus {
     };
   }
 
-  /// The error that a status of another server stands for; null for a success.
+  /// Converts a status from another server to an exception, or returns null for success.
   public static @Nullable DbException toException(Status status) {
     if (isSuccess(status)) {
       return null;
@@ -117,7 +120,7 @@ public final class WireStatus {
     };
   }
 
-  /// The deprecated `error_code` of a code (section 3).
+  /// Returns the value of the deprecated `error_code` field for `code`.
   public static io.elanus.wire.proto.common.ErrorCode legacyCode(ErrorCode code) {
     return switch (code) {
       case SERVICE_NOT_READY -> io.elanus.wire.proto.common.ErrorCode.NotReadyServe;
@@ -136,69 +139,7 @@ public final class WireStatus {
       case INDEX_NOT_FOUND -> io.elanus.wire.proto.common.ErrorCode.IndexNotExist;
       case PARAMETER_INVALID, PARAMETER_MISSING, PARAMETER_TOO_LARGE ->
           io.elanus.wire.proto.common.ErrorCode.IllegalArgument;
-      case SERVICE_UNAVAILABLE,
-          TOO_MANY_REQUESTS,
-          SERVICE_INTERNAL,
-          UNIMPLEMENTED,
-          RESOURCE_INSUFFICIENT,
-          COLLECTION_NOT_LOADED,
-          COLLECTION_NUM_LIMIT,
-          COLLECTION_NOT_FULLY_LOADED,
-          COLLECTION_LOADED,
-          ILLEGAL_COLLECTION_SCHEMA,
-          COLLECTION_ON_RECOVERING,
-          PARTITION_NOT_LOADED,
-          PARTITION_NOT_FULLY_LOADED,
-          GENERAL_CAPACITY_EXCEEDED,
-          RESOURCE_GROUP_NOT_FOUND,
-          RESOURCE_GROUP_ALREADY_EXIST,
-          RESOURCE_GROUP_REACH_LIMIT,
-          RESOURCE_GROUP_ILLEGAL_CONFIG,
-          RESOURCE_GROUP_NODE_NOT_ENOUGH,
-          CHANNEL_NOT_FOUND,
-          SEGMENT_NOT_LOADED,
-          SEGMENT_LOAD_FAILED,
-          INDEX_NOT_SUPPORTED,
-          INDEX_DUPLICATE,
-          DATABASE_NOT_FOUND,
-          DATABASE_NUM_LIMIT,
-          DATABASE_INVALID_NAME,
-          NODE_NOT_FOUND,
-          NODE_OFFLINE,
-          IO_KEY_NOT_FOUND,
-          IO_FAILED,
-          IO_UNEXPECTED_EOF,
-          DATA_INTEGRITY,
-          METRIC_NOT_FOUND,
-          NOT_AUTHENTICATED,
-          PRIVILEGE_NOT_PERMITTED,
-          PRIVILEGE_GROUP_INVALID_NAME,
-          ALIAS_NOT_FOUND,
-          ALIAS_COLLECTION_NAME_CONFLICT,
-          ALIAS_ALREADY_EXIST,
-          FIELD_NOT_FOUND,
-          FIELD_INVALID_NAME,
-          NEED_AUTHENTICATE,
-          INCORRECT_PARAMETER_FORMAT,
-          MISSING_REQUIRED_PARAMETERS,
-          MARSHAL_COLLECTION_SCHEMA,
-          INVALID_INSERT_DATA,
-          INVALID_SEARCH_RESULT,
-          CHECK_PRIMARY_KEY,
-          SEGCORE,
-          IMPORT_FAILED,
-          IMPORT_SYSTEM_FAILED,
-          QUERY_PLAN,
-          INCONSISTENT_REQUERY,
-          COMPACTION_CLUSTERING_UNSUPPORTED,
-          FUNCTION_FAILED,
-          SNAPSHOT_NOT_FOUND,
-          SNAPSHOT_PINNED,
-          OPERATION_UNSUPPORTED,
-          CANCELED,
-          DEADLINE_EXCEEDED,
-          UNEXPECTED ->
-          io.elanus.wire.proto.common.ErrorCode.UnexpectedError;
+      default -> io.elanus.wire.proto.common.ErrorCode.UnexpectedError;
     };
   }
 }

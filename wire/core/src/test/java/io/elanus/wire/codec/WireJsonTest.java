@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests that current and legacy schemas can be read from JSON.
 class WireJsonTest {
   private static CollectionSchema read(byte[] json) {
     return WireJson.read(json, CollectionSchema.class);

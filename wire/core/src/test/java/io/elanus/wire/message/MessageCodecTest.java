@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests round trips and version handling of WAL messages.
 class MessageCodecTest {
   private static final PChannel PCHANNEL = PChannel.of("by-dev-rootcoord-dml", 0);
   private static final VChannel VCHANNEL = VChannel.of(PCHANNEL, new CollectionId(7), 0);

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests the consistency of the message table, broadcast targets and lock patterns.
 class MessageTypeTest {
   private static final PChannel FIRST = PChannel.of("by-dev-rootcoord-dml", 0);
   private static final PChannel SECOND = PChannel.of("by-dev-rootcoord-dml", 1);

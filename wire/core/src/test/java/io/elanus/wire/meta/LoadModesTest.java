@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the precedence of mmap and warmup properties.
 class LoadModesTest {
   private static final FieldId NUMBER = new FieldId(101);
   private static final FieldId VECTOR = new FieldId(102);

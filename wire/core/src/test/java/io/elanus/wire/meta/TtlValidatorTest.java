@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the validation of the time-to-live properties.
 class TtlValidatorTest {
   private static final Map<String, String> NONE = Map.of();
 

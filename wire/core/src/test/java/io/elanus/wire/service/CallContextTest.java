@@ -11,13 +11,14 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests that tracing allocates nothing when it is disabled.
 final class CallContextTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final MessageHeader HEADER = MessageHeader.of(new VChannel("p_0_1v0"));
   private static final CompletableFuture<String> RESPONSE =
       CompletableFuture.completedFuture("done");
 
-  /// What a call does for its trace on the way through the roles.
+  /// Performs the tracing calls that a request makes on its way through the roles.
   private static boolean propagateTrace() {
     Span span = CONTEXT.span().child("step").with("vchannel", "v").with("tick", 1L << 60);
     CallContext inner = CONTEXT.withSpan(span);

@@ -14,10 +14,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
+/// Tests the conversion between exceptions and `Status` messages.
 @SuppressWarnings("deprecation")
 class WireStatusTest {
 
-  /// Number, old number, retriable, blamed on the caller: the wire contract, never to change.
+  /// Pins the client protocol. Columns: name, code, legacy code, retriable, input error.
   @ParameterizedTest
   @CsvSource({
     "SERVICE_NOT_READY, 1, 56, true, false",
