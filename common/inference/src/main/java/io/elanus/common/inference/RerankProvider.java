@@ -21,7 +21,7 @@ record RerankProvider(
     ResponseDecoder decoder) {
   /// Builds the request body that scores a batch of documents against `query`.
   interface RequestEncoder {
-    ObjectNode encode(String query, List<String> texts);
+    ObjectNode encode(String query, List<String> documents);
   }
 
   /// Locates the scores in a response. `items` is the JSON pointer of the result array, and `score`
@@ -71,9 +71,9 @@ record RerankProvider(
     };
   }
 
-  private static ObjectNode body(String query, String list, List<String> texts) {
+  private static ObjectNode body(String query, String list, List<String> documents) {
     ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("query", query);
-    texts.forEach(body.putArray(list)::add);
+    documents.forEach(body.putArray(list)::add);
     return body;
   }
 
@@ -84,8 +84,8 @@ record RerankProvider(
         params.endpoint("/rerank"),
         params.bearerOfEndpoint("MILVUS_TEI_API_KEY"),
         params.batchSize(32),
-        (query, texts) -> {
-          ObjectNode body = body(query, "texts", texts).put("truncate", truncate);
+        (query, documents) -> {
+          ObjectNode body = body(query, "texts", documents).put("truncate", truncate);
           return direction.isEmpty() ? body : body.put("truncation_direction", direction);
         },
         new ResponseDecoder("", "score"));
@@ -96,8 +96,8 @@ record RerankProvider(
         params.endpoint("/rerank"),
         params.bearerOfEndpoint("MILVUS_VLLM_API_KEY"),
         params.batchSize(32),
-        (query, texts) ->
-            withNumbers(body(query, "documents", texts), params, "truncate_prompt_tokens"),
+        (query, documents) ->
+            withNumbers(body(query, "documents", documents), params, "truncate_prompt_tokens"),
         ResponseDecoder.RESULTS);
   }
 
@@ -123,8 +123,9 @@ record RerankProvider(
         params.url(address),
         params.bearer(variable),
         params.batchSize(128),
-        (query, texts) ->
-            withNumbers(body(query, "documents", texts).put("model", model), params, numericParams),
+        (query, documents) ->
+            withNumbers(
+                body(query, "documents", documents).put("model", model), params, numericParams),
         decoder);
   }
 
@@ -134,9 +135,9 @@ record RerankProvider(
         params.url("https://dashscope.aliyuncs.com/api/v1/services/rerank/text-rerank/text-rerank"),
         params.bearer("MILVUS_DASHSCOPE_API_KEY"),
         params.batchSize(128),
-        (query, texts) -> {
+        (query, documents) -> {
           ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("model", model);
-          body.set("input", body(query, "documents", texts));
+          body.set("input", body(query, "documents", documents));
           return body;
         },
         new ResponseDecoder("/output/results", "relevance_score"));

@@ -33,14 +33,14 @@ public final class TextReranker implements AutoCloseable {
   /// after the deadline or a cancellation.
   ///
   /// @param params the parameters of the rerank function
-  /// @param texts one list of documents per query
-  /// @return scores in the shape of `texts`; larger is better. Fails with SERVICE_UNAVAILABLE or
-  ///   FUNCTION_FAILED if the model does.
+  /// @param documentsByQuery one list of documents per query
+  /// @return scores in the shape of `documentsByQuery`; larger is better. Fails with
+  ///   SERVICE_UNAVAILABLE or FUNCTION_FAILED if the model does.
   /// @throws DbException PARAMETER_INVALID or PARAMETER_MISSING for invalid `params`
   public CompletableFuture<List<List<Float>>> scores(
       Map<String, String> params,
       List<String> queries,
-      List<List<String>> texts,
+      List<List<String>> documentsByQuery,
       Deadline deadline,
       Cancellation cancellation) {
     ModelParams modelParams = new ModelParams(params, config, config.ranking());
@@ -61,19 +61,20 @@ public final class TextReranker implements AutoCloseable {
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     List<List<Float>> scores = new ArrayList<>();
     for (int query = 0; query < queries.size(); query++) {
-      String text = queries.get(query);
-      List<String> all = texts.get(query);
-      List<Float> found = new ArrayList<>(all.size());
-      scores.add(found);
-      for (int from = 0; from < all.size(); from += batchSize) {
-        List<String> part = all.subList(from, Math.min(all.size(), from + batchSize));
+      String queryText = queries.get(query);
+      List<String> candidates = documentsByQuery.get(query);
+      List<Float> queryScores = new ArrayList<>(candidates.size());
+      scores.add(queryScores);
+      for (int from = 0; from < candidates.size(); from += batchSize) {
+        List<String> batch =
+            candidates.subList(from, Math.min(candidates.size(), from + batchSize));
         done =
             done.thenCompose(
                     _ -> {
                       cancellation.check();
-                      return ranker.scores(text, part);
+                      return ranker.scores(queryText, batch);
                     })
-                .thenAccept(found::addAll);
+                .thenAccept(queryScores::addAll);
       }
     }
     return done.thenApply(_ -> scores);
@@ -81,20 +82,23 @@ public final class TextReranker implements AutoCloseable {
 
   /// A reranking model, either local or remote.
   private interface Ranker {
-    CompletableFuture<List<Float>> scores(String query, List<String> texts);
+    CompletableFuture<List<Float>> scores(String query, List<String> documents);
   }
 
   private CompletableFuture<List<Float>> callProvider(
-      RerankProvider provider, String query, List<String> texts, Deadline deadline) {
+      RerankProvider provider, String query, List<String> documents, Deadline deadline) {
     return http.post(
-            provider.uri(), provider.headers(), provider.encoder().encode(query, texts), deadline)
+            provider.uri(),
+            provider.headers(),
+            provider.encoder().encode(query, documents),
+            deadline)
         .thenApply(response -> {
           List<Float> scores = provider.decoder().scores(response);
-          if (scores.size() != texts.size()) {
+          if (scores.size() != documents.size()) {
             throw DbException.of(
                 ErrorCode.FUNCTION_FAILED,
                 "call rerank service failed, %d docs but got %d scores"
-                    .formatted(texts.size(), scores.size()));
+                    .formatted(documents.size(), scores.size()));
           }
           return scores;
         });

@@ -424,7 +424,8 @@ public final class Broadcaster implements AutoCloseable {
     loop.close();
   }
 
-  /// Only stops working: the process learns of the lost term through [FencedStore#lost].
+  /// Only stops working: the process learns of the lost term through
+  /// [io.elanus.role.coord.context.FencedStore#lost].
   private void onDeposed() {
     if (!stopped) {
       stop();

@@ -50,7 +50,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private final AccessManager access;
   private final QuotaManager quotas;
   private final RequestDispatcher dispatcher;
-  private final FileResourceCache.Registration fileReading;
+  private final FileResourceCache.Registration fileSourceRegistration;
 
   /// The resources that the host process provides. The process, not the proxy, closes them.
   public record Environment(
@@ -84,10 +84,10 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
                 threads.clock(),
                 task -> conversionPool.execute(AnalyzerFiles.class, Cancellation.NONE, task)),
             conversionPool);
-    this.fileReading = FileResourceCache.register(deps.files());
+    this.fileSourceRegistration = FileResourceCache.register(deps.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps = new ReadStepRunner(threads, config.requests().maxOutputBytes());
-    ShardReader reads = new ShardReader(deps, readSteps);
+    ShardReader shardReader = new ShardReader(deps, readSteps);
     SearchPlanner planner =
         new SearchPlanner(config, environment.rng().split("proxy/search-iterator"));
     this.quotas =
@@ -111,11 +111,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     var tasks =
         new RequestDispatcher.Tasks(
             new InsertTask(deps, writer),
-            new UpsertTask(deps, writer, reads),
-            new DeleteTask(deps, reads, writer),
-            new SearchTask(deps, reads, planner),
-            new HybridSearchTask(deps, reads, planner),
-            new QueryTask(deps, reads),
+            new UpsertTask(deps, writer, shardReader),
+            new DeleteTask(deps, shardReader, writer),
+            new SearchTask(deps, shardReader, planner),
+            new HybridSearchTask(deps, shardReader, planner),
+            new QueryTask(deps, shardReader),
             new AnalyzerTask(deps, readSteps));
     this.dispatcher = new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access);
   }
@@ -153,7 +153,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   @Override
   public void close() {
     quotas.close();
-    fileReading.close();
+    fileSourceRegistration.close();
     deps.conversionPool().close();
     readSteps.close();
     access.close();

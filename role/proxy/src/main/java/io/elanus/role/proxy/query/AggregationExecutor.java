@@ -39,11 +39,11 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class AggregationExecutor {
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
 
-  AggregationExecutor(ProxyDeps deps, ShardReader reads) {
+  AggregationExecutor(ProxyDeps deps, ShardReader shardReader) {
     this.deps = deps;
-    this.reads = reads;
+    this.shardReader = shardReader;
   }
 
   /// The rows to read and the page to return.
@@ -72,7 +72,7 @@ final class AggregationExecutor {
       Function<VChannel, ReadRequest.Guarantee> guarantee,
       List<FieldId> fields,
       long maxBytes) {
-    return reads
+    return shardReader
         .readAll(
             context,
             source.collection,
@@ -90,7 +90,7 @@ final class AggregationExecutor {
                         -1)
                     .withOutputLimit(maxBytes))
         .thenCompose(replies ->
-            reads
+            shardReader
                 .mergeRows(context, source.collection, replies, 0, -1)
                 .thenApply(rows -> new RowResult(rows, replies)));
   }
@@ -110,7 +110,7 @@ final class AggregationExecutor {
     }
     return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
         .thenCompose(all ->
-            reads
+            shardReader
                 .steps()
                 .rank(
                     context,
@@ -131,7 +131,7 @@ final class AggregationExecutor {
                       new ReadRequest.Guarantee(
                           source.guarantee.guaranteeTs(), readTimestamps.get(shard)),
                   outputs,
-                  reads.maxOutputBytes())
+                  shardReader.maxOutputBytes())
               .thenApply(found ->
                   new RowResult(
                       found.rows.take(positions(keys, found.rows.keys())), found.replies));
@@ -149,14 +149,14 @@ final class AggregationExecutor {
         RowOrder.sorted(by, all.keys().size(), source.page.offset(), source.page.limit()));
   }
 
-  private static int[] positions(PrimaryKeys expected, PrimaryKeys found) {
+  private static int[] positions(PrimaryKeys pageKeys, PrimaryKeys found) {
     Map<Object, Integer> positionByKey = new HashMap<>();
     for (int i = 0; i < found.size(); i++) {
       positionByKey.put(found.keyAt(i), i);
     }
-    int[] positions = new int[expected.size()];
+    int[] positions = new int[pageKeys.size()];
     for (int i = 0; i < positions.length; i++) {
-      positions[i] = positionByKey.getOrDefault(expected.keyAt(i), -1);
+      positions[i] = positionByKey.getOrDefault(pageKeys.keyAt(i), -1);
     }
     return Arrays.stream(positions).filter(position -> position >= 0).toArray();
   }
@@ -166,13 +166,13 @@ final class AggregationExecutor {
       Source source,
       AggregationPlan plan,
       List<String> outputs,
-      TimestampOptions times) {
+      TimestampOptions timeOptions) {
     List<FieldId> fields = new ArrayList<>();
     plan.groupBy().forEach(field -> add(fields, field));
     plan.aggregates().forEach(aggregate -> add(fields, aggregate.field()));
     return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
         .thenCompose(all ->
-            reads
+            shardReader
                 .steps()
                 .rank(
                     context,
@@ -180,14 +180,14 @@ final class AggregationExecutor {
                     List.of(all.rows),
                     () ->
                         new GroupResult(
-                            group(source, plan, outputs, times, all.rows), all.replies)));
+                            group(source, plan, outputs, timeOptions, all.rows), all.replies)));
   }
 
   private List<NamedColumn> group(
       Source source,
       AggregationPlan plan,
       List<String> outputs,
-      TimestampOptions times,
+      TimestampOptions timeOptions,
       RankedRows rows) {
     List<Column> by = plan.groupBy().stream().map(rows::column).toList();
     Aggregation groups =
@@ -214,23 +214,23 @@ final class AggregationExecutor {
     }
     int[] page =
         RowOrder.sorted(order, groups.groupCount(), source.page.offset(), source.page.limit());
-    List<NamedColumn> response = new ArrayList<>();
+    List<NamedColumn> outputColumns = new ArrayList<>();
     for (String output : outputs) {
       String name = output.strip();
       Column column = Aggregation.take(Objects.requireNonNull(columns.get(name)), page);
-      response.add(toNamedColumn(name, fields.get(name), column, times));
+      outputColumns.add(toNamedColumn(name, fields.get(name), column, timeOptions));
     }
-    new OutputLimit("query", reads.maxOutputBytes())
-        .check(response.stream().mapToLong(named -> named.column().sizeBytes()).sum());
-    return response;
+    new OutputLimit("query", shardReader.maxOutputBytes())
+        .check(outputColumns.stream().mapToLong(named -> named.column().sizeBytes()).sum());
+    return outputColumns;
   }
 
   private static NamedColumn toNamedColumn(
-      String name, @Nullable FieldSchema field, Column column, TimestampOptions times) {
+      String name, @Nullable FieldSchema field, Column column, TimestampOptions timeOptions) {
     if (field == null) {
       return new NamedColumn(name, false, column);
     }
-    NamedColumn formatted = times.format(field, column);
+    NamedColumn formatted = timeOptions.format(field, column);
     return new NamedColumn(
         name, false, formatted.type(), formatted.column(), formatted.elementType());
   }

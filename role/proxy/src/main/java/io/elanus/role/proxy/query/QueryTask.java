@@ -37,13 +37,13 @@ public final class QueryTask {
   private static final String COUNT = "count(*)";
 
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final AggregationExecutor aggregations;
 
-  public QueryTask(ProxyDeps deps, ShardReader reads) {
+  public QueryTask(ProxyDeps deps, ShardReader shardReader) {
     this.deps = deps;
-    this.reads = reads;
-    this.aggregations = new AggregationExecutor(deps, reads);
+    this.shardReader = shardReader;
+    this.aggregations = new AggregationExecutor(deps, shardReader);
   }
 
   /// A validated query.
@@ -52,7 +52,7 @@ public final class QueryTask {
       OutputPlan outputs,
       List<PartitionId> partitions,
       Page page,
-      TimestampOptions times,
+      TimestampOptions timeOptions,
       @Nullable AggregationPlan aggregation) {
     /// Returns whether the only output is `count(*)`, which shards compute without returning rows.
     boolean countOnly() {
@@ -73,7 +73,7 @@ public final class QueryTask {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
         .thenCompose(collection ->
-            reads
+            shardReader
                 .steps()
                 .plan(
                     context,
@@ -85,7 +85,7 @@ public final class QueryTask {
 
   private CompletableFuture<QueryReply> read(
       CallContext context, CachedCollection collection, Plan plan, QueryRequest request) {
-    return reads
+    return shardReader
         .guarantee(context, collection, request.consistency(), plan.page().iterating())
         .thenCompose(guarantee -> {
           AggregationPlan aggregation = plan.aggregation();
@@ -104,7 +104,7 @@ public final class QueryTask {
     Page page = page(collection, params);
     ReadScopes.checkCollectionId(collection, params);
     List<String> requested = request.target().outputFields();
-    TimestampOptions times = TimestampOptions.of(collection, params);
+    TimestampOptions timeOptions = TimestampOptions.of(collection, params);
     AggregationPlan aggregation = AggregationPlan.parse(params, requested, collection.schema());
     boolean countOnly =
         requested.size() == 1
@@ -114,7 +114,7 @@ public final class QueryTask {
     FilterPlan filter =
         collection
             .filters()
-            .withZone(times.zone())
+            .withZone(timeOptions.zone())
             .forQuery(request.target().filter(), request.target().templates());
     partitions = ReadScopes.prunePartitions(collection, filter, partitions);
     if (countOnly) {
@@ -122,7 +122,7 @@ public final class QueryTask {
         throw DbException.invalid("count entities with pagination is not allowed");
       }
       OutputPlan none = OutputPlan.of(List.of(), collection.schema());
-      return new Plan(filter, none, partitions, page, times, null);
+      return new Plan(filter, none, partitions, page, timeOptions, null);
     }
     if (aggregation != null) {
       checkAggregation(aggregation, page);
@@ -138,7 +138,7 @@ public final class QueryTask {
     // The primary key is returned even if it was not requested.
     OutputPlan withKey =
         new OutputPlan(outputs.fields(), outputs.names(), outputs.dynamicKeys(), true);
-    return new Plan(filter, withKey, partitions, page, times, aggregation);
+    return new Plan(filter, withKey, partitions, page, timeOptions, aggregation);
   }
 
   private static void checkAggregation(AggregationPlan aggregation, Page page) {
@@ -165,7 +165,7 @@ public final class QueryTask {
     if (aggregation.isGrouped()) {
       List<String> outputs = request.target().outputFields();
       return aggregations
-          .readGrouped(context, source, aggregation, outputs, plan.times())
+          .readGrouped(context, source, aggregation, outputs, plan.timeOptions())
           .thenApply(groups -> reply(collection, groups.columns(), outputs, groups.replies()));
     }
     return aggregations
@@ -212,7 +212,7 @@ public final class QueryTask {
       CachedCollection collection,
       Plan plan,
       ReadRequest.Guarantee guarantee) {
-    return reads
+    return shardReader
         .readAll(
             context,
             collection,
@@ -254,7 +254,7 @@ public final class QueryTask {
         page.limit() < 0
             ? new Requery.Counts(0, 0)
             : new Requery.Counts(page.depth() * collection.meta().vchannels().size(), page.limit());
-    return new Requery(reads, context, collection, plan.partitions(), guarantee)
+    return new Requery(shardReader, context, collection, plan.partitions(), guarantee)
         .run(
             counts,
             List.of(),
@@ -276,7 +276,7 @@ public final class QueryTask {
       ReadRequest.Guarantee guarantee,
       List<FieldId> fields) {
     Page page = plan.page();
-    return reads
+    return shardReader
         .readAll(
             context,
             collection,
@@ -288,9 +288,9 @@ public final class QueryTask {
                         plan.filter().text(),
                         fields,
                         page.depth())
-                    .withOutputLimit(reads.maxOutputBytes()))
+                    .withOutputLimit(shardReader.maxOutputBytes()))
         .thenCompose(replies ->
-            reads
+            shardReader
                 .mergeRows(context, collection, replies, page.offset(), page.limit())
                 .thenApply(rows -> new AggregationExecutor.RowResult(rows, replies)));
   }
@@ -301,7 +301,7 @@ public final class QueryTask {
       Plan plan,
       AggregationExecutor.RowResult found,
       HybridTs sessionTs) {
-    return reads
+    return shardReader
         .steps()
         .respond(
             context,
@@ -312,7 +312,8 @@ public final class QueryTask {
             () ->
                 new QueryReply(
                     collection.meta().name(),
-                    OutputColumns.build(collection, plan.outputs(), plan.times(), found.rows()),
+                    OutputColumns.build(
+                        collection, plan.outputs(), plan.timeOptions(), found.rows()),
                     plan.outputs().names(),
                     collection.primaryKey().name(),
                     sessionTs,

@@ -18,7 +18,10 @@ public final class OutputColumns {
   /// Returns the output columns of `rows` in client format, starting with the primary key if it is
   /// an output.
   public static List<NamedColumn> build(
-      CachedCollection collection, OutputPlan outputs, TimestampOptions times, RankedRows rows) {
+      CachedCollection collection,
+      OutputPlan outputs,
+      TimestampOptions timeOptions,
+      RankedRows rows) {
     List<NamedColumn> columns = new ArrayList<>(outputs.fields().size() + 1);
     if (outputs.primaryKey()) {
       columns.add(
@@ -30,7 +33,7 @@ public final class OutputColumns {
     for (FieldSchema field : outputs.fields()) {
       var column = rows.column(field);
       columns.add(
-          times.format(
+          timeOptions.format(
               field, field.isDynamic() ? DynamicKeys.trim(column, outputs.dynamicKeys()) : column));
     }
     return columns;

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable; serves one request.
 public record Requery(
-    ShardReader reads,
+    ShardReader shardReader,
     CallContext context,
     CachedCollection collection,
     List<PartitionId> partitions,
@@ -113,7 +113,7 @@ public record Requery(
     for (FieldId id : deferred) {
       rowBytes += maxBytes(Objects.requireNonNull(collection.schema().field(id)));
     }
-    return counts.candidates * rowBytes > reads.maxOutputBytes()
+    return counts.candidates * rowBytes > shardReader.maxOutputBytes()
         || (surplus > counts.returned && surplus * rowBytes > MIN_WASTE_BYTES);
   }
 
@@ -134,7 +134,7 @@ public record Requery(
     if (size == 0) {
       return CompletableFuture.completedFuture(Optional.of(rows));
     }
-    return reads
+    return shardReader
         .steps()
         .merge(context, collection, size, () -> plan(rows))
         .thenCompose(plan ->
@@ -149,7 +149,7 @@ public record Requery(
       RankedRows rows, List<FieldId> fields, Plan plan) {
     return readBatches(plan, fields)
         .thenCompose(replies ->
-            reads
+            shardReader
                 .steps()
                 .merge(
                     context,
@@ -207,13 +207,13 @@ public record Requery(
       var batchGuarantee = new ReadRequest.Guarantee(guarantee.guaranteeTs(), batch.origin.readTs);
       String filter = plan.filters.get(batch.index);
       calls.add(
-          reads.readOne(
+          shardReader.readOne(
               context,
               collection,
               fields == null
                   ? new ReadRequest.Count(scope, batchGuarantee, filter)
                   : new ReadRequest.Query(scope, batchGuarantee, filter, fields, -1)
-                      .withOutputLimit(reads.maxOutputBytes())));
+                      .withOutputLimit(shardReader.maxOutputBytes())));
     }
     return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
         .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());

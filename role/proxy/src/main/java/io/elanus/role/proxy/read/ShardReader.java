@@ -236,24 +236,24 @@ public final class ShardReader {
       Predicate<VChannel> shardFilter,
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     List<QueryCoordService.Shard> shards = route.shards();
-    List<CompletableFuture<ReadReply>> reads = new ArrayList<>(shards.size());
+    List<CompletableFuture<ReadReply>> calls = new ArrayList<>(shards.size());
     for (QueryCoordService.Shard shard : shards) {
       if (shardFilter.test(shard.vchannel())) {
-        reads.add(send(context, shard, request.apply(route, shard)));
+        calls.add(send(context, shard, request.apply(route, shard)));
       }
     }
-    if (reads.size() == 1) {
-      return reads.get(0).thenApply(List::of);
+    if (calls.size() == 1) {
+      return calls.get(0).thenApply(List::of);
     }
-    return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
         .whenComplete((_, failure) -> {
           if (failure != null) {
-            discard(context, reads);
+            discard(context, calls);
           }
         })
         .thenApply(done -> {
-          List<ReadReply> replies = new ArrayList<>(reads.size());
-          for (CompletableFuture<ReadReply> read : reads) {
+          List<ReadReply> replies = new ArrayList<>(calls.size());
+          for (CompletableFuture<ReadReply> read : calls) {
             replies.add(read.join());
           }
           return replies;
@@ -261,8 +261,8 @@ public final class ShardReader {
   }
 
   /// Releases the memory of the responses of a failed attempt, so that retries do not add up.
-  private static void discard(CallContext context, List<CompletableFuture<ReadReply>> reads) {
-    for (CompletableFuture<ReadReply> read : reads) {
+  private static void discard(CallContext context, List<CompletableFuture<ReadReply>> calls) {
+    for (CompletableFuture<ReadReply> read : calls) {
       if (!read.isCompletedExceptionally()) {
         context.memory().shrink(read.join().heapBytes());
       }

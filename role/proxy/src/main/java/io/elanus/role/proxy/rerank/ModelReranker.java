@@ -48,7 +48,7 @@ public final class ModelReranker {
             collection,
             searches.stream().map(ReducedHits::hits).toList(),
             () -> collectDocuments(model, searches))
-        .thenCompose(texts -> applyScores(model, texts, searches, context));
+        .thenCompose(documents -> applyScores(model, documents, searches, context));
   }
 
   /// Returns the documents to score for each query, by primary key. A row found by several searches
@@ -62,9 +62,9 @@ public final class ModelReranker {
           "nq must equal to queries size, but got nq [%d], queries size [%d], queries: [%s]"
               .formatted(nq, queries.size(), queries));
     }
-    List<Map<Object, String>> texts = new ArrayList<>();
+    List<Map<Object, String>> documents = new ArrayList<>();
     for (int query = 0; query < nq; query++) {
-      texts.add(new LinkedHashMap<>());
+      documents.add(new LinkedHashMap<>());
     }
     for (ReducedHits search : searches) {
       RankedRows hits = search.hits();
@@ -73,15 +73,15 @@ public final class ModelReranker {
       forEach(
           hits,
           (query, row) ->
-              texts.get(query).putIfAbsent(hits.keys().keyAt(row), values.stringAt(row)));
+              documents.get(query).putIfAbsent(hits.keys().keyAt(row), values.stringAt(row)));
     }
-    return texts;
+    return documents;
   }
 
   /// Scores the documents and assigns the results to the hits of `searches`.
   private CompletableFuture<List<ReducedHits>> applyScores(
       Fusion.Scorer.Model model,
-      List<Map<Object, String>> texts,
+      List<Map<Object, String>> documents,
       List<ReducedHits> searches,
       CallContext context) {
     List<String> queries = model.queries();
@@ -90,14 +90,14 @@ public final class ModelReranker {
         .scores(
             model.params(),
             queries,
-            texts.stream().map(each -> List.copyOf(each.values())).toList(),
+            documents.stream().map(each -> List.copyOf(each.values())).toList(),
             context.deadline(),
             context.cancellation())
         .thenApply(scores -> {
           List<Map<Object, Float>> scoresByQuery = new ArrayList<>();
           for (int query = 0; query < nq; query++) {
             Map<Object, Float> scoreByKey = new LinkedHashMap<>();
-            for (Object key : texts.get(query).keySet()) {
+            for (Object key : documents.get(query).keySet()) {
               scoreByKey.put(key, scores.get(query).get(scoreByKey.size()));
             }
             scoresByQuery.add(scoreByKey);

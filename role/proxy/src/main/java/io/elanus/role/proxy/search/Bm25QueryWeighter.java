@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 final class Bm25QueryWeighter {
-  private final ShardReader reads;
+  private final ShardReader shardReader;
 
-  Bm25QueryWeighter(ShardReader reads) {
-    this.reads = reads;
+  Bm25QueryWeighter(ShardReader shardReader) {
+    this.shardReader = shardReader;
   }
 
   /// Returns the plan with the term frequencies of its queries replaced by IDF weights.
@@ -30,7 +30,7 @@ final class Bm25QueryWeighter {
       ReadRequest.Guarantee guarantee) {
     int[] terms = TermStatistics.termsOf(plan.queries());
     SearchPlan.Options options = plan.options();
-    return reads
+    return shardReader
         .readAll(
             context,
             collection,

@@ -63,8 +63,9 @@ final class BucketSearchExecutor {
       BucketPlan buckets,
       OutputPlan outputs,
       ReducedHits merged) {
-    TimestampOptions times = TimestampOptions.of(collection, request.params());
-    List<NamedColumn> columns = OutputColumns.build(collection, outputs, times, merged.hits());
+    TimestampOptions timeOptions = TimestampOptions.of(collection, request.params());
+    List<NamedColumn> columns =
+        OutputColumns.build(collection, outputs, timeOptions, merged.hits());
     BucketTree tree =
         new BucketTree(
             buckets.levels(),

@@ -228,7 +228,7 @@ final class HighlightPlan {
   List<SearchReply.Highlight> highlight(RankedRows hits) {
     List<SearchReply.Highlight> out = new ArrayList<>();
     for (HighlightedField highlighted : fields) {
-      Column texts = column(hits, highlighted.field);
+      Column values = column(hits, highlighted.field);
       Column names =
           highlighted.analyzerNames == null ? null : column(hits, highlighted.analyzerNames);
       List<List<String>> fragments = new ArrayList<>();
@@ -240,7 +240,7 @@ final class HighlightPlan {
           String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
           fragments.add(
               highlighter.fragments(
-                  texts.isNull(row) ? "" : texts.stringAt(row),
+                  values.isNull(row) ? "" : values.stringAt(row),
                   highlighted.analyzer.named(name),
                   terms));
         }

@@ -42,16 +42,16 @@ public final class HybridSearchTask {
   private static final int MAX_SEARCHES = 1024;
 
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final SearchExecutor executor;
   private final ModelReranker modelReranker;
   private final SearchPlanner planner;
 
-  public HybridSearchTask(ProxyDeps deps, ShardReader reads, SearchPlanner planner) {
+  public HybridSearchTask(ProxyDeps deps, ShardReader shardReader, SearchPlanner planner) {
     this.deps = deps;
-    this.reads = reads;
-    this.executor = new SearchExecutor(reads);
-    this.modelReranker = new ModelReranker(deps.models().reranker(), reads.steps());
+    this.shardReader = shardReader;
+    this.executor = new SearchExecutor(shardReader);
+    this.modelReranker = new ModelReranker(deps.models().reranker(), shardReader.steps());
     this.planner = planner;
   }
 
@@ -94,7 +94,7 @@ public final class HybridSearchTask {
     RerankPlan rerank = planRerank(collection, request);
     List<String> filters = BoostParser.filters(request.functionScore());
     request.searches().forEach(subSearch -> filters.add(subSearch.target().filter()));
-    return reads
+    return shardReader
         .steps()
         .plan(context, collection, filters, () -> planSearches(collection, request, rerank))
         .thenCompose(searches -> read(context, collection, request, outputs, rerank, searches));
@@ -113,11 +113,11 @@ public final class HybridSearchTask {
         new Requery.Counts(
             perShard * collection.meta().vchannels().size(),
             searches.getFirst().maxHits(rerank.limit()));
-    TimestampOptions times = TimestampOptions.of(collection, request.rankParams());
-    return reads
+    TimestampOptions timeOptions = TimestampOptions.of(collection, request.rankParams());
+    return shardReader
         .guarantee(context, collection, request.consistency(), false)
         .thenCompose(guarantee ->
-            new Requery(reads, context, collection, partitions(searches), guarantee)
+            new Requery(shardReader, context, collection, partitions(searches), guarantee)
                 .run(
                     counts,
                     ranking,
@@ -126,7 +126,7 @@ public final class HybridSearchTask {
                         searchAll(context, collection, searches, fields, guarantee)
                             .thenCompose(all -> fuse(context, collection, searches, rerank, all))))
         .thenCompose(fused ->
-            reads
+            shardReader
                 .steps()
                 .respond(
                     context,
@@ -134,7 +134,7 @@ public final class HybridSearchTask {
                     "search",
                     fused.rows(),
                     outputs,
-                    () -> buildReply(collection, searches, outputs, rerank, times, fused)));
+                    () -> buildReply(collection, searches, outputs, rerank, timeOptions, fused)));
   }
 
   /// Returns the partitions that any of the searches reads; empty for all.
@@ -229,7 +229,7 @@ public final class HybridSearchTask {
     return modelReranker
         .rescore(context, collection, rerank.scorer(), all)
         .thenCompose(scored ->
-            reads
+            shardReader
                 .steps()
                 .rank(
                     context,
@@ -266,7 +266,7 @@ public final class HybridSearchTask {
       List<SearchPlan> searches,
       OutputPlan outputs,
       RerankPlan rerank,
-      TimestampOptions times,
+      TimestampOptions timeOptions,
       Fused result) {
     RankedRows fused = result.rows();
     boolean elementLevel = isElementLevel(collection, searches);
@@ -277,11 +277,11 @@ public final class HybridSearchTask {
         fused.keys(),
         fused.scores(),
         new SearchReply.Fields(
-            OutputColumns.build(collection, outputs, times, fused),
+            OutputColumns.build(collection, outputs, timeOptions, fused),
             outputs.names(),
             collection.primaryKey().name(),
             SearchTask.maxOf(fused.counts()),
-            SearchTask.groupColumns(rerank.grouping(), times, fused),
+            SearchTask.groupColumns(rerank.grouping(), timeOptions, fused),
             elementLevel ? fused.column(CollectionSchema.ELEMENT) : null,
             List.of(),
             List.of()),

@@ -34,11 +34,11 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe.
 final class SearchByPrimaryKey {
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
 
-  SearchByPrimaryKey(ProxyDeps deps, ShardReader reads) {
+  SearchByPrimaryKey(ProxyDeps deps, ShardReader shardReader) {
     this.deps = deps;
-    this.reads = reads;
+    this.shardReader = shardReader;
   }
 
   /// A search whose keys have been replaced by queries.
@@ -107,10 +107,10 @@ final class SearchByPrimaryKey {
       throw DbException.invalid("array of vector is not supported for search by IDs");
     }
     List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
-    return reads
+    return shardReader
         .guarantee(context, collection, request.consistency(), false)
         .thenCompose(guarantee ->
-            reads.readAll(
+            shardReader.readAll(
                 context,
                 collection,
                 partitions,
@@ -122,10 +122,10 @@ final class SearchByPrimaryKey {
                         List.of(field.id()),
                         -1)))
         .thenCompose(replies ->
-            reads
+            shardReader
                 .mergeRows(context, collection, replies, 0, -1)
                 .thenCompose(rows ->
-                    reads
+                    shardReader
                         .steps()
                         .rank(
                             context,

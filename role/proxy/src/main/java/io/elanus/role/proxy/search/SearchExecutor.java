@@ -26,11 +26,11 @@ final class SearchExecutor {
   private final GroupingSearchExecutor grouped;
   private final Bm25QueryWeighter weights;
 
-  SearchExecutor(ShardReader reads) {
-    this.steps = reads.steps();
-    this.shards = new ShardSearcher(reads);
+  SearchExecutor(ShardReader shardReader) {
+    this.steps = shardReader.steps();
+    this.shards = new ShardSearcher(shardReader);
     this.grouped = new GroupingSearchExecutor(shards, steps);
-    this.weights = new Bm25QueryWeighter(reads);
+    this.weights = new Bm25QueryWeighter(shardReader);
   }
 
   /// Searches all shards and merges their hits, which include the fields `outputs`.

@@ -40,21 +40,21 @@ import org.jspecify.annotations.Nullable;
 public final class SearchTask {
 
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final SearchPlanner planner;
   private final SearchExecutor executor;
   private final BucketSearchExecutor bucketExecutor;
   private final SearchByPrimaryKey byPrimaryKey;
   private final ModelReranker modelReranker;
 
-  public SearchTask(ProxyDeps deps, ShardReader reads, SearchPlanner planner) {
+  public SearchTask(ProxyDeps deps, ShardReader shardReader, SearchPlanner planner) {
     this.deps = deps;
-    this.reads = reads;
+    this.shardReader = shardReader;
     this.planner = planner;
-    this.byPrimaryKey = new SearchByPrimaryKey(deps, reads);
-    this.executor = new SearchExecutor(reads);
-    this.bucketExecutor = new BucketSearchExecutor(executor, reads.steps());
-    this.modelReranker = new ModelReranker(deps.models().reranker(), reads.steps());
+    this.byPrimaryKey = new SearchByPrimaryKey(deps, shardReader);
+    this.executor = new SearchExecutor(shardReader);
+    this.bucketExecutor = new BucketSearchExecutor(executor, shardReader.steps());
+    this.modelReranker = new ModelReranker(deps.models().reranker(), shardReader.steps());
   }
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#search].
@@ -93,7 +93,7 @@ public final class SearchTask {
     List<String> filters = BoostParser.filters(functions);
     filters.add(request.target().filter());
     record Planned(HighlightPlan highlights, SearchPlan plan) {}
-    return reads
+    return shardReader
         .steps()
         .plan(
             context,
@@ -138,10 +138,10 @@ public final class SearchTask {
         new Requery.Counts(
             plan.maxHits(plan.window().depth()) * collection.meta().vchannels().size(),
             plan.maxHits(plan.window().topK()));
-    return reads
+    return shardReader
         .guarantee(context, collection, request.consistency(), plan.options().iterating())
         .thenCompose(guarantee ->
-            new Requery(reads, context, collection, plan.options().partitions(), guarantee)
+            new Requery(shardReader, context, collection, plan.options().partitions(), guarantee)
                 .run(
                     counts,
                     rankingFields(scorer, order),
@@ -155,7 +155,7 @@ public final class SearchTask {
                                 .thenCompose(
                                     all -> rank(context, collection, plan, scorer, order, all))))
         .thenCompose(merged ->
-            reads
+            shardReader
                 .steps()
                 .respond(
                     context,
@@ -176,7 +176,7 @@ public final class SearchTask {
     return modelReranker
         .rescore(context, collection, scorer, List.of(all))
         .thenCompose(scored ->
-            reads
+            shardReader
                 .steps()
                 .rank(
                     context,
@@ -189,7 +189,7 @@ public final class SearchTask {
       CallContext context, CachedCollection collection, SearchRequest request) {
     int nq = request.queries().values().size();
     BucketPlan buckets = Objects.requireNonNull(BucketPlan.parse(request, collection.schema(), nq));
-    return reads
+    return shardReader
         .steps()
         .plan(
             context,
@@ -197,7 +197,7 @@ public final class SearchTask {
             List.of(request.target().filter()),
             () -> planner.plan(collection, request))
         .thenCompose(plan ->
-            reads
+            shardReader
                 .guarantee(context, collection, request.consistency(), false)
                 .thenCompose(guarantee ->
                     bucketExecutor.run(context, collection, request, plan, buckets, guarantee)));
@@ -254,7 +254,7 @@ public final class SearchTask {
       ReducedHits merged,
       HighlightPlan highlights) {
     RankedRows hits = merged.hits();
-    TimestampOptions times = TimestampOptions.of(collection, request.params());
+    TimestampOptions timeOptions = TimestampOptions.of(collection, request.params());
     SearchIterator iterator = plan.iterator();
     float bound = iterator == null ? 0 : iterator.boundAfter(hits.scores(), merged.metric());
     SearchReduce.round(hits.scores(), plan.window().roundDigits());
@@ -267,11 +267,11 @@ public final class SearchTask {
         hits.keys(),
         hits.scores(),
         new SearchReply.Fields(
-            OutputColumns.build(collection, outputs, times, hits),
+            OutputColumns.build(collection, outputs, timeOptions, hits),
             outputs.names(),
             collection.primaryKey().name(),
             maxOf(hits.counts()),
-            groupColumns(plan.grouping(), times, hits),
+            groupColumns(plan.grouping(), timeOptions, hits),
             plan.isElementLevel() ? hits.column(CollectionSchema.ELEMENT) : null,
             highlights.highlight(hits),
             List.of()),
@@ -284,7 +284,7 @@ public final class SearchTask {
 
   /// Returns the group-by values of the hits, one column per field; empty without grouping.
   static List<NamedColumn> groupColumns(
-      @Nullable GroupPlan grouping, TimestampOptions times, RankedRows hits) {
+      @Nullable GroupPlan grouping, TimestampOptions timeOptions, RankedRows hits) {
     if (grouping == null) {
       return List.of();
     }
@@ -294,7 +294,7 @@ public final class SearchTask {
       return List.of(new NamedColumn(first.name(), false, values));
     }
     return grouping.key().fields().stream()
-        .map(field -> times.format(field, hits.column(field)))
+        .map(field -> timeOptions.format(field, hits.column(field)))
         .toList();
   }
 

@@ -42,10 +42,10 @@ final class ShardSearcher {
           MetricType.BM25, List.of("bm25_k1", "bm25_b"),
           MetricType.MHJACCARD, List.of("mh_lsh_band", "mh_element_bit_width"));
 
-  private final ShardReader reads;
+  private final ShardReader shardReader;
 
-  ShardSearcher(ShardReader reads) {
-    this.reads = reads;
+  ShardSearcher(ShardReader shardReader) {
+    this.shardReader = shardReader;
   }
 
   /// The responses of all shards.
@@ -72,7 +72,7 @@ final class ShardSearcher {
       Function<VChannel, ReadRequest.Guarantee> guarantee,
       ReadRequest.@Nullable Grouping grouping) {
     MetricType[] metric = new MetricType[1];
-    return reads
+    return shardReader
         .readAll(
             context,
             collection,
@@ -95,7 +95,7 @@ final class ShardSearcher {
                   outputs,
                   grouping,
                   plan.options().boosting(),
-                  new OutputLimit("search", reads.maxOutputBytes()));
+                  new OutputLimit("search", shardReader.maxOutputBytes()));
             })
         .thenApply(replies -> new Responses(hits(replies), metric[0]));
   }

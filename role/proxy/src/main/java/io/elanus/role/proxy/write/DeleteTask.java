@@ -30,13 +30,13 @@ public final class DeleteTask {
 
   private final ProxyDeps deps;
   private final WriteSteps steps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final WalWriter writer;
 
-  public DeleteTask(ProxyDeps deps, ShardReader reads, WalWriter writer) {
+  public DeleteTask(ProxyDeps deps, ShardReader shardReader, WalWriter writer) {
     this.deps = deps;
     this.steps = new WriteSteps(deps);
-    this.reads = reads;
+    this.shardReader = shardReader;
     this.writer = writer;
   }
 
@@ -50,7 +50,7 @@ public final class DeleteTask {
 
   private CompletableFuture<WriteReply> delete(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Delete request) {
-    return reads
+    return shardReader
         .steps()
         .plan(
             write.context(),
@@ -85,7 +85,7 @@ public final class DeleteTask {
       String filter,
       int pass,
       int deletedBefore) {
-    FilteredDelete delete = new FilteredDelete(deps, reads, write);
+    FilteredDelete delete = new FilteredDelete(deps, shardReader, write);
     return delete
         .run(collection, partition, filter)
         .thenCompose(timeTick -> {

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 /// Thread-safe.
 final class FilteredDelete {
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
 
   private final ReadModifyWrite update;
 
@@ -36,11 +36,11 @@ final class FilteredDelete {
 
   private volatile boolean skippedKeys;
 
-  FilteredDelete(ProxyDeps deps, ShardReader reads, WalWriter.Write write) {
+  FilteredDelete(ProxyDeps deps, ShardReader shardReader, WalWriter.Write write) {
     this.deps = deps;
-    this.reads = reads;
+    this.shardReader = shardReader;
 
-    this.update = new ReadModifyWrite(deps.retry(), reads, write);
+    this.update = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
   /// Runs the delete and returns its largest time tick.
@@ -52,7 +52,7 @@ final class FilteredDelete {
         collection,
         collection.meta().vchannels(),
         (context, shards, guarantee) ->
-            reads
+            shardReader
                 .readRows(context, collection, shards, partitions, guarantee, filter, List.of())
                 .thenCompose(rows ->
                     deps.withMemory(

@@ -42,17 +42,17 @@ final class PartialUpdateMerger {
   private static final int BUFFER_GROWTH = 2;
 
   private final ProxyDeps deps;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final CallContext request;
 
   /// The largest merge reservation of any attempt. A retry that finds larger rows reserves only the
   /// difference.
   private final AtomicLong reservedBytes = new AtomicLong();
 
-  PartialUpdateMerger(ProxyDeps deps, ShardReader reads, CallContext request) {
+  PartialUpdateMerger(ProxyDeps deps, ShardReader shardReader, CallContext request) {
     this.deps = deps;
     this.request = request;
-    this.reads = reads;
+    this.shardReader = shardReader;
   }
 
   CompletableFuture<Void> merge(
@@ -77,7 +77,7 @@ final class PartialUpdateMerger {
       }
     }
     String filter = KeyFilter.expression(collection.primaryKey(), keys);
-    return reads
+    return shardReader
         .readRows(
             context,
             collection,

@@ -33,7 +33,7 @@ final class PartialUpsert {
   private final WriteSteps steps;
   private final WalWriter.Write write;
   private final WriteRequest.Upsert request;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final ReadModifyWrite update;
   private @Nullable CompletableFuture<PrimaryKeys> newKeys;
 
@@ -42,13 +42,13 @@ final class PartialUpsert {
       CachedCollection collection, PartitionId partition, RowAssembler rows, PrimaryKeys keys) {}
 
   PartialUpsert(
-      ProxyDeps deps, ShardReader reads, WalWriter.Write write, WriteRequest.Upsert request) {
+      ProxyDeps deps, ShardReader shardReader, WalWriter.Write write, WriteRequest.Upsert request) {
     this.deps = deps;
     this.steps = new WriteSteps(deps);
     this.write = write;
     this.request = request;
-    this.reads = reads;
-    this.update = new ReadModifyWrite(deps.retry(), reads, write);
+    this.shardReader = shardReader;
+    this.update = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
   CompletableFuture<WriteReply> run(Input input) {
@@ -60,7 +60,7 @@ final class PartialUpsert {
                   .generate(write.context(), deps.services().tso())
               : CompletableFuture.completedFuture(input.keys());
     }
-    PartialUpdateMerger merger = new PartialUpdateMerger(deps, reads, write.context());
+    PartialUpdateMerger merger = new PartialUpdateMerger(deps, shardReader, write.context());
     long bytes = WriteSteps.sizeBytes(request.columns());
     return newKeys.thenCompose(keys -> {
       ReadModifyWrite.Step step =

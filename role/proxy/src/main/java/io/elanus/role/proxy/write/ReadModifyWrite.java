@@ -48,13 +48,13 @@ final class ReadModifyWrite {
   private record Prepared(Map<VChannel, List<Message>> messages, HybridTs readTs) {}
 
   private final RequestRetrier retry;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
   private final WalWriter.Write write;
   private final Map<VChannel, HybridTs> committed = new ConcurrentSkipListMap<>();
 
-  ReadModifyWrite(RequestRetrier retry, ShardReader reads, WalWriter.Write write) {
+  ReadModifyWrite(RequestRetrier retry, ShardReader shardReader, WalWriter.Write write) {
     this.retry = retry;
-    this.reads = reads;
+    this.shardReader = shardReader;
     this.write = write;
   }
 
@@ -107,7 +107,7 @@ final class ReadModifyWrite {
 
   private CompletableFuture<Prepared> prepare(
       CallContext context, CachedCollection collection, Set<VChannel> shards, Step step) {
-    return reads
+    return shardReader
         .freshGuarantee(context, collection)
         .thenCompose(guarantee ->
             step.prepare(context, shards, guarantee)

@@ -30,13 +30,13 @@ public final class UpsertTask {
   private final ProxyDeps deps;
   private final WriteSteps steps;
   private final WalWriter writer;
-  private final ShardReader reads;
+  private final ShardReader shardReader;
 
-  public UpsertTask(ProxyDeps deps, WalWriter writer, ShardReader reads) {
+  public UpsertTask(ProxyDeps deps, WalWriter writer, ShardReader shardReader) {
     this.deps = deps;
     this.steps = new WriteSteps(deps);
     this.writer = writer;
-    this.reads = reads;
+    this.shardReader = shardReader;
   }
 
   /// Implements [io.elanus.role.proxy.api.DataApi#upsert].
@@ -45,7 +45,7 @@ public final class UpsertTask {
     steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
     PartialUpsert partial =
-        request.options().partial() ? new PartialUpsert(deps, reads, write, request) : null;
+        request.options().partial() ? new PartialUpsert(deps, shardReader, write, request) : null;
     CompletableFuture<WriteReply> reply =
         steps.withFreshSchema(
             write,

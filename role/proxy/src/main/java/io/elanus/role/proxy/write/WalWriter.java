@@ -145,8 +145,7 @@ public final class WalWriter {
     }
 
     /// Appends one VChannel's part and returns its tick. All calls for a VChannel share one
-    /// [io.elanus.wire.message.WriteHeader], so at most one takes effect. Calls for different
-    /// VChannels may overlap.
+    /// [WriteHeader], so at most one takes effect. Calls for different VChannels may overlap.
     CompletableFuture<HybridTs> appendTo(
         VChannel channel, List<Message> bodies, @Nullable Precondition precondition) {
       Span span =

@@ -76,10 +76,10 @@ public final class FakeCluster {
   public final List<WalMessage> appended = new ArrayList<>();
   public final List<StreamingService.AppendRequest> appends = new ArrayList<>();
   public final List<ReadRequest> reads = new ArrayList<>();
-  final List<VChannel> unlocked = new ArrayList<>();
+  public final List<VChannel> unlocked = new ArrayList<>();
   public final List<HybridTs> pinned = new ArrayList<>();
-  final List<DdlRequest> ddls = new ArrayList<>();
-  final Map<FileResourceMeta, byte[]> files = new HashMap<>();
+  public final List<DdlRequest> ddls = new ArrayList<>();
+  public final Map<FileResourceMeta, byte[]> files = new HashMap<>();
   public final Deque<DbException> appendFailures = new ArrayDeque<>();
 
   /// Errors to return after applying an append, which simulates a lost response.
@@ -100,9 +100,9 @@ public final class FakeCluster {
   public @Nullable VChannel leadingChannel;
 
   /// Id allocations complete only once this future has completed.
-  CompletableFuture<Void> idAllocationGate = CompletableFuture.completedFuture(null);
+  public CompletableFuture<Void> idAllocationGate = CompletableFuture.completedFuture(null);
 
-  int fileReads;
+  public int fileReads;
   String metric = "L2";
   public String indexType = "HNSW";
   public boolean loaded = true;

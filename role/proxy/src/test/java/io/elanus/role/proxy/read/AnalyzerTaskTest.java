@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.AnalyzerRequest;
+import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.wire.service.CallContext;
 import java.util.Collections;
 import java.util.List;

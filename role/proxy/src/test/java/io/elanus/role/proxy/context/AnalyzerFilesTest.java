@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.context;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +17,7 @@ import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.CallContext;

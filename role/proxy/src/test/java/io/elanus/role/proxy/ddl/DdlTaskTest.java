@@ -1,8 +1,9 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.ddl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;

@@ -1,11 +1,10 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Deadline;
-import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
@@ -14,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /// Tests polling with a manual clock.
-class RetryTest {
+class RequestRetrierTest {
   private final TestThreads threads = new TestThreads();
   private final RequestRetrier retry = new RequestRetrier(threads, Runnable::run);
 

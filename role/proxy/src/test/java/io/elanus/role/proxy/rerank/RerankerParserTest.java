@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.rerank;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -6,7 +6,6 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.FunctionScore;
-import io.elanus.role.proxy.rerank.RerankerParser;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the error messages for invalid rerankers.
-class RerankersTest {
+class RerankerParserTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(
           "c",

@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,7 +6,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.proxy.context.TimestampBatcher;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,7 +6,6 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.role.proxy.search.GroupPlan;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.node;
+package io.elanus.role.proxy.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,6 +23,7 @@ import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.role.proxy.read.PrimaryKeyColumns;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
