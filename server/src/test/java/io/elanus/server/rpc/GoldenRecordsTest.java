@@ -35,7 +35,7 @@ class GoldenRecordsTest {
 
   /// Storage location and class of every JSON record. Named, because many classes are not public.
   private static final String STORED =
-"""
+      """
       balance/channel role.coord.balance.ChannelAssignment
       catalog/alias wire.meta.AliasMeta
       catalog/collection wire.meta.CollectionMeta
@@ -51,7 +51,8 @@ class GoldenRecordsTest {
       catalog/snapshot wire.meta.SnapshotMeta
       catalog/start role.coord.catalog.Catalog$StartPositions
       catalog/user wire.meta.UserMeta
-coord / group - nodes role . coord . resourcegroup . ResourceGroupManager$GroupNodes import / begun role . coord . imports . InFlightFile
+      coord/group-nodes role.coord.resourcegroup.ResourceGroupManager$GroupNodes
+      import/begun role.coord.imports.InFlightFile
       import/end wire.message.Message$EndImport
       import/file role.coord.imports.ImportedFile
       import/job role.coord.imports.ImportJob
@@ -63,7 +64,7 @@ coord / group - nodes role . coord . resourcegroup . ResourceGroupManager$GroupN
       snapshot.json role.coord.ddl.SnapshotDirectory$Manifest
       streaming/flush role.streaming.recovery.FlushPoint
       streaming/state role.streaming.shard.ChannelState$Snapshot
-""";
+      """;
 
   static List<GoldenFile> files() throws ClassNotFoundException {
     return List.of(
