@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 ///
 /// @param size the maximum number of hits per group
-public record GroupPlan(GroupKey key, int size) {
+record GroupPlan(GroupKey key, int size) {
 
   /// Returns the plan, or null if the search is not grouped. `group_by_field` takes precedence over
   /// `group_by_fields`.
-  public static @Nullable GroupPlan parse(
+  static @Nullable GroupPlan parse(
       Map<String, String> params, CollectionSchema schema, long maxSize) {
     String name = RequestParams.getString(params, "group_by_field").strip();
     int size = size(params, maxSize);
