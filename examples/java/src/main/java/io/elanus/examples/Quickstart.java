@@ -43,24 +43,24 @@ public final class Quickstart {
   public static void main(String[] args) throws IOException {
     Path sample = Path.of(args.length > 0 ? args[0] : "examples/data/glosses.jsonl");
     run(sample, Files.createTempDirectory("quickstart"))
-        .forEach((question, answers) -> {
+        .forEach((question, results) -> {
           System.out.println(question);
-          answers.forEach(answer -> System.out.println("  " + answer));
+          results.forEach(result -> System.out.println("  " + result));
         });
   }
 
-  /// Starts a server on `folder`, loads the sample, and answers each question with the three
+  /// Starts a server on `dataDirectory`, loads the sample, and answers each question with the three
   /// nearest entries, nearest first.
-  public static Map<String, List<String>> run(Path sample, Path folder) throws IOException {
+  public static Map<String, List<String>> run(Path sample, Path dataDirectory) throws IOException {
     List<Entry> entries = read(sample);
-    try (var db = Elanus.start(folder)) {
+    try (var db = Elanus.start(dataDirectory)) {
       var client = new MilvusClientV2(ConnectConfig.builder().uri(db.uri()).build());
       try {
         createCollection(client);
         insert(client, entries.stream().filter(entry -> !entry.question()).toList());
-        var answers = ask(client, entries.stream().filter(Entry::question).toList());
+        var results = search(client, entries.stream().filter(Entry::question).toList());
         client.dropCollection(DropCollectionReq.builder().collectionName(NAME).build());
-        return answers;
+        return results;
       } finally {
         client.close();
       }
@@ -113,12 +113,12 @@ public final class Quickstart {
     client.insert(InsertReq.builder().collectionName(NAME).data(rows).build());
   }
 
-  private static Map<String, List<String>> ask(MilvusClientV2 client, List<Entry> questions) {
+  private static Map<String, List<String>> search(MilvusClientV2 client, List<Entry> questions) {
     List<BaseVector> vectors = new ArrayList<>();
     for (Entry question : questions) {
       vectors.add(new FloatVec(question.vector()));
     }
-    var found =
+    var response =
         client.search(
             SearchReq.builder()
                 .collectionName(NAME)
@@ -127,15 +127,15 @@ public final class Quickstart {
                 .outputFields(List.of("word", "gloss"))
                 .consistencyLevel(ConsistencyLevel.STRONG)
                 .build());
-    Map<String, List<String>> answers = new LinkedHashMap<>();
+    Map<String, List<String>> results = new LinkedHashMap<>();
     for (int i = 0; i < questions.size(); i++) {
       List<String> lines = new ArrayList<>();
-      for (SearchResp.SearchResult hit : found.getSearchResults().get(i)) {
+      for (SearchResp.SearchResult hit : response.getSearchResults().get(i)) {
         lines.add(hit.getEntity().get("word") + ": " + hit.getEntity().get("gloss"));
       }
-      answers.put(questions.get(i).gloss(), lines);
+      results.put(questions.get(i).gloss(), lines);
     }
-    return answers;
+    return results;
   }
 
   private static List<Entry> read(Path sample) throws IOException {

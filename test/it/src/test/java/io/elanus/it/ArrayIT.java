@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.ElanusExtension;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.common.CompactionState;
@@ -59,7 +61,7 @@ class ArrayIT {
 
   @BeforeAll
   static void connect() {
-    client = Sdk.connect(db.uri());
+    client = SdkCalls.connect(db.uri());
   }
 
   @AfterAll
@@ -99,14 +101,14 @@ class ArrayIT {
     client.loadCollection(LoadCollectionReq.builder().collectionName(name).build());
   }
 
-  /// Row `id`: `s` holds `texts`, the other fields what goes with it.
-  private static JsonObject row(int id, String texts) {
+  /// Row `id`: `s` holds `strings`, the other fields what goes with it.
+  private static JsonObject row(int id, String strings) {
     return JsonParser.parseString(
             """
             {"id":%1$d,"v":[%1$d,0],"flags":[true,false],"i8":[-%1$d,127],"i16":[%1$d],"i32":[],
              "i64":[%1$d,9007199254740993],"f":[0.5],"d":[%1$d.25,1e300],"s":%2$s}\
             """
-                .formatted(id, texts))
+                .formatted(id, strings))
         .getAsJsonObject();
   }
 
@@ -137,8 +139,8 @@ class ArrayIT {
   }
 
   private static void assertRows(String name) {
-    Map<String, Object> one = query(name, "id == 1", "*").getFirst();
-    assertThat(one)
+    Map<String, Object> first = query(name, "id == 1", "*").getFirst();
+    assertThat(first)
         .containsEntry("flags", List.of(true, false))
         .containsEntry("i8", List.of(-1, 127))
         .containsEntry("i16", List.of(1))
@@ -169,8 +171,8 @@ class ArrayIT {
          'fieldOps':[{'fieldName':'s','op':'%s'},{'fieldName':'i16','op':'ARRAY_APPEND'}]}\
         """;
 
-    try (Rest rest = new Rest(db.uri())) {
-      rest.done("entities/upsert", upsert.formatted("ARRAY_REMOVE"));
+    try (RestClient rest = new RestClient(db.uri())) {
+      rest.postOk("entities/upsert", upsert.formatted("ARRAY_REMOVE"));
       assertThat(rest.post("entities/upsert", upsert.formatted("ARRAY_TURN")).toString())
           .contains("1100", "unsupported partial update op: ARRAY_TURN");
     }
@@ -182,7 +184,7 @@ class ArrayIT {
   }
 
   @Test
-  void keepsAndFiltersArraysInEveryKindOfSegment() {
+  void storesAndFiltersArraysInEverySegmentState() {
     create("arrays");
     insert("arrays", row(1, "['a','ä']"), row(2, "['a','b','']"));
     flush("arrays");
@@ -204,7 +206,7 @@ class ArrayIT {
   }
 
   @Test
-  void upsertsArraysWholeAndInPart() {
+  void supportsFullAndPartialUpserts() {
     create("array_upserts");
     insert("array_upserts", row(1, "['a']"), row(2, "['b']"));
 
@@ -257,15 +259,15 @@ class ArrayIT {
               .header("Content-Type", "application/json")
               .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
               .build();
-      String answer = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
-      JsonObject reply = JsonParser.parseString(answer).getAsJsonObject();
-      assertThat(reply.get("code").getAsInt()).as(answer).isZero();
+      String response = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+      JsonObject reply = JsonParser.parseString(response).getAsJsonObject();
+      assertThat(reply.get("code").getAsInt()).as(response).isZero();
       return reply;
     }
   }
 
   @Test
-  void takesAndGivesArraysOverRest() throws Exception {
+  void roundTripsArraysOverRest() throws Exception {
     create("array_rest");
 
     post(

@@ -16,6 +16,7 @@ import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.eval.NaiveEvaluator;
 import io.elanus.engine.expr.eval.RandomFilters;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;
@@ -42,37 +43,37 @@ class DifferentialIT {
   private static final int MAX_ROWS = 250;
   private static final String[] METRICS = {"L2", "IP", "COSINE"};
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// A stored row: its number in the table, and its vector, if it has one.
   private record Row(int index, double @Nullable [] vector) {}
 
   @Test
-  void everyKindOfSegmentAnswersAsTheModel() {
+  void resultsMatchModelInEverySegmentState() {
     Seeds.forEach("differential", ROUNDS, this::run);
   }
 
   private void run(Rng rng) {
-    Path data = folder.resolve(Long.toHexString(rng.nextLong()));
-    World world;
+    Path data = directory.resolve(Long.toHexString(rng.nextLong()));
+    Fixture fixture;
     try (Elanus db = start(data);
-        Rest rest = new Rest(db.uri())) {
-      world = new World(rng, rest);
-      world.create();
-      world.write();
-      world.compare("as written");
-      rest.done("collections/flush", "{'collectionName':'c'}");
-      world.compare("flushed");
-      world.index();
-      world.compare("indexed");
+        RestClient rest = new RestClient(db.uri())) {
+      fixture = new Fixture(rng, rest);
+      fixture.create();
+      fixture.write();
+      fixture.compare("as written");
+      rest.postOk("collections/flush", "{'collectionName':'c'}");
+      fixture.compare("flushed");
+      fixture.index();
+      fixture.compare("indexed");
       rest.compact("c");
-      world.compare("compacted");
+      fixture.compare("compacted");
     }
     try (Elanus db = start(data);
-        Rest rest = new Rest(db.uri())) {
-      world.rest = rest;
+        RestClient rest = new RestClient(db.uri())) {
+      fixture.rest = rest;
       rest.awaitLoaded("c");
-      world.compare("reopened");
+      fixture.compare("reopened");
     }
   }
 
@@ -84,15 +85,15 @@ class DifferentialIT {
     }
   }
 
-  private static final class World {
+  private static final class Fixture {
     final Rng rng;
     final RandomFilters filters;
     final TestTable table;
     final String metric;
     final TreeMap<Long, Row> stored = new TreeMap<>();
-    Rest rest;
+    RestClient rest;
 
-    World(Rng rng, Rest rest) {
+    Fixture(Rng rng, RestClient rest) {
       this.rng = rng;
       this.rest = rest;
       this.filters = new RandomFilters(rng);
@@ -114,7 +115,7 @@ class DifferentialIT {
         return 0.1;
       }
       if (value instanceof List<?> list) { // The elements of structs.
-        return list.stream().map(one -> storable(field, one)).toList();
+        return list.stream().map(item -> storable(field, item)).toList();
       }
       boolean isJsonNull = field.type() == DataType.JSON && "null".equals(value);
       return isJsonNull && field.isNullable() ? null : value;
@@ -130,18 +131,18 @@ class DifferentialIT {
       struct.add("typeParams", JsonParser.parseString("{'max_capacity':10}"));
       struct.add("fields", new JsonArray());
       for (FieldSchema field : table.schema().fields()) {
-        boolean isMember = table.schema().structOf(field) != null;
-        JsonObject one = new JsonObject();
-        one.addProperty("fieldName", isMember ? member(field) : field.name());
-        one.addProperty("dataType", field.type().wireName());
-        one.addProperty("nullable", field.isNullable());
-        if (isMember) {
-          one.addProperty("elementDataType", field.arrayElement().wireName());
+        boolean isSubField = table.schema().structOf(field) != null;
+        JsonObject item = new JsonObject();
+        item.addProperty("fieldName", isSubField ? subFieldName(field) : field.name());
+        item.addProperty("dataType", field.type().wireName());
+        item.addProperty("nullable", field.isNullable());
+        if (isSubField) {
+          item.addProperty("elementDataType", field.arrayElement().wireName());
         }
-        if ((isMember ? field.arrayElement() : field.type()) == DataType.VARCHAR) {
-          one.add("elementTypeParams", JsonParser.parseString("{'max_length':100}"));
+        if ((isSubField ? field.arrayElement() : field.type()) == DataType.VARCHAR) {
+          item.add("elementTypeParams", JsonParser.parseString("{'max_length':100}"));
         }
-        (isMember ? struct.getAsJsonArray("fields") : fields).add(one);
+        (isSubField ? struct.getAsJsonArray("fields") : fields).add(item);
       }
       JsonArray structs = new JsonArray();
       structs.add(struct);
@@ -157,10 +158,10 @@ class DifferentialIT {
                       .formatted(1 + rng.nextInt(3), metric))
               .getAsJsonObject();
       body.add("schema", schema);
-      rest.done("collections/create", body);
+      rest.postOk("collections/create", body);
     }
 
-    private static String member(FieldSchema field) {
+    private static String subFieldName(FieldSchema field) {
       return field.name().substring(2, field.name().length() - 1);
     }
 
@@ -172,20 +173,21 @@ class DifferentialIT {
         JsonArray rows = new JsonArray();
         for (int i = 0; i < count; i++) {
           long id = rng.nextInt(4) == 0 && !stored.isEmpty() ? anyKey() : next * 3L - 100;
-          if (!isNamed(rows, id)) {
+          if (!containsId(rows, id)) {
             rows.add(row(id, next));
           }
           next++;
         }
-        rest.done("entities/upsert", named("data", rows));
+        rest.postOk("entities/upsert", requestWith("data", rows));
         if (rng.nextInt(3) == 0) {
-          long gone = anyKey();
-          stored.remove(gone);
-          rest.done(
-              "entities/delete", "{'collectionName':'c','filter':'id in [%d]'}".formatted(gone));
+          long deletedKey = anyKey();
+          stored.remove(deletedKey);
+          rest.postOk(
+              "entities/delete",
+              "{'collectionName':'c','filter':'id in [%d]'}".formatted(deletedKey));
         }
         if (rng.nextInt(4) == 0) {
-          rest.done("collections/flush", "{'collectionName':'c'}");
+          rest.postOk("collections/flush", "{'collectionName':'c'}");
         }
       }
     }
@@ -195,7 +197,7 @@ class DifferentialIT {
       return keys.get(rng.nextInt(keys.size()));
     }
 
-    private static boolean isNamed(JsonArray rows, long id) {
+    private static boolean containsId(JsonArray rows, long id) {
       for (JsonElement row : rows) {
         if (row.getAsJsonObject().get("id").getAsLong() == id) {
           return true;
@@ -216,14 +218,14 @@ class DifferentialIT {
         if (table.schema().structOf(field) == null) {
           out.add(field.name(), json(field, values[i]));
         } else {
-          putMember(out, member(field), (List<?>) Objects.requireNonNull(values[i]));
+          putSubField(out, subFieldName(field), (List<?>) Objects.requireNonNull(values[i]));
         }
       }
       return out;
     }
 
     /// Puts the values of a member into the structs of a row.
-    private static void putMember(JsonObject row, String member, List<?> values) {
+    private static void putSubField(JsonObject row, String subField, List<?> values) {
       if (!row.has("s")) {
         row.add("s", new JsonArray());
         values.forEach(_ -> row.getAsJsonArray("s").add(new JsonObject()));
@@ -235,7 +237,7 @@ class DifferentialIT {
               case Number n -> new JsonPrimitive(n);
               default -> new JsonPrimitive(values.get(i).toString());
             };
-        row.getAsJsonArray("s").get(i).getAsJsonObject().add(member, value);
+        row.getAsJsonArray("s").get(i).getAsJsonObject().add(subField, value);
       }
     }
 
@@ -264,7 +266,7 @@ class DifferentialIT {
       return out;
     }
 
-    private static JsonObject named(String key, JsonElement value) {
+    private static JsonObject requestWith(String key, JsonElement value) {
       JsonObject body = new JsonObject();
       body.addProperty("collectionName", "c");
       body.add(key, value);
@@ -291,7 +293,7 @@ class DifferentialIT {
         index.add("params", params);
         JsonArray indexes = new JsonArray();
         indexes.add(index);
-        rest.done("indexes/create", named("indexParams", indexes));
+        rest.postOk("indexes/create", requestWith("indexParams", indexes));
       }
       for (FieldSchema field : table.schema().fields()) {
         if (field.type().isInteger()) {
@@ -301,7 +303,7 @@ class DifferentialIT {
     }
 
     private void awaitPlan(String field) {
-      JsonObject query = named("filter", new JsonPrimitive(field + " == 100"));
+      JsonObject query = requestWith("filter", new JsonPrimitive(field + " == 100"));
       query.addProperty("explain", true);
       String plan = "\"filter.plan\":\"" + field + ":";
       while (!rest.post("entities/query", query).toString().contains(plan)) {
@@ -314,18 +316,18 @@ class DifferentialIT {
       for (int i = 0; i < FILTERS; i++) {
         String filter = filters.filter(2);
         Expr expr = table.parse(filter);
-        List<Long> want =
+        List<Long> expected =
             stored.entrySet().stream()
                 .filter(e ->
                     Objects.equals(model.eval(expr, table.rows().get(e.getValue().index())), true))
                 .map(Map.Entry::getKey)
                 .toList();
-        JsonObject query = named("filter", new JsonPrimitive(filter));
+        JsonObject query = requestWith("filter", new JsonPrimitive(filter));
         query.addProperty("limit", 1000);
         assertThat(ids(rest.rows("entities/query", query)))
             .as("%s: %s", state, filter)
-            .isEqualTo(want);
-        compareSearch(state, filter, want);
+            .isEqualTo(expected);
+        compareSearch(state, filter, expected);
       }
     }
 
@@ -341,22 +343,24 @@ class DifferentialIT {
       int limit = 1 + rng.nextInt(20);
       JsonArray queries = new JsonArray();
       queries.add(array(query));
-      JsonObject search = named("data", queries);
+      JsonObject search = requestWith("data", queries);
       search.addProperty("filter", filter);
       search.addProperty("limit", limit);
 
-      JsonArray got = rest.rows("entities/search", search);
+      JsonArray topHits = rest.rows("entities/search", search);
       search.addProperty("limit", 1000);
       JsonArray all = rest.rows("entities/search", search);
 
-      String what = "%s, search by %s: %s".formatted(state, metric, filter);
-      assertThat(ids(all)).as(what).containsExactlyInAnyOrderElementsOf(passing);
-      assertThat(all.asList()).as(what).isSortedAccordingTo(this::compareHits);
+      String description = "%s, search by %s: %s".formatted(state, metric, filter);
+      assertThat(ids(all)).as(description).containsExactlyInAnyOrderElementsOf(passing);
+      assertThat(all.asList()).as(description).isSortedAccordingTo(this::compareHits);
       for (JsonElement hit : all) {
         long id = hit.getAsJsonObject().get("id").getAsLong();
-        assertThat(distance(hit)).as(what).isCloseTo(score(query, id), within(1e-5));
+        assertThat(distance(hit)).as(description).isCloseTo(score(query, id), within(1e-5));
       }
-      assertThat(ids(got)).as(what).isEqualTo(ids(all).subList(0, Math.min(limit, all.size())));
+      assertThat(ids(topHits))
+          .as(description)
+          .isEqualTo(ids(all).subList(0, Math.min(limit, all.size())));
     }
 
     private static double distance(JsonElement hit) {

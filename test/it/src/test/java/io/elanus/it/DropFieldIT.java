@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.ServerProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,28 +31,31 @@ class DropFieldIT {
         {'fieldName':'tag','indexType':'INVERTED'}]}\
       """;
 
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   private ServerProcess start() throws Exception {
-    return ServerProcess.start(folder, List.of("--enable-native-access=ALL-UNNAMED"));
+    return ServerProcess.start(directory, List.of("--enable-native-access=ALL-UNNAMED"));
   }
 
-  private static JsonObject of(String members) {
+  private static JsonObject request(String members) {
     JsonObject body = JsonParser.parseString("{" + members + "}").getAsJsonObject();
     body.addProperty("collectionName", "c");
     return body;
   }
 
-  private static void insert(Rest rest, int id, String more) {
-    rest.done("entities/insert", of("'data':[{'id':%d,'v':[%d,0]%s}]".formatted(id, id, more)));
+  private static void insert(RestClient rest, int id, String extraFields) {
+    rest.postOk(
+        "entities/insert",
+        request("'data':[{'id':%d,'v':[%d,0]%s}]".formatted(id, id, extraFields)));
   }
 
-  private static String tags(Rest rest, String filter) {
-    return texts(rest, "query", "'filter':'" + filter + "','outputFields':['id','tag']", "tag");
+  private static String tags(RestClient rest, String filter) {
+    return fieldValues(
+        rest, "query", "'filter':'" + filter + "','outputFields':['id','tag']", "tag");
   }
 
-  private static String nearest(Rest rest, String field, String vector) {
-    return texts(
+  private static String nearest(RestClient rest, String field, String vector) {
+    return fieldValues(
         rest,
         "search",
         "'annsField':'%s','data':[%s],'limit':9,'outputFields':['id']".formatted(field, vector),
@@ -58,79 +63,81 @@ class DropFieldIT {
   }
 
   /// One field of all rows that are answered.
-  private static String texts(Rest rest, String read, String members, String field) {
+  private static String fieldValues(RestClient rest, String read, String members, String field) {
     List<String> values = new ArrayList<>();
-    for (JsonElement row : rest.rows("entities/" + read, of(members))) {
+    for (JsonElement row : rest.rows("entities/" + read, request(members))) {
       JsonElement value = row.getAsJsonObject().get(field);
       values.add(value.isJsonNull() ? "null" : value.getAsString());
     }
     return String.join(" ", values);
   }
 
-  private static String refused(Rest rest, String route, JsonObject body) {
-    JsonObject answer = rest.post(route, body);
-    assertThat(answer.get("code").getAsInt()).as("%s %s: %s", route, body, answer).isNotZero();
-    return answer.get("message").getAsString();
+  private static String errorMessage(RestClient rest, String route, JsonObject body) {
+    JsonObject response = rest.post(route, body);
+    assertThat(response.get("code").getAsInt()).as("%s %s: %s", route, body, response).isNotZero();
+    return response.get("message").getAsString();
   }
 
   @Test
-  void aNameThatComesBackHasNoneOfItsOldValues() throws Exception {
+  void readdedFieldDoesNotExposeDroppedValues() throws Exception {
     try (ServerProcess server = start();
-        Rest rest = new Rest(server.uri())) {
-      rest.done("collections/create", SCHEMA);
+        RestClient rest = new RestClient(server.uri())) {
+      rest.postOk("collections/create", SCHEMA);
       insert(rest, 1, ",'tag':10,'w':[1,1]");
       insert(rest, 2, ",'tag':20,'w':[2,2]");
-      rest.done("collections/flush", of(""));
+      rest.postOk("collections/flush", request(""));
       insert(rest, 3, ",'tag':30,'w':[3,3]");
 
-      rest.done("collections/fields/drop", of("'fieldName':'tag'"));
-      rest.done("collections/fields/drop", of("'fieldName':'w'"));
+      rest.postOk("collections/fields/drop", request("'fieldName':'tag'"));
+      rest.postOk("collections/fields/drop", request("'fieldName':'w'"));
 
-      assertGone(rest);
-      rest.done(
+      assertFieldsDropped(rest);
+      rest.postOk(
           "collections/fields/add",
-          of(
+          request(
               "'schema':{'fieldName':'tag','dataType':'VarChar','nullable':true,"
                   + "'elementTypeParams':{'max_length':9}}"));
-      rest.done(
+      rest.postOk(
           "collections/fields/add",
-          of(
+          request(
               "'schema':{'fieldName':'w','dataType':'FloatVector','nullable':true,"
                   + "'elementTypeParams':{'dim':3}}"));
-      rest.done(
+      rest.postOk(
           "indexes/create",
-          of("'indexParams':[{'fieldName':'w','metricType':'L2','indexType':'HNSW'}]"));
+          request("'indexParams':[{'fieldName':'w','metricType':'L2','indexType':'HNSW'}]"));
       insert(rest, 4, ",'tag':'new','w':[4,4,4]");
       assertOnlyNewValues(rest);
       server.kill();
     }
     try (ServerProcess server = start();
-        Rest rest = new Rest(server.uri())) {
+        RestClient rest = new RestClient(server.uri())) {
       assertOnlyNewValues(rest);
-      rest.done("collections/flush", of(""));
+      rest.postOk("collections/flush", request(""));
       assertOnlyNewValues(rest);
       rest.compact("c");
       assertOnlyNewValues(rest);
-      rest.done("collections/release", of(""));
-      rest.done("collections/load", of(""));
+      rest.postOk("collections/release", request(""));
+      rest.postOk("collections/load", request(""));
       rest.awaitLoaded("c");
       assertOnlyNewValues(rest);
     }
   }
 
-  private static void assertGone(Rest rest) {
-    JsonObject described = rest.done("collections/describe", of("")).getAsJsonObject();
+  private static void assertFieldsDropped(RestClient rest) {
+    JsonObject described = rest.postOk("collections/describe", request("")).getAsJsonObject();
     assertThat(described.getAsJsonArray("fields")).hasSize(2);
     assertThat(described.getAsJsonArray("indexes")).hasSize(1);
-    assertThat(refused(rest, "entities/query", of("'filter':'tag == 10'"))).contains("tag");
-    assertThat(refused(rest, "entities/search", of("'annsField':'w','data':[[1,1]]")))
+    assertThat(errorMessage(rest, "entities/query", request("'filter':'tag == 10'")))
+        .contains("tag");
+    assertThat(errorMessage(rest, "entities/search", request("'annsField':'w','data':[[1,1]]")))
         .contains("w");
-    assertThat(refused(rest, "entities/insert", of("'data':[{'id':9,'v':[9,0],'tag':1}]")))
+    assertThat(
+            errorMessage(rest, "entities/insert", request("'data':[{'id':9,'v':[9,0],'tag':1}]")))
         .contains("more fields without dynamic schema");
     assertThat(nearest(rest, "v", "[0,0]")).isEqualTo("1 2 3");
   }
 
-  private static void assertOnlyNewValues(Rest rest) {
+  private static void assertOnlyNewValues(RestClient rest) {
     assertThat(tags(rest, "id > 0")).isEqualTo("null null null new");
     assertThat(tags(rest, "tag is not null")).isEqualTo("new");
     assertThat(nearest(rest, "w", "[0,0,0]")).isEqualTo("4");

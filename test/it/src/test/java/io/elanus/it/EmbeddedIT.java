@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
+import io.elanus.it.support.SdkCalls;
+import io.elanus.it.support.ServerProcess;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.server.embedded.ElanusExtension;
 import io.milvus.v2.client.MilvusClientV2;
@@ -37,43 +39,44 @@ import org.junit.jupiter.api.io.TempDir;
 class EmbeddedIT {
   private static final String NAME = "embedded_rows";
 
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   @Test
-  void serversInOneJvmKeepTheirDataApart() throws Exception {
-    try (Elanus first = Elanus.start(folder.resolve("first"));
-        Elanus second = Elanus.start(folder.resolve("second"));
+  void serversInOneJvmAreIsolated() throws Exception {
+    try (Elanus first = Elanus.start(directory.resolve("first"));
+        Elanus second = Elanus.start(directory.resolve("second"));
         Elanus memory = Elanus.inMemory();
-        Sdk.Closing one = Sdk.open(first.uri());
-        Sdk.Closing two = Sdk.open(second.uri());
-        Sdk.Closing three = Sdk.open(memory.uri())) {
-      Sdk.createVersioned(one.client(), NAME, 2);
-      insert(one.client(), 0, 10);
-      Sdk.createVersioned(three.client(), NAME, 2);
-      insert(three.client(), 0, 3);
+        SdkCalls.CloseableClient firstClient = SdkCalls.open(first.uri());
+        SdkCalls.CloseableClient secondClient = SdkCalls.open(second.uri());
+        SdkCalls.CloseableClient memoryClient = SdkCalls.open(memory.uri())) {
+      SdkCalls.createVersioned(firstClient.client(), NAME, 2);
+      insert(firstClient.client(), 0, 10);
+      SdkCalls.createVersioned(memoryClient.client(), NAME, 2);
+      insert(memoryClient.client(), 0, 3);
 
-      assertThat(Sdk.count(one.client(), NAME, "")).isEqualTo(10);
-      assertThat(Sdk.count(three.client(), NAME, "")).isEqualTo(3);
-      assertThat(has(two.client())).isFalse();
+      assertThat(SdkCalls.count(firstClient.client(), NAME, "")).isEqualTo(10);
+      assertThat(SdkCalls.count(memoryClient.client(), NAME, "")).isEqualTo(3);
+      assertThat(hasCollection(secondClient.client())).isFalse();
     }
   }
 
   @Test
-  void keepsItsDataOverARestart() throws Exception {
-    try (Elanus db = Elanus.start(folder);
-        Sdk.Closing client = Sdk.open(db.uri())) {
-      Sdk.createVersioned(client.client(), NAME, 2);
+  void persistsDataAcrossRestarts() throws Exception {
+    try (Elanus db = Elanus.start(directory);
+        SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
+      SdkCalls.createVersioned(client.client(), NAME, 2);
       insert(client.client(), 0, 50);
     }
-    try (Elanus db = Elanus.start(folder);
-        Sdk.Closing client = Sdk.open(db.uri())) {
-      assertThat(Sdk.count(client.client(), NAME, "")).isEqualTo(50);
-      assertThat(Sdk.nearest(client.client(), NAME, new float[] {7, 0}, 1)).containsExactly(7L);
+    try (Elanus db = Elanus.start(directory);
+        SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
+      assertThat(SdkCalls.count(client.client(), NAME, "")).isEqualTo(50);
+      assertThat(SdkCalls.nearest(client.client(), NAME, new float[] {7, 0}, 1))
+          .containsExactly(7L);
       insert(client.client(), 50, 60);
     }
-    try (Elanus db = Elanus.start(folder);
-        Sdk.Closing client = Sdk.open(db.uri())) {
-      assertThat(Sdk.count(client.client(), NAME, "")).isEqualTo(60);
+    try (Elanus db = Elanus.start(directory);
+        SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
+      assertThat(SdkCalls.count(client.client(), NAME, "")).isEqualTo(60);
     }
   }
 
@@ -81,32 +84,32 @@ class EmbeddedIT {
   void leavesNoThreadPortOrLockBehind() throws Exception {
     Set<Thread> before = elanusThreads();
     int port;
-    try (Elanus db = Elanus.start(folder);
-        Sdk.Closing client = Sdk.open(db.uri())) {
+    try (Elanus db = Elanus.start(directory);
+        SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       port = URI.create(db.uri()).getPort();
-      Sdk.createVersioned(client.client(), NAME, 2);
+      SdkCalls.createVersioned(client.client(), NAME, 2);
       insert(client.client(), 0, 10);
-      assertThat(Sdk.count(client.client(), NAME, "")).isEqualTo(10);
-      assertThat(started(before)).isNotEmpty();
+      assertThat(SdkCalls.count(client.client(), NAME, "")).isEqualTo(10);
+      assertThat(threadsStartedSince(before)).isNotEmpty();
     }
 
-    for (Thread thread : started(before)) {
+    for (Thread thread : threadsStartedSince(before)) {
       thread.join(10_000);
     }
-    assertThat(started(before)).isEmpty();
+    assertThat(threadsStartedSince(before)).isEmpty();
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       assertThat(socket.isBound()).isTrue();
     }
-    try (FileChannel lock = FileChannel.open(folder.resolve("LOCK"), StandardOpenOption.WRITE);
+    try (FileChannel lock = FileChannel.open(directory.resolve("LOCK"), StandardOpenOption.WRITE);
         FileLock held = lock.tryLock()) {
       assertThat(held).isNotNull();
     }
   }
 
   @Test
-  void closesTwiceAsOnce() {
+  void closeIsIdempotent() {
     Elanus db = Elanus.inMemory();
     db.close();
     db.close();
@@ -114,46 +117,46 @@ class EmbeddedIT {
   }
 
   @Test
-  void refusesAFolderInUseWithOneLine() throws Exception {
-    try (Elanus db = Elanus.start(folder);
-        Sdk.Closing client = Sdk.open(db.uri())) {
-      assertThatThrownBy(() -> Elanus.start(folder))
+  void rejectsLockedDirectoryWithOneLineError() throws Exception {
+    try (Elanus db = Elanus.start(directory);
+        SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
+      assertThatThrownBy(() -> Elanus.start(directory))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("in use by another server")
           .satisfies(e -> assertThat(e.getMessage()).doesNotContain("\n"));
       // The refused start has done no harm to the server that holds the folder.
-      Sdk.createVersioned(client.client(), NAME, 2);
-      assertThat(has(client.client())).isTrue();
+      SdkCalls.createVersioned(client.client(), NAME, 2);
+      assertThat(hasCollection(client.client())).isTrue();
     }
   }
 
   @Test
-  void refusesAFolderWithSomebodyElsesFiles() throws Exception {
-    Files.writeString(folder.resolve("thesis.txt"), "chapter one");
-    assertThatThrownBy(() -> Elanus.start(folder))
+  void rejectsDirectoryWithForeignFiles() throws Exception {
+    Files.writeString(directory.resolve("thesis.txt"), "chapter one");
+    assertThatThrownBy(() -> Elanus.start(directory))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("was not made by Elanus");
-    assertThat(folder.resolve("thesis.txt")).hasContent("chapter one");
+    assertThat(directory.resolve("thesis.txt")).hasContent("chapter one");
   }
 
   @Test
-  void refusesAWrongSettingAndLeavesTheFolderFree() throws Exception {
-    assertThatThrownBy(() -> Elanus.start(folder, Map.of("wal.segmentSize", "many")))
+  void rejectsInvalidSettingAndReleasesDirectory() throws Exception {
+    assertThatThrownBy(() -> Elanus.start(directory, Map.of("wal.segmentSize", "many")))
         .hasMessageContaining("wal.segmentSize");
-    assertThatThrownBy(() -> Elanus.start(folder, Map.of("proxy.port", "70000")))
+    assertThatThrownBy(() -> Elanus.start(directory, Map.of("proxy.port", "70000")))
         .hasMessageContaining("proxy.port");
-    try (Elanus db = Elanus.start(folder)) {
+    try (Elanus db = Elanus.start(directory)) {
       assertThat(db.uri()).startsWith("http://127.0.0.1:");
     }
   }
 
   @Test
   void runsAndSearchesWithoutAnyJvmFlag() throws Exception {
-    try (ServerProcess server = ServerProcess.start(folder, List.of());
-        Sdk.Closing client = Sdk.open(server.uri())) {
-      Sdk.createVersioned(client.client(), NAME, 2);
+    try (ServerProcess server = ServerProcess.start(directory, List.of());
+        SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
+      SdkCalls.createVersioned(client.client(), NAME, 2);
       insert(client.client(), 0, 100);
-      assertThat(Sdk.nearest(client.client(), NAME, new float[] {42.2f, 0}, 3))
+      assertThat(SdkCalls.nearest(client.client(), NAME, new float[] {42.2f, 0}, 3))
           .containsExactly(42L, 43L, 41L);
       assertThat(server.stop()).isIn(0, 143);
     }
@@ -163,16 +166,16 @@ class EmbeddedIT {
   private static void insert(MilvusClientV2 client, int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int id = from; id < to; id++) {
-      rows.add(Sdk.row(id, 0, new float[] {id, 0}));
+      rows.add(SdkCalls.row(id, 0, new float[] {id, 0}));
     }
     client.insert(InsertReq.builder().collectionName(NAME).data(rows).build());
   }
 
-  private static boolean has(MilvusClientV2 client) {
+  private static boolean hasCollection(MilvusClientV2 client) {
     return client.hasCollection(HasCollectionReq.builder().collectionName(NAME).build());
   }
 
-  private static Set<Thread> started(Set<Thread> before) {
+  private static Set<Thread> threadsStartedSince(Set<Thread> before) {
     Set<Thread> now = elanusThreads();
     now.removeAll(before);
     return now;
@@ -186,14 +189,14 @@ class EmbeddedIT {
 
   /// A test class with a server in memory of its own.
   @Nested
-  class UnderTheExtension {
+  class WithExtension {
     @RegisterExtension static final ElanusExtension shared = new ElanusExtension();
 
     @Test
-    void theTestsOfAClassShareAServer(Elanus db) {
+    void sharesOneServerPerTestClass(Elanus db) {
       assertThat(db.uri()).isEqualTo(shared.uri());
-      try (Sdk.Closing client = Sdk.open(shared.uri())) {
-        assertThat(has(client.client())).isFalse();
+      try (SdkCalls.CloseableClient client = SdkCalls.open(shared.uri())) {
+        assertThat(hasCollection(client.client())).isFalse();
       }
     }
   }

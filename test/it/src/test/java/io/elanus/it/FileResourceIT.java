@@ -3,6 +3,8 @@ package io.elanus.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.ServerProcess;
 import io.elanus.wire.proto.milvus.FileResourceInfo;
 import io.elanus.wire.proto.milvus.ListFileResourcesRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -46,10 +48,10 @@ class FileResourceIT {
       """
           .formatted(ANALYZER);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
-  private void bring(String name, String content) throws IOException {
-    Path file = folder.resolve("objects/words/" + name);
+  private void writeResource(String name, String content) throws IOException {
+    Path file = directory.resolve("objects/words/" + name);
     Files.createDirectories(file.getParent());
     Files.writeString(file, content);
   }
@@ -61,32 +63,32 @@ class FileResourceIT {
     return ids;
   }
 
-  private static void insert(Rest rest, int id, String text) {
-    rest.done(
+  private static void insert(RestClient rest, int id, String text) {
+    rest.postOk(
         "entities/insert",
         "{'collectionName':'texts','data':[{'id':%d,'text':'%s'}]}".formatted(id, text));
   }
 
-  private static List<Integer> matching(Rest rest, String text) {
+  private static List<Integer> matching(RestClient rest, String text) {
     return ids(
-        rest.done(
+        rest.postOk(
             "entities/query",
             "{'collectionName':'texts','filter':'text_match(text, \"%s\")','limit':10}"
                 .formatted(text)));
   }
 
-  private static void check(Rest rest, Integer... cars) {
+  private static void check(RestClient rest, Integer... cars) {
     assertThat(matching(rest, "automobile")).containsExactly(cars);
     assertThat(matching(rest, "the")).isEmpty();
     assertThat(
             ids(
-                rest.done(
+                rest.postOk(
                     "entities/search",
                     "{'collectionName':'texts','data':['the automobile'],'annsField':'terms',"
                         + "'limit':10}")))
         .containsExactly(cars);
     assertThat(
-            rest.done(
+            rest.postOk(
                     "common/run_analyzer",
                     "{'collectionName':'texts','fieldName':'text','text':['The car']}")
                 .toString())
@@ -113,41 +115,41 @@ class FileResourceIT {
   }
 
   @Test
-  void termsOfACollectionStayWhateverBecomesOfTheFiles() throws IOException {
-    ServerProcess server = ServerProcess.start(folder, List.of());
-    try (Rest rest = new Rest(server.uri())) {
+  void analyzerIsUnaffectedByLaterFileChanges() throws IOException {
+    ServerProcess server = ServerProcess.start(directory, List.of());
+    try (RestClient rest = new RestClient(server.uri())) {
       assertThat(rest.post("collections/create", COLLECTION).get("message").getAsString())
           .contains("file resource: stop not found");
-      bring("stop.txt", "the\n");
-      bring("same.txt", "car, automobile\n");
-      rest.done("file_resources/add", "{'name':'stop','path':'words/stop.txt'}");
-      rest.done("file_resources/add", "{'name':'same','path':'words/same.txt'}");
-      rest.done("collections/create", COLLECTION);
-      assertThat(rest.done("collections/describe", "{'collectionName':'texts'}").toString())
+      writeResource("stop.txt", "the\n");
+      writeResource("same.txt", "car, automobile\n");
+      rest.postOk("file_resources/add", "{'name':'stop','path':'words/stop.txt'}");
+      rest.postOk("file_resources/add", "{'name':'same','path':'words/same.txt'}");
+      rest.postOk("collections/create", COLLECTION);
+      assertThat(rest.postOk("collections/describe", "{'collectionName':'texts'}").toString())
           .contains("stop_words_file")
           .doesNotContain("file-resources");
       insert(rest, 1, "The red car");
       insert(rest, 2, "The house");
-      rest.done("collections/flush", "{'collectionName':'texts'}");
+      rest.postOk("collections/flush", "{'collectionName':'texts'}");
       insert(rest, 3, "An automobile");
       check(rest, 1, 3);
-      bring("stop.txt", "automobile\n");
-      Files.delete(folder.resolve("objects/words/same.txt"));
+      writeResource("stop.txt", "automobile\n");
+      Files.delete(directory.resolve("objects/words/same.txt"));
     } finally {
       server.kill();
     }
 
-    server = ServerProcess.start(folder, List.of());
-    try (Rest rest = new Rest(server.uri())) {
+    server = ServerProcess.start(directory, List.of());
+    try (RestClient rest = new RestClient(server.uri())) {
       insert(rest, 4, "Car and driver");
       check(rest, 1, 3, 4);
       assertThat(names(server.uri())).containsExactly("same", "stop");
       assertThat(rest.post("file_resources/remove", "{'name':'stop'}").get("message").getAsString())
           .contains("file resource stop is still in use: 1");
-      rest.done("collections/drop", "{'collectionName':'texts'}");
-      rest.done("file_resources/remove", "{'name':'stop'}");
-      rest.done("file_resources/remove", "{'name':'same'}");
-      assertThat(rest.done("file_resources/list", "{}").getAsJsonArray()).isEmpty();
+      rest.postOk("collections/drop", "{'collectionName':'texts'}");
+      rest.postOk("file_resources/remove", "{'name':'stop'}");
+      rest.postOk("file_resources/remove", "{'name':'same'}");
+      assertThat(rest.postOk("file_resources/list", "{}").getAsJsonArray()).isEmpty();
     } finally {
       server.kill();
     }

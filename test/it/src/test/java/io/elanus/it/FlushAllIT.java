@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.ElanusExtension;
 import io.elanus.wire.proto.milvus.FlushAllRequest;
 import io.elanus.wire.proto.milvus.FlushAllResponse;
@@ -29,11 +30,11 @@ class FlushAllIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   @Test
-  void everyCollectionIsStoredOnceTheStateSaysSo() {
+  void allCollectionsArePersistedWhenStateIsFlushed() {
     URI uri = URI.create(db.uri());
     ManagedChannel channel =
         ManagedChannelBuilder.forAddress(uri.getHost(), uri.getPort()).usePlaintext().build();
-    MilvusClientV2 client = Sdk.connect(db.uri());
+    MilvusClientV2 client = SdkCalls.connect(db.uri());
     try {
       MilvusServiceGrpc.MilvusServiceBlockingStub stub = MilvusServiceGrpc.newBlockingStub(channel);
       for (String name : List.of("one", "two")) {
@@ -49,16 +50,16 @@ class FlushAllIT {
       assertThat(flushed.getFlushAllMsgsMap().keySet())
           .containsExactlyInAnyOrderElementsOf(flushed.getClusterInfo().getPchannelsList())
           .hasSize(16);
-      GetFlushAllStateRequest.Builder asked = GetFlushAllStateRequest.newBuilder();
+      GetFlushAllStateRequest.Builder stateRequest = GetFlushAllStateRequest.newBuilder();
       flushed
           .getFlushAllMsgsMap()
           .forEach((pchannel, message) ->
-              asked.putFlushAllTss(
+              stateRequest.putFlushAllTss(
                   pchannel, Long.parseUnsignedLong(message.getPropertiesOrThrow("_tt"), 36)));
-      GetFlushAllStateResponse state = stub.getFlushAllState(asked.build());
+      GetFlushAllStateResponse state = stub.getFlushAllState(stateRequest.build());
       while (!state.getFlushed()) {
         assertThat(state.getStatus().getCode()).isZero();
-        state = stub.getFlushAllState(asked.build());
+        state = stub.getFlushAllState(stateRequest.build());
       }
 
       for (String name : List.of("one", "two")) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,12 +31,12 @@ class FullTextIT {
   private static final List<String> QUERIES =
       List.of("w3 w7", "w0 w0 w20", "w49", "nowhere", "w5 w6 w8 w40 w41");
 
-  @TempDir Path folder;
-  private final Map<Integer, String> texts = new TreeMap<>();
+  @TempDir Path directory;
+  private final Map<Integer, String> documents = new TreeMap<>();
   private final Random random = new Random(5);
 
-  private static void create(Rest rest, int shards) {
-    rest.done(
+  private static void create(RestClient rest, int shards) {
+    rest.postOk(
         "collections/create",
         """
         {'collectionName':'texts','schema':{'fields':[
@@ -53,7 +54,7 @@ class FullTextIT {
   }
 
   /// Small numbers are frequent words.
-  private String text() {
+  private String randomText() {
     StringBuilder text = new StringBuilder();
     for (int length = 1 + random.nextInt(20); length > 0; length--) {
       text.append('w').append((int) (50 * Math.pow(random.nextDouble(), 3))).append(' ');
@@ -61,38 +62,38 @@ class FullTextIT {
     return text.toString();
   }
 
-  private void write(Rest rest, String route, int from, int to) {
+  private void write(RestClient rest, String route, int from, int to) {
     JsonArray rows = new JsonArray();
     for (int id = from; id < to; id++) {
-      texts.put(id, text());
+      documents.put(id, randomText());
       JsonObject row = new JsonObject();
       row.addProperty("id", id);
-      row.addProperty("text", texts.get(id));
+      row.addProperty("text", documents.get(id));
       rows.add(row);
     }
     JsonObject body = new JsonObject();
     body.addProperty("collectionName", "texts");
     body.add("data", rows);
-    rest.done(route, body);
+    rest.postOk(route, body);
   }
 
   private Map<Integer, Double> scores(String query) {
     double length = 0;
-    for (String text : texts.values()) {
+    for (String text : documents.values()) {
       length += text.split(" ", -1).length - 1;
     }
-    double average = length / texts.size();
+    double average = length / documents.size();
     Map<Integer, Double> scores = new TreeMap<>();
     for (String term : query.split(" ", -1)) {
-      double having =
-          texts.values().stream().filter(t -> new HashSet<>(words(t)).contains(term)).count();
-      double rarity = Math.log(1 + (texts.size() - having + 0.5) / (having + 0.5));
-      texts.forEach((id, text) -> {
+      double docFreq =
+          documents.values().stream().filter(t -> new HashSet<>(words(t)).contains(term)).count();
+      double idf = Math.log(1 + (documents.size() - docFreq + 0.5) / (docFreq + 0.5));
+      documents.forEach((id, text) -> {
         List<String> words = words(text);
-        double times = words.stream().filter(term::equals).count();
-        if (times > 0) {
-          double saturated = times + K1 * (1 - B + B * words.size() / average);
-          scores.merge(id, rarity * times * (K1 + 1) / saturated, Double::sum);
+        double termFreq = words.stream().filter(term::equals).count();
+        if (termFreq > 0) {
+          double saturated = termFreq + K1 * (1 - B + B * words.size() / average);
+          scores.merge(id, idf * termFreq * (K1 + 1) / saturated, Double::sum);
         }
       });
     }
@@ -103,13 +104,13 @@ class FullTextIT {
     return List.of(text.strip().split(" ", -1));
   }
 
-  private void check(Rest rest) {
+  private void check(RestClient rest) {
     for (String query : QUERIES) {
       Map<Integer, Double> expected = scores(query);
       List<Double> best =
           expected.values().stream().sorted(Comparator.reverseOrder()).limit(10).toList();
       JsonArray hits =
-          rest.done(
+          rest.postOk(
                   "entities/search",
                   "{'collectionName':'texts','data':['%s'],'annsField':'terms','limit':10}"
                       .formatted(query))
@@ -130,24 +131,24 @@ class FullTextIT {
   }
 
   @Test
-  void scoresAreThoseOfOneCorpusWhereverItsRowsAre() throws IOException {
+  void scoresUseCollectionWideStatistics() throws IOException {
     String flush = "{'collectionName':'texts'}";
-    try (Elanus db = Elanus.start(folder);
-        Rest rest = new Rest(db.uri())) {
+    try (Elanus db = Elanus.start(directory);
+        RestClient rest = new RestClient(db.uri())) {
       create(rest, 2);
       write(rest, "entities/insert", 0, 400);
       check(rest);
-      rest.done("collections/flush", flush);
+      rest.postOk("collections/flush", flush);
       write(rest, "entities/insert", 400, 700);
       check(rest);
-      rest.done("collections/flush", flush);
-      rest.done("entities/delete", "{'collectionName':'texts','filter':'id < 100'}");
-      texts.keySet().removeIf(id -> id < 100);
+      rest.postOk("collections/flush", flush);
+      rest.postOk("entities/delete", "{'collectionName':'texts','filter':'id < 100'}");
+      documents.keySet().removeIf(id -> id < 100);
       write(rest, "entities/upsert", 350, 450);
       check(rest);
     }
-    try (Elanus db = Elanus.start(folder);
-        Rest rest = new Rest(db.uri())) {
+    try (Elanus db = Elanus.start(directory);
+        RestClient rest = new RestClient(db.uri())) {
       check(rest);
     }
   }

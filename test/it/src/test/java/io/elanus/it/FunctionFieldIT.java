@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -35,23 +37,23 @@ class FunctionFieldIT {
        'indexParams':[{'fieldName':'v','metricType':'L2','indexType':'HNSW'}%s]}\
       """;
 
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   private ServerProcess start() throws Exception {
-    return ServerProcess.start(folder, List.of("--enable-native-access=ALL-UNNAMED"));
+    return ServerProcess.start(directory, List.of("--enable-native-access=ALL-UNNAMED"));
   }
 
-  private static JsonObject of(String collection, String members) {
+  private static JsonObject request(String collection, String members) {
     JsonObject body = JsonParser.parseString("{" + members + "}").getAsJsonObject();
     body.addProperty("collectionName", collection);
     return body;
   }
 
-  private static void forBoth(Rest rest, String route, String members) {
-    NAMES.forEach(name -> rest.done(route, of(name, members)));
+  private static void forBoth(RestClient rest, String route, String members) {
+    NAMES.forEach(name -> rest.postOk(route, request(name, members)));
   }
 
-  private static void insert(Rest rest, int from, String... texts) {
+  private static void insert(RestClient rest, int from, String... texts) {
     JsonArray rows = new JsonArray();
     for (int i = 0; i < texts.length; i++) {
       rows.add(
@@ -61,31 +63,31 @@ class FunctionFieldIT {
     forBoth(rest, "entities/insert", "'data':" + rows);
   }
 
-  private static JsonArray found(Rest rest, String collection, String field, String text) {
+  private static JsonArray search(RestClient rest, String collection, String field, String text) {
     return rest.rows(
         "entities/search",
-        of(
+        request(
             collection,
             "'annsField':'%s','data':['%s'],'limit':20,'outputFields':['id','text']"
                 .formatted(field, text)));
   }
 
-  private static void assertAnswersAlike(Rest rest, int rowsWithAlpha) {
+  private static void assertSameResults(RestClient rest, int rowsWithAlpha) {
     for (String text : List.of("alpha", "beta gamma", "new words")) {
       for (String field : List.of("terms", "signature")) {
-        JsonArray late = found(rest, "late", field, text);
-        assertThat(late).as(field + " near " + text).isEqualTo(found(rest, "early", field, text));
+        JsonArray late = search(rest, "late", field, text);
+        assertThat(late).as(field + " near " + text).isEqualTo(search(rest, "early", field, text));
       }
     }
-    assertThat(found(rest, "late", "terms", "alpha")).hasSize(rowsWithAlpha);
+    assertThat(search(rest, "late", "terms", "alpha")).hasSize(rowsWithAlpha);
   }
 
   @Test
-  void rowsOfAllAgesHaveWhatTheFunctionMakes() throws Exception {
+  void addedFunctionAppliesToExistingAndNewRows() throws Exception {
     try (ServerProcess server = start();
-        Rest rest = new Rest(server.uri())) {
-      rest.done("collections/create", SCHEMA.formatted("late", "", "", ""));
-      rest.done(
+        RestClient rest = new RestClient(server.uri())) {
+      rest.postOk("collections/create", SCHEMA.formatted("late", "", "", ""));
+      rest.postOk(
           "collections/create",
           SCHEMA.formatted(
               "early",
@@ -98,42 +100,45 @@ class FunctionFieldIT {
       insert(rest, 10, "alpha growing", "gamma");
       forBoth(rest, "entities/delete", "'filter':'id == 1'");
 
-      add(rest, BM25, TERMS, "");
-      add(
+      addFunctionField(rest, BM25, TERMS, "");
+      addFunctionField(
           rest,
           MIN_HASH,
           SIGNATURE,
           ",'indexParams':{'fieldName':'signature','metricType':'MHJACCARD',"
               + "'indexType':'MINHASH_LSH','indexName':'near'}");
 
-      assertAnswersAlike(rest, 2);
-      JsonObject described = rest.done("collections/describe", of("late", "")).getAsJsonObject();
+      assertSameResults(rest, 2);
+      JsonObject described =
+          rest.postOk("collections/describe", request("late", "")).getAsJsonObject();
       assertThat(described.getAsJsonArray("indexes")).hasSize(3);
       insert(rest, 20, "new words", "alpha");
-      assertAnswersAlike(rest, 3);
+      assertSameResults(rest, 3);
       server.kill();
     }
     try (ServerProcess server = start();
-        Rest rest = new Rest(server.uri())) {
-      assertAnswersAlike(rest, 3);
+        RestClient rest = new RestClient(server.uri())) {
+      assertSameResults(rest, 3);
       forBoth(rest, "collections/flush", "");
-      assertAnswersAlike(rest, 3);
+      assertSameResults(rest, 3);
       NAMES.forEach(rest::compact);
-      assertAnswersAlike(rest, 3);
+      assertSameResults(rest, 3);
       forBoth(rest, "collections/release", "");
       forBoth(rest, "collections/load", "");
       NAMES.forEach(rest::awaitLoaded);
-      assertAnswersAlike(rest, 3);
+      assertSameResults(rest, 3);
 
-      rest.done("collections/drop_function_field", of("late", "'functionName':'f'"));
-      assertThat(rest.post("entities/search", of("late", "'annsField':'terms','data':['alpha']")))
-          .matches(answer -> answer.get("code").getAsInt() != 0);
+      rest.postOk("collections/drop_function_field", request("late", "'functionName':'f'"));
+      assertThat(
+              rest.post("entities/search", request("late", "'annsField':'terms','data':['alpha']")))
+          .matches(response -> response.get("code").getAsInt() != 0);
     }
   }
 
-  private static void add(Rest rest, String function, String field, String more) {
-    rest.done(
+  private static void addFunctionField(
+      RestClient rest, String function, String field, String more) {
+    rest.postOk(
         "collections/add_function_field",
-        of("late", "'function':" + function + ",'outputField':" + field + more));
+        request("late", "'function':" + function + ",'outputField':" + field + more));
   }
 }

@@ -33,7 +33,7 @@ class IdempotencyIT {
   }
 
   @Test
-  void restTakesTheKeyFromAHeader() throws Exception {
+  void restReadsKeyFromHeader() throws Exception {
     String rename = "{'collectionName':'a','newCollectionName':'b'}";
     try (Elanus db = Elanus.inMemory();
         HttpClient http = HttpClient.newHttpClient()) {
@@ -57,7 +57,7 @@ class IdempotencyIT {
   }
 
   @Test
-  void aRetryIsAnsweredThoughItsCollectionHasAnotherNameNow() throws Exception {
+  void retrySucceedsAfterCollectionRename() throws Exception {
     String create = "{'collectionName':'a','partitionName':'p'}";
     try (Elanus db = Elanus.inMemory();
         HttpClient http = HttpClient.newHttpClient()) {
@@ -80,7 +80,7 @@ class IdempotencyIT {
   }
 
   @Test
-  void grpcTakesTheKeyFromTheMetadata() throws Exception {
+  void grpcReadsKeyFromMetadata() throws Exception {
     try (Elanus db = Elanus.inMemory();
         HttpClient http = HttpClient.newHttpClient()) {
       post(http, db, "collections/create", "k0", "{'collectionName':'a','dimension':2}");

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ImportIT {
   private static final int ROWS = 50_000;
 
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   private final HttpClient http = HttpClient.newHttpClient();
 
@@ -48,7 +48,7 @@ class ImportIT {
   }
 
   private Elanus start() {
-    return Elanus.inMemory(Map.of("elanus.import.folder", folder.toString()));
+    return Elanus.inMemory(Map.of("elanus.import.folder", directory.toString()));
   }
 
   private JsonObject post(Elanus db, String route, String key, String body) throws Exception {
@@ -58,28 +58,28 @@ class ImportIT {
             .header("Idempotency-Key", key)
             .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
             .build();
-    String answer = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
-    return JsonParser.parseString(answer).getAsJsonObject();
+    String response = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    return JsonParser.parseString(response).getAsJsonObject();
   }
 
   private JsonObject ok(Elanus db, String route, String body) throws Exception {
-    JsonObject answer = post(db, route, "", body);
-    assertThat(answer.get("code").getAsInt()).as(answer.toString()).isZero();
-    return answer;
+    JsonObject response = post(db, route, "", body);
+    assertThat(response.get("code").getAsInt()).as(response.toString()).isZero();
+    return response;
   }
 
-  private String job(Elanus db, String key, String collection) throws Exception {
-    JsonObject answer =
+  private String createJob(Elanus db, String key, String collection) throws Exception {
+    JsonObject response =
         post(
             db,
             "jobs/import/create",
             key,
             "{'collectionName':'" + collection + "','files':[['rows.jsonl']]}");
-    assertThat(answer.get("code").getAsInt()).as(answer.toString()).isZero();
-    return answer.getAsJsonObject("data").get("jobId").getAsString();
+    assertThat(response.get("code").getAsInt()).as(response.toString()).isZero();
+    return response.getAsJsonObject("data").get("jobId").getAsString();
   }
 
-  private JsonObject finished(Elanus db, String job) throws Exception {
+  private JsonObject awaitJob(Elanus db, String job) throws Exception {
     while (true) {
       JsonObject found =
           ok(db, "jobs/import/describe", "{'jobId':'" + job + "'}").getAsJsonObject("data");
@@ -96,7 +96,7 @@ class ImportIT {
   }
 
   private void write(int rows) throws IOException {
-    try (BufferedWriter out = Files.newBufferedWriter(folder.resolve("rows.jsonl"))) {
+    try (BufferedWriter out = Files.newBufferedWriter(directory.resolve("rows.jsonl"))) {
       for (int i = 0; i < rows; i++) {
         out.write(
             "{\"id\":" + i + ",\"vector\":[" + i + "," + (i % 7) + "],\"tag\":" + i % 10 + "}\n");
@@ -121,29 +121,29 @@ class ImportIT {
   }
 
   @Test
-  void restImportsOnceUnderOneKeyWhateverTheCollectionsName() throws Exception {
+  void restImportIsIdempotentAcrossRename() throws Exception {
     write(ROWS);
     try (Elanus db = start()) {
       ok(db, "collections/create", "{'collectionName':'a','dimension':2,'metricType':'L2'}");
-      String job = job(db, "k", "a");
-      JsonObject done = finished(db, job);
+      String job = createJob(db, "k", "a");
+      JsonObject done = awaitJob(db, job);
       assertThat(done.get("state").getAsString()).as(done.toString()).isEqualTo("Completed");
       assertThat(done.get("importedRows").getAsInt()).isEqualTo(ROWS);
       assertThat(done.get("progress").getAsInt()).isEqualTo(100);
       assertThat(count(db, "a", "")).isEqualTo(ROWS);
       assertThat(count(db, "a", "tag == 3")).isEqualTo(ROWS / 10);
-      JsonArray near =
+      JsonArray hits =
           ok(
                   db,
                   "entities/search",
                   "{'collectionName':'a','data':[[4321,2]],'limit':1,'outputFields':['tag'],"
                       + "'consistencyLevel':'Strong'}")
               .getAsJsonArray("data");
-      assertThat(near.get(0).getAsJsonObject().get("id").getAsString()).isEqualTo("4321");
+      assertThat(hits.get(0).getAsJsonObject().get("id").getAsString()).isEqualTo("4321");
 
-      assertThat(job(db, "k", "a")).isEqualTo(job);
+      assertThat(createJob(db, "k", "a")).isEqualTo(job);
       ok(db, "collections/rename", "{'collectionName':'a','newCollectionName':'b'}");
-      assertThat(job(db, "k", "b")).isEqualTo(job);
+      assertThat(createJob(db, "k", "b")).isEqualTo(job);
       assertThat(count(db, "b", "")).isEqualTo(ROWS);
 
       ok(db, "entities/delete", "{'collectionName':'b','filter':'id < 100'}");
@@ -151,23 +151,23 @@ class ImportIT {
 
       ok(db, "collections/drop", "{'collectionName':'b'}");
       ok(db, "collections/create", "{'collectionName':'b','dimension':2}");
-      String again = job(db, "k", "b");
-      assertThat(again).isNotEqualTo(job);
-      assertThat(finished(db, again).get("state").getAsString()).isEqualTo("Completed");
+      String secondJob = createJob(db, "k", "b");
+      assertThat(secondJob).isNotEqualTo(job);
+      assertThat(awaitJob(db, secondJob).get("state").getAsString()).isEqualTo("Completed");
       assertThat(count(db, "b", "")).isEqualTo(ROWS);
     }
   }
 
   @Test
-  void whatIsWrittenWhileAnImportGoesOnComesAfterIt() throws Exception {
+  void concurrentWritesAreOrderedAfterImport() throws Exception {
     write(20_000);
     try (Elanus db = start()) {
       ok(db, "collections/create", "{'collectionName':'a','dimension':2}");
-      String job = job(db, "", "a");
+      String job = createJob(db, "", "a");
       ok(db, "entities/delete", "{'collectionName':'a','filter':'id in [0,1,2]'}");
       ok(db, "entities/upsert", "{'collectionName':'a','data':[{'id':5,'vector':[1,1],'tag':99}]}");
 
-      assertThat(finished(db, job).get("state").getAsString()).isEqualTo("Completed");
+      assertThat(awaitJob(db, job).get("state").getAsString()).isEqualTo("Completed");
       assertThat(count(db, "a", "")).isEqualTo(20_000 - 3);
       assertThat(count(db, "a", "id == 5")).isEqualTo(1);
       assertThat(count(db, "a", "tag == 99")).isEqualTo(1);
@@ -175,9 +175,9 @@ class ImportIT {
   }
 
   @Test
-  void grpcImportsAndSaysWhatIsWrong() throws Exception {
+  void grpcImportsFilesAndReportsErrors() throws Exception {
     write(1000);
-    Files.writeString(folder.resolve("bad.json"), "[{\"id\":1,\"vector\":[1]}]");
+    Files.writeString(directory.resolve("bad.json"), "[{\"id\":1,\"vector\":[1]}]");
     try (Elanus db = start()) {
       ok(db, "collections/create", "{'collectionName':'a','dimension':2}");
       ManagedChannel channel =
@@ -187,10 +187,10 @@ class ImportIT {
       try {
         long job = start(channel, "rows.jsonl").getTasks(0);
         assertThat(start(channel, "rows.jsonl").getTasks(0)).isEqualTo(job);
-        assertThat(finished(channel, job).getState()).isEqualTo(ImportState.ImportCompleted);
-        assertThat(finished(channel, job).getRowCount()).isEqualTo(1000);
+        assertThat(awaitJob(channel, job).getState()).isEqualTo(ImportState.ImportCompleted);
+        assertThat(awaitJob(channel, job).getRowCount()).isEqualTo(1000);
 
-        GetImportStateResponse bad = finished(channel, start(channel, "bad.json").getTasks(0));
+        GetImportStateResponse bad = awaitJob(channel, start(channel, "bad.json").getTasks(0));
         assertThat(bad.getState()).isEqualTo(ImportState.ImportFailed);
         assertThat(bad.getInfos(0).getValue()).contains("row 1: ");
 
@@ -217,7 +217,7 @@ class ImportIT {
         .import_(ImportRequest.newBuilder().setCollectionName("a").addFiles(file).build());
   }
 
-  private static GetImportStateResponse finished(ManagedChannel channel, long job) {
+  private static GetImportStateResponse awaitJob(ManagedChannel channel, long job) {
     while (true) {
       GetImportStateResponse state =
           MilvusServiceGrpc.newBlockingStub(channel)

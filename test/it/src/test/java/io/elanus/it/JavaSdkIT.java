@@ -7,6 +7,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.ElanusExtension;
 import io.milvus.response.QueryResultsWrapper;
 import io.milvus.v2.client.MilvusClientV2;
@@ -77,7 +78,7 @@ class JavaSdkIT {
 
   @BeforeAll
   static void connect() {
-    client = Sdk.connect(db.uri());
+    client = SdkCalls.connect(db.uri());
   }
 
   @AfterAll
@@ -88,7 +89,7 @@ class JavaSdkIT {
   // Collections
 
   @Test
-  void describesHasListsRenamesAndDropsCollections() {
+  void describesListsRenamesAndDropsCollections() {
     createEveryType("ddl", DataType.Int64, false);
 
     DescribeCollectionResp described = describe("ddl");
@@ -106,20 +107,20 @@ class JavaSdkIT {
 
     client.renameCollection(
         RenameCollectionReq.builder().collectionName("ddl").newCollectionName("ddl2").build());
-    assertThat(has("ddl")).isFalse();
-    assertThat(has("ddl2")).isTrue();
+    assertThat(hasCollection("ddl")).isFalse();
+    assertThat(hasCollection("ddl2")).isTrue();
     assertThat(client.listCollections().getCollectionNames())
         .contains("ddl2")
         .doesNotContain("ddl");
 
     drop("ddl2");
-    assertThat(has("ddl2")).isFalse();
+    assertThat(hasCollection("ddl2")).isFalse();
     // Dropping what is not there is no error in the contract.
     drop("ddl2");
   }
 
   @Test
-  void truncationLeavesTheCollectionLoadedAndTakesLaterRows() {
+  void truncatedCollectionStaysLoadedAndWritable() {
     createEveryType("truncated", DataType.Int64, false);
     insert("truncated", List.of(everyType(1), everyType(2)));
     flush("truncated");
@@ -137,7 +138,7 @@ class JavaSdkIT {
   }
 
   @Test
-  void keepsEveryTypeOfField() {
+  void roundTripsEveryFieldType() {
     createEveryType("types", DataType.Int64, false);
     JsonObject full = everyType(1);
     full.addProperty("n", 77);
@@ -156,8 +157,8 @@ class JavaSdkIT {
   private static void assertTypes() {
     List<QueryResp.QueryResult> rows = query("types", "id in [1, 2]", List.of("*"));
     assertThat(rows).hasSize(2);
-    Map<String, Object> one = entity(rows, 1L);
-    assertThat(one)
+    Map<String, Object> first = entity(rows, 1L);
+    assertThat(first)
         .containsEntry("flag", false)
         .containsEntry("i64", 1L << 40)
         .containsEntry("f", 1.5f)
@@ -165,15 +166,15 @@ class JavaSdkIT {
         .containsEntry("s", "text 1")
         .containsEntry("n", 77L)
         .containsEntry("e", "given");
-    assertThat(one.get("i8")).hasToString("1");
-    assertThat(one.get("i16")).hasToString("-1");
-    assertThat(one.get("i32")).hasToString("100000");
-    assertThat(String.valueOf(one.get("j"))).contains("\"k\":1");
-    assertThat(String.valueOf(one.get("extra"))).contains("dynamic");
-    assertThat(one.get("v")).hasToString("[1.0, 0.0, 0.0, 0.0]");
-    Map<String, Object> two = entity(rows, 2L);
-    assertThat(two.get("n")).isNull();
-    assertThat(two).containsEntry("e", "by default");
+    assertThat(first.get("i8")).hasToString("1");
+    assertThat(first.get("i16")).hasToString("-1");
+    assertThat(first.get("i32")).hasToString("100000");
+    assertThat(String.valueOf(first.get("j"))).contains("\"k\":1");
+    assertThat(String.valueOf(first.get("extra"))).contains("dynamic");
+    assertThat(first.get("v")).hasToString("[1.0, 0.0, 0.0, 0.0]");
+    Map<String, Object> second = entity(rows, 2L);
+    assertThat(second.get("n")).isNull();
+    assertThat(second).containsEntry("e", "by default");
   }
 
   @Test
@@ -183,20 +184,20 @@ class JavaSdkIT {
     flush("filters");
     insert("filters", rows(20, 40));
 
-    assertThat(Sdk.count(client, "filters", "flag == true")).isEqualTo(20);
-    assertThat(Sdk.count(client, "filters", "i8 < 5")).isEqualTo(5);
-    assertThat(Sdk.count(client, "filters", "i32 in [0, 100000, 200000]")).isEqualTo(3);
-    assertThat(Sdk.count(client, "filters", "d > 10 and d <= 20")).isEqualTo(16 - 8);
-    assertThat(Sdk.count(client, "filters", "s like \"text 3%\"")).isEqualTo(11);
-    assertThat(Sdk.count(client, "filters", "j[\"k\"] >= 38")).isEqualTo(2);
-    assertThat(Sdk.count(client, "filters", "n is null")).isEqualTo(40);
-    assertThat(Sdk.count(client, "filters", "not (id > 3)")).isEqualTo(4);
+    assertThat(SdkCalls.count(client, "filters", "flag == true")).isEqualTo(20);
+    assertThat(SdkCalls.count(client, "filters", "i8 < 5")).isEqualTo(5);
+    assertThat(SdkCalls.count(client, "filters", "i32 in [0, 100000, 200000]")).isEqualTo(3);
+    assertThat(SdkCalls.count(client, "filters", "d > 10 and d <= 20")).isEqualTo(16 - 8);
+    assertThat(SdkCalls.count(client, "filters", "s like \"text 3%\"")).isEqualTo(11);
+    assertThat(SdkCalls.count(client, "filters", "j[\"k\"] >= 38")).isEqualTo(2);
+    assertThat(SdkCalls.count(client, "filters", "n is null")).isEqualTo(40);
+    assertThat(SdkCalls.count(client, "filters", "not (id > 3)")).isEqualTo(4);
     assertThat(query("filters", "id >= 0", List.of("id"), 5, 10)).hasSize(5);
     drop("filters");
   }
 
   @Test
-  void takesTextAsKey() {
+  void supportsVarCharPrimaryKey() {
     createEveryType("text_key", DataType.VarChar, false);
     List<JsonObject> rows = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
@@ -213,14 +214,14 @@ class JavaSdkIT {
         .hasSize(1);
     client.delete(
         DeleteReq.builder().collectionName("text_key").ids(List.of("key 3", "key 9")).build());
-    assertThat(Sdk.count(client, "text_key", "")).isEqualTo(4);
-    assertThat(Sdk.nearest(client, "text_key", new float[] {4, 0, 0, 0}, 1))
+    assertThat(SdkCalls.count(client, "text_key", "")).isEqualTo(4);
+    assertThat(SdkCalls.nearest(client, "text_key", new float[] {4, 0, 0, 0}, 1))
         .containsExactly("key 4");
     drop("text_key");
   }
 
   @Test
-  void givesKeysWhenAsked() {
+  void generatesAutoIds() {
     createEveryType("auto", DataType.Int64, true);
     List<JsonObject> rows = rows(0, 10);
     rows.forEach(row -> row.remove("id"));
@@ -236,32 +237,35 @@ class JavaSdkIT {
 
   @Test
   void upsertReplacesAndDeleteRemoves() {
-    Sdk.createVersioned(client, "writes", 2);
+    SdkCalls.createVersioned(client, "writes", 2);
     insert("writes", points(0, 100));
     client.upsert(
         UpsertReq.builder()
             .collectionName("writes")
             .data(
-                List.of(Sdk.row(5, 1, new float[] {500, 0}), Sdk.row(200, 1, new float[] {200, 0})))
+                List.of(
+                    SdkCalls.row(5, 1, new float[] {500, 0}),
+                    SdkCalls.row(200, 1, new float[] {200, 0})))
             .build());
-    assertThat(Sdk.count(client, "writes", "")).isEqualTo(101);
-    assertThat(Sdk.count(client, "writes", "ver == 1")).isEqualTo(2);
-    assertThat(Sdk.nearest(client, "writes", new float[] {500, 0}, 1)).containsExactly(5L);
+    assertThat(SdkCalls.count(client, "writes", "")).isEqualTo(101);
+    assertThat(SdkCalls.count(client, "writes", "ver == 1")).isEqualTo(2);
+    assertThat(SdkCalls.nearest(client, "writes", new float[] {500, 0}, 1)).containsExactly(5L);
 
     flush("writes");
     client.delete(DeleteReq.builder().collectionName("writes").filter("id < 50").build());
-    assertThat(Sdk.count(client, "writes", "")).isEqualTo(51);
-    assertThat(Sdk.nearest(client, "writes", new float[] {49, 0}, 2)).containsExactly(50L, 51L);
+    assertThat(SdkCalls.count(client, "writes", "")).isEqualTo(51);
+    assertThat(SdkCalls.nearest(client, "writes", new float[] {49, 0}, 2))
+        .containsExactly(50L, 51L);
     client.delete(DeleteReq.builder().collectionName("writes").ids(List.of(50L)).build());
-    assertThat(Sdk.nearest(client, "writes", new float[] {49, 0}, 1)).containsExactly(51L);
+    assertThat(SdkCalls.nearest(client, "writes", new float[] {49, 0}, 1)).containsExactly(51L);
     flush("writes");
-    assertThat(Sdk.count(client, "writes", "")).isEqualTo(50);
+    assertThat(SdkCalls.count(client, "writes", "")).isEqualTo(50);
     drop("writes");
   }
 
   @Test
   void searchesByRangeOffsetAndSeveralVectors() {
-    Sdk.createVersioned(client, "searches", 2);
+    SdkCalls.createVersioned(client, "searches", 2);
     insert("searches", points(0, 1500));
     flush("searches");
     insert("searches", points(1500, 1600));
@@ -296,7 +300,7 @@ class JavaSdkIT {
 
   @Test
   void iteratesOverQueriesAndSearches() {
-    Sdk.createVersioned(client, "iterators", 2);
+    SdkCalls.createVersioned(client, "iterators", 2);
     insert("iterators", points(0, 300));
 
     var queries =
@@ -343,10 +347,10 @@ class JavaSdkIT {
       names = {"STRONG", "BOUNDED", "SESSION", "EVENTUALLY"})
   void readsAtEveryConsistencyLevel(ConsistencyLevel level) {
     String name = "level_" + level;
-    Sdk.createVersioned(client, name, 2);
+    SdkCalls.createVersioned(client, name, 2);
     insert(name, points(0, 10));
     // What a strong read has seen, weaker ones on the same server see as well.
-    assertThat(Sdk.count(client, name, "")).isEqualTo(10);
+    assertThat(SdkCalls.count(client, name, "")).isEqualTo(10);
     SearchResp found =
         client.search(searchOf(name, new float[] {4, 0}).limit(1).consistencyLevel(level).build());
     assertThat(ids(found, 0)).containsExactly(4L);
@@ -356,8 +360,8 @@ class JavaSdkIT {
   // Partitions, aliases, load, indexes
 
   @Test
-  void partitionsHoldTheirRows() {
-    Sdk.createVersioned(client, "parts", 2);
+  void partitionsIsolateRows() {
+    SdkCalls.createVersioned(client, "parts", 2);
     client.createPartition(
         CreatePartitionReq.builder().collectionName("parts").partitionName("p1").build());
     assertThat(client.listPartitions(ListPartitionsReq.builder().collectionName("parts").build()))
@@ -370,7 +374,7 @@ class JavaSdkIT {
             .data(points(10, 15))
             .build());
 
-    assertThat(Sdk.count(client, "parts", "")).isEqualTo(15);
+    assertThat(SdkCalls.count(client, "parts", "")).isEqualTo(15);
     SearchResp inside =
         client.search(
             searchOf("parts", new float[] {0, 0}).partitionNames(List.of("p1")).limit(2).build());
@@ -387,46 +391,46 @@ class JavaSdkIT {
             client.hasPartition(
                 HasPartitionReq.builder().collectionName("parts").partitionName("p1").build()))
         .isFalse();
-    assertThat(Sdk.count(client, "parts", "")).isEqualTo(10);
+    assertThat(SdkCalls.count(client, "parts", "")).isEqualTo(10);
     drop("parts");
   }
 
   @Test
-  void aliasesLeadToTheirCollection() {
-    Sdk.createVersioned(client, "alias_a", 2);
-    Sdk.createVersioned(client, "alias_b", 2);
+  void resolvesAliases() {
+    SdkCalls.createVersioned(client, "alias_a", 2);
+    SdkCalls.createVersioned(client, "alias_b", 2);
     insert("alias_b", points(0, 3));
     client.createAlias(CreateAliasReq.builder().collectionName("alias_a").alias("current").build());
-    assertThat(Sdk.count(client, "current", "")).isZero();
+    assertThat(SdkCalls.count(client, "current", "")).isZero();
     assertThat(
             client
                 .describeAlias(DescribeAliasReq.builder().alias("current").build())
                 .getCollectionName())
         .isEqualTo("alias_a");
     client.alterAlias(AlterAliasReq.builder().collectionName("alias_b").alias("current").build());
-    assertThat(Sdk.count(client, "current", "")).isEqualTo(3);
+    assertThat(SdkCalls.count(client, "current", "")).isEqualTo(3);
     assertThat(
             client
                 .listAliases(ListAliasesReq.builder().collectionName("alias_b").build())
                 .getAlias())
         .containsExactly("current");
     client.dropAlias(DropAliasReq.builder().alias("current").build());
-    assertFails(() -> Sdk.count(client, "current", ""), 100, "current");
+    assertFails(() -> SdkCalls.count(client, "current", ""), 100, "current");
     drop("alias_a");
     drop("alias_b");
   }
 
   @Test
-  void releasedCollectionsAnswerAgainOnceLoaded() {
-    Sdk.createVersioned(client, "loads", 2);
+  void releasedCollectionIsReadableAfterReload() {
+    SdkCalls.createVersioned(client, "loads", 2);
     insert("loads", points(0, 10));
-    assertThat(loaded("loads")).isTrue();
+    assertThat(isLoaded("loads")).isTrue();
     client.releaseCollection(ReleaseCollectionReq.builder().collectionName("loads").build());
-    assertThat(loaded("loads")).isFalse();
-    assertFails(() -> Sdk.nearest(client, "loads", new float[] {1, 0}, 1), 101, "not loaded");
+    assertThat(isLoaded("loads")).isFalse();
+    assertFails(() -> SdkCalls.nearest(client, "loads", new float[] {1, 0}, 1), 101, "not loaded");
     insert("loads", points(10, 20));
     client.loadCollection(LoadCollectionReq.builder().collectionName("loads").build());
-    assertThat(Sdk.count(client, "loads", "")).isEqualTo(20);
+    assertThat(SdkCalls.count(client, "loads", "")).isEqualTo(20);
     drop("loads");
   }
 
@@ -478,8 +482,8 @@ class JavaSdkIT {
   // Mistakes
 
   @Test
-  void answersMistakesWithTheContractsNumbers() {
-    Sdk.createVersioned(client, "mistakes", 2);
+  void returnsMilvusErrorCodes() {
+    SdkCalls.createVersioned(client, "mistakes", 2);
     assertFails(() -> describe("nowhere"), 100, "nowhere");
     assertFails(() -> insert("nowhere", points(0, 1)), 100, "nowhere");
     assertFails(() -> query("mistakes", "idd == 1", List.of("id")), 1100, "idd");
@@ -598,7 +602,7 @@ class JavaSdkIT {
   private static List<JsonObject> points(int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int i = from; i < to; i++) {
-      rows.add(Sdk.row(i, 0, new float[] {i, 0}));
+      rows.add(SdkCalls.row(i, 0, new float[] {i, 0}));
     }
     return rows;
   }
@@ -662,11 +666,11 @@ class JavaSdkIT {
     return client.describeCollection(DescribeCollectionReq.builder().collectionName(name).build());
   }
 
-  private static boolean has(String name) {
+  private static boolean hasCollection(String name) {
     return client.hasCollection(HasCollectionReq.builder().collectionName(name).build());
   }
 
-  private static boolean loaded(String name) {
+  private static boolean isLoaded(String name) {
     return client.getLoadState(GetLoadStateReq.builder().collectionName(name).build());
   }
 
@@ -674,10 +678,10 @@ class JavaSdkIT {
     client.dropCollection(DropCollectionReq.builder().collectionName(name).build());
   }
 
-  private static void assertFails(ThrowingCallable call, int code, String said) {
-    MilvusClientException fault = catchThrowableOfType(MilvusClientException.class, call);
-    assertThat(fault).as("a failure with code %s about '%s'", code, said).isNotNull();
-    assertThat(fault.getServerErrCode()).as(fault.getMessage()).isEqualTo(code);
-    assertThat(fault.getMessage()).contains(said);
+  private static void assertFails(ThrowingCallable call, int code, String fragment) {
+    MilvusClientException error = catchThrowableOfType(MilvusClientException.class, call);
+    assertThat(error).as("a failure with code %s about '%s'", code, fragment).isNotNull();
+    assertThat(error.getServerErrCode()).as(error.getMessage()).isEqualTo(code);
+    assertThat(error.getMessage()).contains(fragment);
   }
 }

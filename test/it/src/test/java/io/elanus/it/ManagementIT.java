@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonParser;
 import io.elanus.base.config.Settings;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.wire.proto.milvus.AllocTimestampRequest;
 import io.elanus.wire.proto.milvus.DeleteRequest;
@@ -54,13 +55,13 @@ class ManagementIT {
   }
 
   @Test
-  void saysThatItIsHealthy() throws Exception {
+  void reportsHealthy() throws Exception {
     assertThat(get("/healthz").body()).isEqualTo("OK");
     assertThat(get("/livez").statusCode()).isEqualTo(200);
   }
 
   @Test
-  void metricsShowTheServerAndItsJvm() throws Exception {
+  void exposesServerAndJvmMetrics() throws Exception {
     HttpResponse<String> first = get("/metrics");
     HttpResponse<String> second = get("/metrics");
 
@@ -80,7 +81,7 @@ class ManagementIT {
   }
 
   @Test
-  void clientsAreToldOfTheProxyAndTheQueryNodes() {
+  void systemInfoListsProxyAndQueryNodes() {
     ManagedChannel channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
     try {
@@ -105,7 +106,7 @@ class ManagementIT {
   }
 
   @Test
-  void theStatusPageShowsTheServerAndItsChannels() throws Exception {
+  void statusPageShowsServerAndChannels() throws Exception {
     assertThat(get("/").body()).contains("healthy").contains("by-dev-rootcoord-dml_15");
     assertThat(get("/api/v1/_cluster/info").body())
         .contains("\"state\":\"healthy\"")
@@ -113,7 +114,7 @@ class ManagementIT {
   }
 
   @Test
-  void whatAStuckSchemaChangeNeedsHasPathsOfItsOwn() throws Exception {
+  void exposesBroadcastsLocksAndChannels() throws Exception {
     assertThat(get("/api/v1/_cluster/broadcasts").body())
         .isEqualTo("{\"broadcasts\":[],\"waiting\":[]}");
     assertThat(get("/api/v1/_cluster/locks").body()).isEqualTo("[]");
@@ -123,9 +124,9 @@ class ManagementIT {
   }
 
   @Test
-  void theStatusPageShowsRowsLoadsAndIndexes() throws Exception {
-    try (Sdk.Closing client = Sdk.open("http://127.0.0.1:" + node.port())) {
-      Sdk.createVersioned(client.client(), "seen", 2);
+  void statusPageShowsRowsLoadsAndIndexes() throws Exception {
+    try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
+      SdkCalls.createVersioned(client.client(), "seen", 2);
 
       String json = get("/api/v1/_cluster/info").body();
       assertThat(json)
@@ -144,9 +145,9 @@ class ManagementIT {
   }
 
   @Test
-  void aPageExplainsReads() throws Exception {
-    try (Sdk.Closing client = Sdk.open("http://127.0.0.1:" + node.port())) {
-      Sdk.createVersioned(client.client(), "explained", 2);
+  void explainPageProfilesReadsAndEscapesInput() throws Exception {
+    try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
+      SdkCalls.createVersioned(client.client(), "explained", 2);
 
       assertThat(get("/explain").body()).contains("<form").doesNotContain("the whole read");
       assertThat(get("/explain?collection=explained&filter=id+%3E+1&consistency=Strong").body())

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
 import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
@@ -83,9 +84,9 @@ class OldDataDirectoryIT {
       throws Exception {
     unzip(fixture, data);
     try (Elanus db = start(data, false);
-        Rest rest = new Rest(db.uri())) {
+        RestClient rest = new RestClient(db.uri())) {
       for (String name : COLLECTIONS) {
-        rest.done("collections/flush", "{'collectionName':'%s'}".formatted(name));
+        rest.postOk("collections/flush", "{'collectionName':'%s'}".formatted(name));
       }
       // Not "vectors": rebuilt approximate indexes may return other neighbors.
       rest.compact("scalars");
@@ -93,7 +94,7 @@ class OldDataDirectoryIT {
       assertRestored(rest, restoreSnapshot(db, "from_catalog"), "from_catalog");
       String export =
           "{'targetCollectionName':'from_export','snapshotMetadataURI':'exported/snapshot.json'}";
-      var job = rest.done("jobs/snapshot/restore_external", export).getAsJsonObject();
+      var job = rest.postOk("jobs/snapshot/restore_external", export).getAsJsonObject();
       assertRestored(rest, job.get("jobId").getAsLong(), "from_export");
     }
     try (Elanus db = start(data, true)) {
@@ -177,16 +178,16 @@ class OldDataDirectoryIT {
     }
   }
 
-  private static void assertRestored(Rest rest, long jobId, String name) {
+  private static void assertRestored(RestClient rest, long jobId, String name) {
     rest.await(
         "jobs/snapshot/describe",
         "{'jobId':'%d'}".formatted(jobId),
         "state",
         "RestoreSnapshotCompleted");
-    rest.done("collections/load", "{'collectionName':'%s'}".formatted(name));
+    rest.postOk("collections/load", "{'collectionName':'%s'}".formatted(name));
     rest.awaitLoaded(name);
     String query = "{'collectionName':'%s','filter':'id >= 0'}".formatted(name);
-    assertThat(rest.done("entities/query", query).getAsJsonArray())
+    assertThat(rest.postOk("entities/query", query).getAsJsonArray())
         .map(row -> row.getAsJsonObject().get("id").getAsInt())
         .containsExactly(0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14);
   }

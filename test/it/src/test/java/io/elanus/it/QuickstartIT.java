@@ -17,20 +17,20 @@ class QuickstartIT {
   // Tests run in the module's folder.
   private static final Path SAMPLE = Path.of("..", "..", "examples", "data", "glosses.jsonl");
 
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   @Test
-  void answersQuestionsWithTheEntriesThatMeanThem() throws Exception {
-    Map<String, List<String>> answers = Quickstart.run(SAMPLE, folder);
+  void findsRelevantEntries() throws Exception {
+    Map<String, List<String>> results = Quickstart.run(SAMPLE, directory);
 
-    assertThat(answers).hasSize(6);
-    assertThat(answers.values()).allSatisfy(entries -> assertThat(entries).hasSize(3));
-    assertThat(answers.get("a vehicle that flies with rotating wings"))
+    assertThat(results).hasSize(6);
+    assertThat(results.values()).allSatisfy(entries -> assertThat(entries).hasSize(3));
+    assertThat(results.get("a vehicle that flies with rotating wings"))
         .anyMatch(entry -> entry.startsWith("helicopter"));
-    assertThat(answers.get("the fear of being in small closed spaces"))
+    assertThat(results.get("the fear of being in small closed spaces"))
         .anyMatch(entry -> entry.startsWith("claustrophobia"));
-    assertThat(answers.get("someone who repairs teeth")).anyMatch(entry -> entry.contains("dent"));
-    assertThat(answers.get("a hot drink made from roasted beans"))
+    assertThat(results.get("someone who repairs teeth")).anyMatch(entry -> entry.contains("dent"));
+    assertThat(results.get("a hot drink made from roasted beans"))
         .anyMatch(entry -> entry.contains("coffee"));
   }
 }

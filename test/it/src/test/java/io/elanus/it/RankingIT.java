@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.ElanusExtension;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.common.ConsistencyLevel;
@@ -55,7 +57,7 @@ class RankingIT {
 
   @BeforeAll
   static void fill() {
-    client = Sdk.connect(db.uri());
+    client = SdkCalls.connect(db.uri());
     var schema = CreateCollectionReq.CollectionSchema.builder().enableDynamicField(true).build();
     schema.addField(
         AddFieldReq.builder().fieldName("id").dataType(DataType.Int64).isPrimaryKey(true).build());
@@ -138,7 +140,8 @@ class RankingIT {
         .toList();
   }
 
-  private static List<Long> found(float[] query, String field, int offset, int limit, int size) {
+  private static List<Long> groupedSearch(
+      float[] query, String field, int offset, int limit, int size) {
     return client
         .search(
             SearchReq.builder()
@@ -159,7 +162,7 @@ class RankingIT {
   }
 
   @Test
-  void groupsComeWithTheirBestRowsOfAllSegments() {
+  void groupsContainBestRowsAcrossSegments() {
     Random random = new Random(12);
     for (int i = 0; i < 20; i++) {
       float[] query = new float[DIM];
@@ -170,18 +173,18 @@ class RankingIT {
       int limit = 1 + random.nextInt(12);
       int size = 1 + random.nextInt(5);
 
-      assertThat(found(query, "text", offset, limit, size))
+      assertThat(groupedSearch(query, "text", offset, limit, size))
           .isEqualTo(expected(query, Row::text, offset, limit, size));
-      assertThat(found(query, "doc", offset, limit, size))
+      assertThat(groupedSearch(query, "doc", offset, limit, size))
           .isEqualTo(expected(query, Row::doc, offset, limit, size));
     }
   }
 
   /// The ids that a REST search answers.
-  private static List<Long> rest(String more) {
-    try (Rest rest = new Rest(db.uri())) {
+  private static List<Long> restSearch(String members) {
+    try (RestClient rest = new RestClient(db.uri())) {
       String search =
-          "{'collectionName':'groups','annsField':'v','consistencyLevel':'Strong'," + more + "}";
+          "{'collectionName':'groups','annsField':'v','consistencyLevel':'Strong'," + members + "}";
       List<Long> ids = new ArrayList<>();
       rest.rows("entities/search", JsonParser.parseString(search))
           .forEach(row -> ids.add(row.getAsJsonObject().get("id").getAsLong()));
@@ -190,8 +193,8 @@ class RankingIT {
   }
 
   @Test
-  void restGroupsToo() {
-    assertThat(rest("'data':[[0,0,0,0]],'limit':4,'groupingField':'text','groupSize':2"))
+  void supportsGroupingOverRest() {
+    assertThat(restSearch("'data':[[0,0,0,0]],'limit':4,'groupingField':'text','groupSize':2"))
         .isEqualTo(expected(new float[DIM], Row::text, 0, 4, 2));
   }
 
@@ -202,7 +205,7 @@ class RankingIT {
   }
 
   @Test
-  void scoresFadeWithTheDistanceOfAFieldFromItsOrigin() {
+  void appliesGaussianDecay() {
     float[] query = new float[DIM];
     List<Long> expected =
         ROWS.stream()
@@ -210,16 +213,16 @@ class RankingIT {
             .limit(40)
             .sorted(
                 Comparator.comparingDouble(row -> {
-                  double away = Math.max(0, Math.abs(row.num - 50) - 5);
+                  double deviation = Math.max(0, Math.abs(row.num - 50) - 5);
                   double score = 1 - 2 * Math.atan(row.distance(query)) / Math.PI;
-                  return -score * Math.exp(Math.log(0.3) * away * away / 100);
+                  return -score * Math.exp(Math.log(0.3) * deviation * deviation / 100);
                 }))
             .skip(10)
             .map(Row::id)
             .toList();
 
     List<Long> found =
-        rest(
+        restSearch(
             "'data':[[0,0,0,0]],'limit':30,'offset':10,"
                 + function(
                     "['num'],'params':{'reranker':'decay','function':'gauss','origin':50,"
@@ -229,7 +232,7 @@ class RankingIT {
   }
 
   @Test
-  void boostsChangeTheScoresOfRowsThatPass() {
+  void boostsRowsMatchingFilter() {
     float[] query = new float[DIM];
     List<Long> expected =
         ROWS.stream()
@@ -239,7 +242,7 @@ class RankingIT {
             .toList();
 
     List<Long> found =
-        rest(
+        restSearch(
             "'data':[[0,0,0,0]],'limit':"
                 + ROWS.size()
                 + ","
@@ -249,13 +252,13 @@ class RankingIT {
   }
 
   @Test
-  void storedVectorsAreTheQueriesOfASearchByKeys() {
+  void searchByIdsUsesStoredVectors() {
     List<Long> expected = new ArrayList<>();
     for (int id : new int[] {1500, 7}) {
       expected.addAll(expected(ROWS.get(id).vector, Row::id, 0, 3, 1));
     }
 
-    assertThat(rest("'ids':[1500,'7'],'limit':3")).isEqualTo(expected);
+    assertThat(restSearch("'ids':[1500,'7'],'limit':3")).isEqualTo(expected);
     assertThat(
             client
                 .search(

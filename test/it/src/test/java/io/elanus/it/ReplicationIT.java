@@ -63,7 +63,7 @@ class ReplicationIT {
   }
 
   @Test
-  void secondaryRefusesClientsUntilItIsPromoted() throws Exception {
+  void secondaryRejectsWritesUntilPromoted() throws Exception {
     try (Elanus db = Elanus.inMemory();
         HttpClient http = HttpClient.newHttpClient()) {
       String row = "{'collectionName':'a','data':[{'id':1,'vector':[1,2]}]}";
@@ -75,13 +75,13 @@ class ReplicationIT {
               .build();
       try {
         MilvusServiceBlockingStub client = MilvusServiceGrpc.newBlockingStub(channel);
-        ReplicateConfiguration.Builder copies =
+        ReplicateConfiguration.Builder asSecondary =
             ReplicateConfiguration.newBuilder()
                 .addClusters(cluster("other"))
                 .addClusters(cluster("by-dev"))
                 .addCrossClusterTopology(LINK);
 
-        assertThat(update(client, copies, false).getReason()).isEmpty();
+        assertThat(update(client, asSecondary, false).getReason()).isEmpty();
         assertThat(post(http, db, "entities/insert", row)).contains("cluster is not primary");
         assertThat(post(http, db, "collections/drop", "{'collectionName':'a'}"))
             .contains("cluster is not primary");
@@ -92,9 +92,9 @@ class ReplicationIT {
         assertThat(stored.getCrossClusterTopologyList()).containsExactly(LINK);
         assertThat(stored.toString()).contains("http://other:19530").doesNotContain("secret");
 
-        ReplicateConfiguration.Builder alone =
+        ReplicateConfiguration.Builder asPrimary =
             ReplicateConfiguration.newBuilder().addClusters(cluster("by-dev"));
-        assertThat(update(client, alone, true).getReason()).isEmpty();
+        assertThat(update(client, asPrimary, true).getReason()).isEmpty();
         assertThat(post(http, db, "entities/insert", row)).contains("\"code\":0");
       } finally {
         channel.shutdownNow();

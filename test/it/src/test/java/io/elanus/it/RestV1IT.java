@@ -30,7 +30,7 @@ class RestV1IT {
     return http.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
   }
 
-  private HttpRequest.Builder to(String path) {
+  private HttpRequest.Builder requestTo(String path) {
     return HttpRequest.newBuilder(URI.create(db.uri() + "/v1/vector/" + path))
         .header("Accept-Type-Allow-Int64", "true");
   }
@@ -41,21 +41,21 @@ class RestV1IT {
   }
 
   private String post(String path, String body) throws IOException, InterruptedException {
-    return send(to(path).POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+    return send(requestTo(path).POST(BodyPublishers.ofString(body.replace('\'', '"'))));
   }
 
   @Test
-  void aCollectionLives() throws Exception {
+  void supportsCollectionLifecycle() throws Exception {
     assertThat(post("collections/create", "{'collectionName': 'c'}"))
         .contains("\"code\":1802", "required parameters: [collectionName, dimension]");
     assertThat(post("collections/create", "{'collectionName': 'c', 'dimension': 2}"))
         .isEqualTo("{\"code\":200,\"data\":{}}");
-    assertThat(send(to("collections"))).isEqualTo("{\"code\":200,\"data\":[\"c\"]}");
-    assertThat(send(to("collections/describe?collectionName=c")))
+    assertThat(send(requestTo("collections"))).isEqualTo("{\"code\":200,\"data\":[\"c\"]}");
+    assertThat(send(requestTo("collections/describe?collectionName=c")))
         .startsWith("{\"code\":200")
         .contains("\"metricType\":\"L2\"", "\"autoId\":true");
 
-    while (!send(to("collections/describe?collectionName=c")).contains("LoadStateLoaded")) {
+    while (!send(requestTo("collections/describe?collectionName=c")).contains("LoadStateLoaded")) {
       Thread.onSpinWait(); // Creating asks for the load, but does not wait for it.
     }
 

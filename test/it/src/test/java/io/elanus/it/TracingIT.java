@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.elanus.base.config.Settings;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.testkit.RecordedTraces;
 import io.milvus.v2.service.vector.request.UpsertReq;
@@ -24,7 +25,7 @@ class TracingIT {
               "common.http.managementPort", "-1",
               "proxy.slowQuerySpanInSeconds", "0"));
 
-  private static ListAppender<ILoggingEvent> logOf(String logger) {
+  private static ListAppender<ILoggingEvent> captureLog(String logger) {
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     ((Logger) LoggerFactory.getLogger(logger)).addAppender(lines);
@@ -32,20 +33,20 @@ class TracingIT {
   }
 
   @Test
-  void everyStepOfARequestIsSeenAndASlowReadNamesItsWait() throws Exception {
-    ListAppender<ILoggingEvent> slowLog = logOf("io.elanus.role.proxy.node.ProxyMetrics");
+  void tracesRequestsAndLogsSlowReadWaits() throws Exception {
+    ListAppender<ILoggingEvent> slowLog = captureLog("io.elanus.role.proxy.node.ProxyMetrics");
     RecordedTraces traces = new RecordedTraces();
     try (StandaloneNode node = StandaloneNode.startInMemory(SETTINGS, traces);
-        Sdk.Closing client = Sdk.open("http://127.0.0.1:" + node.port())) {
-      Sdk.createVersioned(client.client(), "traced", 2);
+        SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
+      SdkCalls.createVersioned(client.client(), "traced", 2);
       client
           .client()
           .upsert(
               UpsertReq.builder()
                   .collectionName("traced")
-                  .data(List.of(Sdk.row(1, 1, new float[] {1, 0})))
+                  .data(List.of(SdkCalls.row(1, 1, new float[] {1, 0})))
                   .build());
-      assertThat(Sdk.nearest(client.client(), "traced", new float[] {1, 0}, 1)).hasSize(1);
+      assertThat(SdkCalls.nearest(client.client(), "traced", new float[] {1, 0}, 1)).hasSize(1);
     }
 
     assertThat(traces.spans().stream().map(RecordedTraces.RecordedSpan::path).distinct())

@@ -25,7 +25,7 @@ class UnsupportedFieldsIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   @Test
-  void namespacesAreRefused() {
+  void rejectsNamespaces() {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", URI.create(db.uri()).getPort())
             .usePlaintext()
@@ -34,7 +34,7 @@ class UnsupportedFieldsIT {
       MilvusServiceGrpc.MilvusServiceBlockingStub stub = MilvusServiceGrpc.newBlockingStub(channel);
       String name = "tenant";
 
-      List<Status> answers =
+      List<Status> statuses =
           List.of(
               stub.insert(InsertRequest.newBuilder().setNamespace(name).build()).getStatus(),
               stub.upsert(UpsertRequest.newBuilder().setNamespace(name).build()).getStatus(),
@@ -43,7 +43,7 @@ class UnsupportedFieldsIT {
                   .getStatus(),
               stub.query(QueryRequest.newBuilder().setNamespace(name).build()).getStatus());
 
-      assertThat(answers)
+      assertThat(statuses)
           .allSatisfy(status -> {
             assertThat(status.getCode()).isEqualTo(1100);
             assertThat(status.getReason()).contains("namespaces are not supported yet");

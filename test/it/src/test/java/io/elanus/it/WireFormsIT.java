@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.ElanusExtension;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.Status;
@@ -39,7 +40,7 @@ class WireFormsIT {
 
   private static final String DIM = " type_params {key: 'dim' value: '2'}";
 
-  private final Rest rest = new Rest(db.uri());
+  private final RestClient rest = new RestClient(db.uri());
   private final ManagedChannel channel =
       NettyChannelBuilder.forAddress("127.0.0.1", URI.create(db.uri()).getPort())
           .usePlaintext()
@@ -49,7 +50,7 @@ class WireFormsIT {
 
   @AfterEach
   void disconnect() {
-    rest.done("collections/drop", "{'collectionName':'forms'}");
+    rest.postOk("collections/drop", "{'collectionName':'forms'}");
     rest.close();
     channel.shutdownNow();
   }
@@ -79,12 +80,12 @@ class WireFormsIT {
   private void create(String field) {
     assertThat(tryCreate("fields {name: 'f' " + field + "}").getReason()).isEmpty();
     for (String vector : field.contains("Vector") ? List.of("v", "f") : List.of("v")) {
-      rest.done(
+      rest.postOk(
           "indexes/create",
           "{'collectionName':'forms','indexParams':[{'fieldName':'%s','metricType':'IP'}]}"
               .formatted(vector));
     }
-    rest.done("collections/load", "{'collectionName':'forms'}");
+    rest.postOk("collections/load", "{'collectionName':'forms'}");
   }
 
   /// Inserts one row. No column declares its type, and the field ids are wrong.
@@ -102,7 +103,7 @@ class WireFormsIT {
   }
 
   private void assertStored(String expected) {
-    JsonElement rows = rest.done("entities/get", "{'collectionName':'forms','id':1}");
+    JsonElement rows = rest.postOk("entities/get", "{'collectionName':'forms','id':1}");
     assertThat(rows).isEqualTo(JsonParser.parseString("[{'id':1,'v':[1,2],'f':" + expected + "}]"));
   }
 
@@ -161,7 +162,7 @@ class WireFormsIT {
   void acceptsRestValue(String type, String value, String expected) {
     create("data_type: " + type);
 
-    rest.done(
+    rest.postOk(
         "entities/insert",
         "{'CollectionName':'forms','DATA':[{'id':1.0,'v':'[1,2]','f':%s}]}".formatted(value));
     assertStored(expected);
@@ -169,16 +170,16 @@ class WireFormsIT {
 
   @Test
   void restHandlesGeneratedKeysAndUnlimitedQueries() {
-    rest.done(
+    rest.postOk(
         "collections/create",
         "{'collectionName':'forms','dimension':2,'autoId':true,'consistencyLevel':'Strong','properties':{'allow_insert_auto_id':'1'}}");
     String rows = String.join(",", Collections.nCopies(100, "{'id':null,'vector':[1,2]}"));
-    rest.done("entities/insert", "{'collectionName':'forms','data':[" + rows + "]}");
-    rest.done(
+    rest.postOk("entities/insert", "{'collectionName':'forms','data':[" + rows + "]}");
+    rest.postOk(
         "entities/insert", "{'collectionName':'forms','data':[{'id':5,'vector':[1,2],'Limit':1}]}");
 
     JsonArray all =
-        rest.done(
+        rest.postOk(
                 "entities/query",
                 "{'collectionName':'forms','filter':'id not in {x}','exprParams':{'x':[2.0]},'limit':0}")
             .getAsJsonArray();
@@ -251,7 +252,7 @@ class WireFormsIT {
             .doesNotContain("secret");
       });
     }
-    rest.done(
+    rest.postOk(
         "collections/alter_properties",
         "{'collectionName':'forms','properties':{'cipher.enabled':false}}");
   }

@@ -28,34 +28,34 @@ final class ArrayHistory {
 
   private final Map<Long, Write> writes = new TreeMap<>();
 
-  void invoked(Kind kind, long element, long now) {
+  void recordInvocation(Kind kind, long element, long now) {
     writes.put(element, new Write(kind, element, now, Long.MAX_VALUE));
   }
 
-  void acked(long element, long now) {
+  void recordAck(long element, long now) {
     writes.computeIfPresent(
         element, (_, write) -> new Write(write.kind(), element, write.invokedAt(), now));
   }
 
-  /// Returns what is wrong with the result of a read that began at `began`, or an empty string.
-  String check(List<Long> array, long began) {
-    List<Write> shown = new ArrayList<>();
+  /// Returns what is wrong with the result of a read that began at `startedAt`, or an empty string.
+  String check(List<Long> array, long startedAt) {
+    List<Write> observed = new ArrayList<>();
     for (long element : array) {
       Write write = writes.get(element);
-      if (write == null || shown.contains(write)) {
+      if (write == null || observed.contains(write)) {
         return "element " + element + " appears more often than it was written";
       }
-      if (shown.stream().anyMatch(write::precedes)
-          || (write.kind() != Kind.APPEND && !shown.isEmpty())) {
+      if (observed.stream().anyMatch(write::precedes)
+          || (write.kind() != Kind.APPEND && !observed.isEmpty())) {
         return write + " is out of order";
       }
-      shown.add(write);
+      observed.add(write);
     }
-    List<Write> resets = possibleResets(shown);
+    List<Write> resets = possibleResets(observed);
     for (Write write : writes.values()) {
-      if (write.ackedAt() < began && !shown.contains(write)) {
+      if (write.ackedAt() < startedAt && !observed.contains(write)) {
         boolean overwritten =
-            shown.stream().noneMatch(other -> other.precedes(write))
+            observed.stream().noneMatch(other -> other.precedes(write))
                 && resets.stream().anyMatch(reset -> !reset.precedes(write));
         if (!overwritten) {
           return write + " is lost";
@@ -66,13 +66,14 @@ final class ArrayHistory {
   }
 
   /// Returns the writes that may have been the last to discard the array's earlier elements.
-  private List<Write> possibleResets(List<Write> shown) {
-    if (!shown.isEmpty() && shown.getFirst().kind() == Kind.REPLACE) {
-      return List.of(shown.getFirst());
+  private List<Write> possibleResets(List<Write> observed) {
+    if (!observed.isEmpty() && observed.getFirst().kind() == Kind.REPLACE) {
+      return List.of(observed.getFirst());
     }
     return writes.values().stream()
         .filter(write ->
-            write.kind() == Kind.DELETE && shown.stream().noneMatch(other -> other.precedes(write)))
+            write.kind() == Kind.DELETE
+                && observed.stream().noneMatch(other -> other.precedes(write)))
         .toList();
   }
 }

@@ -11,26 +11,26 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the thread of the simulation.
 interface Deployment {
   /// Names of the computers, in order.
-  List<String> places();
+  List<String> hosts();
 
   /// The process in a place now; null while it is being replaced.
-  @Nullable SimMachine machine(String place);
+  @Nullable SimMachine machine(String host);
 
   /// Ends the process in a place at once.
-  void crash(String place);
+  void crash(String host);
 
   /// Moves the clock of a computer: it stays so for whatever runs there.
-  void jumpClock(String place, long byMs);
+  void jumpClock(String host, long deltaMs);
 
   /// Something that goes wrong in this kind of deployment alone, and is mended after a while.
-  void disturb(Rng rng);
+  void injectFault(Rng rng);
 
-  /// Mends what [#disturb] did.
-  void mend();
+  /// Mends what [#injectFault] did.
+  void heal();
 
   /// Addresses of proxies that are up.
   List<String> proxies();
 
   /// How often each place was started.
-  Map<String, Integer> starts();
+  Map<String, Integer> startCounts();
 }

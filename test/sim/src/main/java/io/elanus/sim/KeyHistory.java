@@ -21,7 +21,7 @@ final class KeyHistory {
   static final long NONE = 0;
 
   /// A read of one key. `bound` is the youngest timestamp that a Bounded read may not miss.
-  record Read(long began, Level level, boolean byWriter, HybridTs bound) {}
+  record Read(long startedAt, Level level, boolean byWriter, HybridTs bound) {}
 
   enum Level {
     STRONG,
@@ -43,12 +43,12 @@ final class KeyHistory {
   private static final long NEVER = Long.MAX_VALUE;
 
   /// What a Strong read saw, and when it ended.
-  private record Seen(int write, long endedAt) {}
+  private record Observation(int write, long endedAt) {}
 
   private final long key;
   private final List<Write> writes = new ArrayList<>();
-  private final List<Seen> seen = new ArrayList<>();
-  private boolean open;
+  private final List<Observation> observations = new ArrayList<>();
+  private boolean hasPendingWrite;
 
   KeyHistory(long key) {
     this.key = key;
@@ -61,23 +61,23 @@ final class KeyHistory {
 
   /// Whether the outcome of every write is known.
   boolean isCertain() {
-    return !open;
+    return !hasPendingWrite;
   }
 
   /// The last write's value.
-  long last() {
+  long lastValue() {
     return writes.getLast().value();
   }
 
-  void invoked(long value, long number) {
-    open = true;
+  void recordInvocation(long value, long number) {
+    hasPendingWrite = true;
     writes.add(new Write(value, number, NEVER, HybridTs.MAX));
   }
 
-  void acked(long at, HybridTs timestamp) {
-    open = false;
+  void recordAck(long now, HybridTs timestamp) {
+    hasPendingWrite = false;
     Write last = writes.removeLast();
-    writes.add(new Write(last.value(), last.number(), at, timestamp));
+    writes.add(new Write(last.value(), last.number(), now, timestamp));
   }
 
   /// Empty when `value` is a right answer at `now`; else what is wrong with it.
@@ -86,7 +86,7 @@ final class KeyHistory {
     for (int i = oldest; i < writes.size(); i++) {
       if (writes.get(i).value() == value) {
         if (read.level() == Level.STRONG) {
-          seen.add(new Seen(i, now));
+          observations.add(new Observation(i, now));
         }
         return "";
       }
@@ -106,13 +106,13 @@ final class KeyHistory {
   private int oldestAllowed(Read read) {
     int oldest = 0;
     for (int i = 0; i < writes.size(); i++) {
-      if (writes.get(i).ackedAt() < read.began() && mustSee(read, writes.get(i))) {
+      if (writes.get(i).ackedAt() < read.startedAt() && mustSee(read, writes.get(i))) {
         oldest = i;
       }
     }
     if (read.level() == Level.STRONG) {
-      for (Seen earlier : seen) {
-        if (earlier.endedAt() < read.began()) {
+      for (Observation earlier : observations) {
+        if (earlier.endedAt() < read.startedAt()) {
           oldest = Math.max(oldest, earlier.write());
         }
       }
@@ -144,6 +144,6 @@ final class KeyHistory {
   private String values() {
     List<Long> values = new ArrayList<>();
     writes.forEach(write -> values.add(write.value()));
-    return values + (open ? " (the last may be in or not)" : "");
+    return values + (hasPendingWrite ? " (the last may be in or not)" : "");
   }
 }

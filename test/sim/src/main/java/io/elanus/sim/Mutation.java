@@ -25,19 +25,19 @@ import java.util.List;
 enum Mutation {
   NONE("", 0),
   /// Appends are answered, and the watermark passes their ticks, before they are durable.
-  LOG_ANSWERS_BEFORE_IT_WRITES("W-03", 1),
+  WAL_ACKS_BEFORE_WRITE("W-03", 1),
   /// The embedded log answers before its fsync; a power cut loses records.
-  LOG_ANSWERS_BEFORE_IT_SYNCS("W-11", 3),
+  WAL_ACKS_BEFORE_FSYNC("W-11", 3),
   /// Now and then an acknowledged batch is not in the log.
-  LOG_LOSES_A_BATCH("W-10", 1),
+  WAL_LOSES_A_BATCH("W-10", 1),
   /// A batch is written twice, as by a retry that isn't idempotent.
-  LOG_WRITES_TWICE("W-04", 16),
+  WAL_WRITES_TWICE("W-04", 16),
   /// What was appended later comes first.
-  LOG_SWAPS_BATCHES("W-04", 2),
+  WAL_SWAPS_BATCHES("W-04", 2),
   /// Who owned a channel before can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 7),
   /// A channel takes a client's write that comes again for a new one.
-  WRITES_ARE_NOT_KNOWN_AGAIN("W-12", 23),
+  WRITES_ARE_NOT_DEDUPLICATED("W-12", 23),
   /// A channel applies a partial update without validating what it was based on.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The bound of granted timestamps isn't stored, nor is that of ids.
@@ -49,13 +49,13 @@ enum Mutation {
   /// A deposed coordinator's writes are taken.
   TERM_IS_NOT_COMPARED("B-33", 5),
   /// Processes that are gone stay members; nobody takes over.
-  LEASES_NEVER_END("R-20", 1),
+  LEASES_NEVER_EXPIRE("R-20", 1),
   /// Nobody hears that a channel has moved.
-  MOVES_ARE_NOT_HEARD_OF("W-02", 1),
+  ASSIGNMENT_EVENTS_ARE_LOST("W-02", 1),
   /// Caches keep what a DDL has changed.
   CACHES_ARE_NOT_INVALIDATED("R-11", 1),
   /// A proxy goes on serving after others took it for gone.
-  LOST_PROXIES_GO_ON("R-11", 7),
+  EXPIRED_PROXIES_KEEP_SERVING("R-11", 7),
   /// Reads don't wait.
   GUARANTEES_ARE_IGNORED("C-01", 4),
   /// Deletes don't reach sealed segments on other nodes.
@@ -97,7 +97,7 @@ enum Mutation {
   }
 
   /// Methods whose calls are answered and not carried out.
-  boolean swallows(String method) {
+  boolean skipsCall(String method) {
     return switch (this) {
       case CACHES_ARE_NOT_INVALIDATED -> method.equals("invalidate");
       case DELETES_ARE_NOT_FORWARDED -> method.equals("applyDeletes");
@@ -108,17 +108,17 @@ enum Mutation {
   }
 
   /// The request as it arrives.
-  Object request(Object request) {
+  Object mutateRequest(Object request) {
     return switch (this) {
       case GUARANTEES_ARE_IGNORED ->
           request instanceof ReadRequest read
-              ? with((Record) read, new ReadRequest.Guarantee(new HybridTs(1), null))
+              ? withComponent((Record) read, new ReadRequest.Guarantee(new HybridTs(1), null))
               : request;
-      case WRITES_ARE_NOT_KNOWN_AGAIN ->
+      case WRITES_ARE_NOT_DEDUPLICATED ->
           request instanceof AppendRequest append && append.precondition() == null
               ? new AppendRequest(
                   append.vchannel(),
-                  append.messages().stream().map(Mutation::withoutName).toList(),
+                  append.messages().stream().map(Mutation::withoutWriteId).toList(),
                   append.atomic())
               : request;
       case PRECONDITIONS_ARE_IGNORED ->
@@ -139,20 +139,20 @@ enum Mutation {
               : request;
       case GROWING_IS_RELEASED_EARLY ->
           request instanceof UpdateView update
-              ? with(update, beforeItsLast(update.view()))
+              ? withComponent(update, withoutLastSegment(update.view()))
               : request;
       default -> request;
     };
   }
 
-  private static WalMessage withoutName(WalMessage message) {
+  private static WalMessage withoutWriteId(WalMessage message) {
     return message.header().write() == null
         ? message
         : message.withHeader(MessageHeader.of(message.vchannel()));
   }
 
   /// The last segment isn't served yet, its growing copy isn't any more.
-  private static QueryView beforeItsLast(QueryView view) {
+  private static QueryView withoutLastSegment(QueryView view) {
     if (view.segments().isEmpty()) {
       return view;
     }
@@ -167,7 +167,7 @@ enum Mutation {
   }
 
   /// The transaction as it arrives.
-  Txn txn(Txn txn) {
+  Txn mutateTxn(Txn txn) {
     return switch (this) {
       case TIMESTAMP_BOUND_IS_NOT_STORED ->
           new Txn(
@@ -197,7 +197,7 @@ enum Mutation {
   }
 
   /// What a range answers.
-  RangeResult range(RangeResult result) {
+  RangeResult mutateRange(RangeResult result) {
     return this == TOMBSTONES_ARE_NOT_INDEXED
         ? new RangeResult(
             result.entries().stream()
@@ -213,7 +213,7 @@ enum Mutation {
   }
 
   /// A copy of a record with the component that has the class of `value` replaced.
-  private static Object with(Record original, Object value) {
+  private static Object withComponent(Record original, Object value) {
     RecordComponent[] components = original.getClass().getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     Object[] values = new Object[components.length];

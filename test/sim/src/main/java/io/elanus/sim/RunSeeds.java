@@ -8,15 +8,15 @@ public final class RunSeeds {
   public static void main(String[] args) {
     Mutation mutation = args.length > 2 ? Mutation.valueOf(args[2]) : Mutation.NONE;
     long step = args.length > 3 ? Long.parseLong(args[3]) : 1;
-    long bad = 0;
+    long failedSeeds = 0;
     for (long seed = Long.parseLong(args[0]); seed <= Long.parseLong(args[1]); seed += step) {
       Simulation.Outcome outcome = Simulation.run(seed, mutation);
       System.out.println(outcome);
-      bad += outcome.violations().isEmpty() ? 0 : 1;
-      if (bad > 0 && mutation != Mutation.NONE) {
+      failedSeeds += outcome.violations().isEmpty() ? 0 : 1;
+      if (failedSeeds > 0 && mutation != Mutation.NONE) {
         break; // It is found.
       }
     }
-    System.out.println(bad + " seeds with violations");
+    System.out.println(failedSeeds + " seeds with violations");
   }
 }

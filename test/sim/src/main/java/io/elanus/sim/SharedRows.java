@@ -43,21 +43,21 @@ final class SharedRows {
   SharedRows(SimScheduler scheduler, Violations violations) {
     this.scheduler = scheduler;
     this.violations = violations;
-    for (long key = 1; histories.size() < Client.SHARDS; key++) {
-      if (KeyHashing.hashLong(key) % Client.SHARDS == histories.size()) {
+    for (long key = 1; histories.size() < SimClient.SHARDS; key++) {
+      if (KeyHashing.hashLong(key) % SimClient.SHARDS == histories.size()) {
         histories.put(key, new ArrayHistory());
       }
     }
   }
 
   /// Races two writes, each through any proxy, and then checks the rows.
-  CompletableFuture<?> operate(Client client, Rng rng) {
+  CompletableFuture<?> runRandomOperation(SimClient client, Rng rng) {
     CompletableFuture<?> first = write(client, rng);
     CompletableFuture<?> second = write(client, rng);
     return CompletableFuture.allOf(first, second).thenCompose(_ -> check(client));
   }
 
-  private CompletableFuture<?> write(Client client, Rng rng) {
+  private CompletableFuture<?> write(SimClient client, Rng rng) {
     List<Long> all = List.copyOf(histories.keySet());
     List<Long> keys = rng.nextInt(2) == 0 ? all : List.of(all.get(rng.nextInt(all.size())));
     long element = ++lastElement;
@@ -71,7 +71,7 @@ final class SharedRows {
             ? ArrayHistory.Kind.APPEND
             : draw == 8 ? ArrayHistory.Kind.REPLACE : ArrayHistory.Kind.DELETE;
     List<ArrayHistory> written = keys.stream().map(histories::get).toList();
-    written.forEach(history -> history.invoked(kind, element, scheduler.nowNanos()));
+    written.forEach(history -> history.recordInvocation(kind, element, scheduler.nowNanos()));
     List<NamedColumn> columns = new ArrayList<>(columns(keys));
     columns.add(arrays(keys.size(), element));
     CompletableFuture<WriteReply> reply =
@@ -90,15 +90,15 @@ final class SharedRows {
                 .delete(
                     client.context(),
                     new WriteRequest.Delete(
-                        Client.DATABASE, Client.COLLECTION, "", filter, Map.of()));
+                        SimClient.DATABASE, SimClient.COLLECTION, "", filter, Map.of()));
           }
         };
     return reply.thenRun(
-        () -> written.forEach(history -> history.acked(element, scheduler.nowNanos())));
+        () -> written.forEach(history -> history.recordAck(element, scheduler.nowNanos())));
   }
 
   private static CompletableFuture<WriteReply> upsert(
-      Client client,
+      SimClient client,
       List<Long> keys,
       List<NamedColumn> columns,
       WriteRequest.Upsert.Options options) {
@@ -107,7 +107,7 @@ final class SharedRows {
         .upsert(
             client.context(),
             new WriteRequest.Upsert(
-                Client.DATABASE, Client.COLLECTION, "", columns, keys.size(), options));
+                SimClient.DATABASE, SimClient.COLLECTION, "", columns, keys.size(), options));
   }
 
   private static List<NamedColumn> columns(List<Long> keys) {
@@ -132,23 +132,23 @@ final class SharedRows {
     return NamedColumn.of(ARRAY, column.build());
   }
 
-  CompletableFuture<?> check(Client client) {
-    long began = scheduler.nowNanos();
+  CompletableFuture<?> check(SimClient client) {
+    long startedAt = scheduler.nowNanos();
     return client
         .query("id in " + histories.keySet(), KeyHistory.Level.STRONG, List.of("id", ARRAY.name()))
         .thenAccept(reply ->
             histories.forEach((key, history) -> {
               List<Long> array = arrayOf(reply, key);
-              String wrong = history.check(array, began);
-              if (!wrong.isEmpty()) {
-                violations.report("shared key " + key + " holds " + array + ": " + wrong);
+              String violation = history.check(array, startedAt);
+              if (!violation.isEmpty()) {
+                violations.report("shared key " + key + " holds " + array + ": " + violation);
               }
             }));
   }
 
   private static List<Long> arrayOf(QueryReply reply, long key) {
-    Column ids = Client.column(reply, "id");
-    Column arrays = Client.column(reply, ARRAY.name());
+    Column ids = SimClient.column(reply, "id");
+    Column arrays = SimClient.column(reply, ARRAY.name());
     List<Long> elements = new ArrayList<>();
     for (int row = 0; row < ids.rows(); row++) {
       if (ids.longAt(row) == key && !arrays.isNull(row)) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the thread of the simulation.
 final class SimCluster implements Deployment {
   static final Duration TTL = Duration.ofSeconds(2);
-  private static final Duration RESTART_AFTER = Duration.ofMillis(500);
+  private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
   /// What Bounded reads may miss.
   static final int GRACEFUL_MS = 300;
@@ -83,14 +83,15 @@ final class SimCluster implements Deployment {
       Violations violations,
       Mutation mutation) {
     this.mutation = mutation;
-    this.objects = BrokenStores.objects(mutation);
+    this.objects = MutatedStores.objectStore(mutation);
     this.scheduler = scheduler;
     this.network = network;
     this.rng = rng;
     this.violations = violations;
-    SimMachine stores = new SimMachine(scheduler, rng.split("stores"), "stores", violations::fault);
+    SimMachine stores =
+        new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
     this.meta = new MemoryMetaStore(stores.clock(), stores.timers());
-    this.wal = BrokenStores.log(mutation);
+    this.wal = MutatedStores.wal(mutation);
     add(new Slot("coord-a", Role.COORDINATOR));
     add(new Slot("coord-b", Role.COORDINATOR));
     add(new Slot("stream-a", Role.STREAMING_NODE));
@@ -111,7 +112,7 @@ final class SimCluster implements Deployment {
   private void start(Slot slot) {
     slot.starts++;
     String name = slot.name + "-" + slot.starts;
-    SimMachine machine = new SimMachine(scheduler, rng.split(name), name, violations::fault);
+    SimMachine machine = new SimMachine(scheduler, rng.split(name), name, violations::reportFault);
     machine.jumpClock(slot.clockOffsetMs);
     slot.machine = machine;
     SimMetaStore connection = new SimMetaStore(meta, scheduler, network, machine, mutation);
@@ -120,13 +121,13 @@ final class SimCluster implements Deployment {
           if (failure == null) {
             run(slot, machine, connection, id);
           } else {
-            end(slot, machine);
+            kill(slot, machine);
           }
         });
   }
 
   private void run(Slot slot, SimMachine machine, MetaStore connection, NodeId id) {
-    Rng own = rng.split(machine.name() + "/roles");
+    Rng rolesRng = rng.split(machine.name() + "/roles");
     Engines engines =
         new Engines(
             connection,
@@ -137,11 +138,11 @@ final class SimCluster implements Deployment {
         new ClusterProcess(
             new ClusterProcess.Host(
                 machine,
-                own,
+                rolesRng,
                 (component, fault) -> {
                   // One that others took for gone may find out by being refused.
-                  if (!machine.isGivenUp() || !(fault instanceof DbException)) {
-                    violations.fault(machine.name() + " " + component, fault);
+                  if (!machine.isSessionLost() || !(fault instanceof DbException)) {
+                    violations.reportFault(machine.name() + " " + component, fault);
                   }
                 },
                 new SimpleMeterRegistry()),
@@ -157,7 +158,7 @@ final class SimCluster implements Deployment {
     if (proxy != null) {
       services.put(
           ProxyApi.class,
-          goesOn(slot)
+          ignoresSessionLoss(slot)
               ? proxy.clientApi()
               : SessionGuard.guard(ProxyApi.class, proxy.clientApi(), process::isAlive));
     }
@@ -166,85 +167,85 @@ final class SimCluster implements Deployment {
         .lost()
         .whenComplete((_, _) -> {
           // It may take a while to end, and must do no harm until then.
-          machine.giveUp();
-          if (!goesOn(slot)) {
-            Duration lingers = Duration.ofMillis(rng.nextInt(2) == 0 ? 0 : rng.nextInt(4_000));
-            scheduler.after(lingers.toNanos(), () -> end(slot, machine));
+          machine.markSessionLost();
+          if (!ignoresSessionLoss(slot)) {
+            Duration exitDelay = Duration.ofMillis(rng.nextInt(2) == 0 ? 0 : rng.nextInt(4_000));
+            scheduler.after(exitDelay.toNanos(), () -> kill(slot, machine));
           }
         });
     process
         .start(machine.name())
         .whenComplete((_, failure) -> {
           if (failure != null) {
-            end(slot, machine);
+            kill(slot, machine);
           }
         });
   }
 
-  private boolean goesOn(Slot slot) {
-    return mutation == Mutation.LOST_PROXIES_GO_ON && slot.roles.contains(Role.PROXY);
+  private boolean ignoresSessionLoss(Slot slot) {
+    return mutation == Mutation.EXPIRED_PROXIES_KEEP_SERVING && slot.roles.contains(Role.PROXY);
   }
 
   /// Ends a process at once, as kill −9 does; another takes its place a while later.
-  private void end(Slot slot, SimMachine machine) {
+  private void kill(Slot slot, SimMachine machine) {
     if (machine.isDead()) {
       return;
     }
     machine.kill();
-    network.ended(machine);
+    network.onProcessExit(machine);
     slot.process = null;
-    scheduler.after(RESTART_AFTER.toNanos() + rng.nextInt(3_000) * 1_000_000L, () -> start(slot));
+    scheduler.after(RESTART_DELAY.toNanos() + rng.nextInt(3_000) * 1_000_000L, () -> start(slot));
   }
 
   @Override
-  public List<String> places() {
+  public List<String> hosts() {
     return List.copyOf(slots.keySet());
   }
 
   @Override
-  public void crash(String place) {
-    Slot slot = slot(place);
+  public void crash(String host) {
+    Slot slot = slot(host);
     if (slot.machine != null) {
-      end(slot, slot.machine);
+      kill(slot, slot.machine);
     }
   }
 
   @Override
-  public void jumpClock(String place, long byMs) {
-    Slot slot = slot(place);
-    slot.clockOffsetMs += byMs;
+  public void jumpClock(String host, long deltaMs) {
+    Slot slot = slot(host);
+    slot.clockOffsetMs += deltaMs;
     if (slot.machine != null) {
-      slot.machine.jumpClock(byMs);
+      slot.machine.jumpClock(deltaMs);
     }
   }
 
   @Override
-  public void disturb(Rng faults) {
+  public void injectFault(Rng faults) {
     switch (faults.nextInt(4)) {
-      case 0 -> cutPeers(faults);
-      case 1 -> cutFromMetadata(faults);
+      case 0 -> partitionPeers(faults);
+      case 1 -> partitionFromMetaStore(faults);
       case 2 -> {
-        network.loseAndRepeat();
-        scheduler.after(Faults.millis(faults, 2_000), network::heal);
+        network.makeUnreliable();
+        scheduler.after(FaultInjector.randomDelayNanos(faults, 2_000), network::heal);
       }
       default -> {
         network.slowDown();
-        scheduler.after(Faults.millis(faults, 800), network::heal);
+        scheduler.after(FaultInjector.randomDelayNanos(faults, 800), network::heal);
       }
     }
   }
 
-  private @Nullable SimMachine any(Rng faults) {
-    List<String> places = places();
-    return machine(places.get(faults.nextInt(places.size())));
+  private @Nullable SimMachine randomMachine(Rng faults) {
+    List<String> hosts = hosts();
+    return machine(hosts.get(faults.nextInt(hosts.size())));
   }
 
-  private void cutPeers(Rng faults) {
-    SimMachine one = any(faults);
-    SimMachine other = any(faults);
-    if (one != null && other != null && one != other) {
-      network.cut(one.name(), other.name());
-      scheduler.after(Faults.millis(faults, 2_000), network::heal);
+  private void partitionPeers(Rng faults) {
+    SimMachine first = randomMachine(faults);
+    SimMachine second = randomMachine(faults);
+    if (first != null && second != null && first != second) {
+      network.partition(first.name(), second.name());
+      scheduler.after(FaultInjector.randomDelayNanos(faults, 2_000), network::heal);
     }
   }
 
@@ -255,7 +256,7 @@ final class SimCluster implements Deployment {
     if (owner == null) {
       return;
     }
-    network.cut(owner.name(), SimMetaStore.HOST);
+    network.partition(owner.name(), SimMetaStore.HOST);
     scheduler.after(TTL.toNanos() / 2, () -> network.stall(owner.name()));
     scheduler.after(
         Duration.ofMillis(5_000 + rng.nextInt(2_000)).toNanos(),
@@ -266,32 +267,32 @@ final class SimCluster implements Deployment {
         });
   }
 
-  private void cutFromMetadata(Rng faults) {
-    SimMachine machine = any(faults);
+  private void partitionFromMetaStore(Rng faults) {
+    SimMachine machine = randomMachine(faults);
     if (machine != null) {
-      network.cut(machine.name(), SimMetaStore.HOST);
+      network.partition(machine.name(), SimMetaStore.HOST);
       if (faults.nextInt(2) == 0) {
         network.stall(machine.name());
       }
-      scheduler.after(Faults.millis(faults, 3_000), network::heal);
+      scheduler.after(FaultInjector.randomDelayNanos(faults, 3_000), network::heal);
     }
   }
 
   @Override
-  public void mend() {
+  public void heal() {
     network.heal();
   }
 
   @Override
-  public @Nullable SimMachine machine(String place) {
-    SimMachine machine = slot(place).machine;
+  public @Nullable SimMachine machine(String host) {
+    SimMachine machine = slot(host).machine;
     return machine == null || machine.isDead() ? null : machine;
   }
 
-  private Slot slot(String place) {
-    Slot slot = slots.get(place);
+  private Slot slot(String host) {
+    Slot slot = slots.get(host);
     if (slot == null) {
-      throw new IllegalArgumentException("no place " + place);
+      throw new IllegalArgumentException("no place " + host);
     }
     return slot;
   }
@@ -308,7 +309,7 @@ final class SimCluster implements Deployment {
   }
 
   @Override
-  public Map<String, Integer> starts() {
+  public Map<String, Integer> startCounts() {
     Map<String, Integer> starts = new TreeMap<>();
     slots.values().forEach(slot -> starts.put(slot.name, slot.starts));
     return starts;

@@ -27,20 +27,20 @@ final class SimMachine implements Threads {
   private final Rng rng;
   private final String name;
   private final FaultHandler faults;
-  private final List<Queue> queues = new ArrayList<>();
-  private final Queue net;
+  private final List<TaskQueue> queues = new ArrayList<>();
+  private final TaskQueue networkExecutor;
   private long wallOffsetMs;
   private boolean dead;
   private boolean paused;
-  private boolean givenUp;
-  private @Nullable Queue running;
+  private boolean sessionLost;
+  private @Nullable TaskQueue running;
 
   SimMachine(SimScheduler scheduler, Rng rng, String name, FaultHandler faults) {
     this.scheduler = scheduler;
     this.faults = faults;
     this.rng = rng;
     this.name = name;
-    this.net = queue("net", Integer.MAX_VALUE, 1, false);
+    this.networkExecutor = queue("net", Integer.MAX_VALUE, 1, false);
   }
 
   String name() {
@@ -62,12 +62,12 @@ final class SimMachine implements Threads {
   }
 
   /// Its process was told that others take it for gone.
-  void giveUp() {
-    givenUp = true;
+  void markSessionLost() {
+    sessionLost = true;
   }
 
-  boolean isGivenUp() {
-    return givenUp;
+  boolean isSessionLost() {
+    return sessionLost;
   }
 
   /// Nothing runs until [#resume]; time goes on.
@@ -77,32 +77,32 @@ final class SimMachine implements Threads {
 
   void resume() {
     paused = false;
-    queues.forEach(Queue::offer);
+    queues.forEach(TaskQueue::schedule);
   }
 
   /// One thread, drawn by `choice`, gets no processor for a while.
-  void holdThread(Rng choice, long nanos) {
-    Queue held = queues.get(choice.nextInt(queues.size()));
-    held.holds++;
+  void stallThread(Rng choice, long nanos) {
+    TaskQueue stalled = queues.get(choice.nextInt(queues.size()));
+    stalled.stalls++;
     scheduler.after(
         nanos,
         () -> {
-          held.holds--;
-          held.offer();
+          stalled.stalls--;
+          stalled.schedule();
         });
   }
 
-  void jumpClock(long byMs) {
-    wallOffsetMs += byMs;
+  void jumpClock(long deltaMs) {
+    wallOffsetMs += deltaMs;
   }
 
   /// Where messages arrive, in any order.
-  Executor net() {
-    return net;
+  Executor networkExecutor() {
+    return networkExecutor;
   }
 
-  private Queue queue(String queueName, int bound, int width, boolean serial) {
-    Queue queue = new Queue(queueName, bound, width, serial);
+  private TaskQueue queue(String queueName, int bound, int parallelism, boolean serial) {
+    TaskQueue queue = new TaskQueue(queueName, bound, parallelism, serial);
     queues.add(queue);
     return queue;
   }
@@ -169,25 +169,25 @@ final class SimMachine implements Threads {
 
   @Override
   public void close() {
-    queues.forEach(Queue::close);
+    queues.forEach(TaskQueue::close);
   }
 
   /// A serial loop, or a pool whose tasks may run in any order.
-  private final class Queue implements Loop, WorkPool, SimScheduler.Source {
+  private final class TaskQueue implements Loop, WorkPool, SimScheduler.Source {
     private final int number = scheduler.nextSourceNumber();
     private final String queueName;
     private final int bound;
-    private final int width;
+    private final int parallelism;
     private final boolean serial;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-    private boolean offered;
-    private int holds;
+    private boolean scheduled;
+    private int stalls;
     private boolean closed;
 
-    Queue(String queueName, int bound, int width, boolean serial) {
+    TaskQueue(String queueName, int bound, int parallelism, boolean serial) {
       this.queueName = queueName;
       this.bound = bound;
-      this.width = width;
+      this.parallelism = parallelism;
       this.serial = serial;
     }
 
@@ -223,25 +223,25 @@ final class SimMachine implements Threads {
         throw new RejectedExecutionException(queueName + ": queue of " + bound + " is full");
       }
       tasks.add(task);
-      offer();
+      schedule();
     }
 
-    void offer() {
-      if (!offered && !paused && holds == 0 && !tasks.isEmpty()) {
-        offered = true;
-        scheduler.ready(this);
+    void schedule() {
+      if (!scheduled && !paused && stalls == 0 && !tasks.isEmpty()) {
+        scheduled = true;
+        scheduler.markReady(this);
       }
     }
 
     @Override
     public void runNext() {
-      offered = false;
-      if (paused || holds > 0 || tasks.isEmpty()) {
+      scheduled = false;
+      if (paused || stalls > 0 || tasks.isEmpty()) {
         return;
       }
       Runnable task = take();
-      offer();
-      Queue outer = running;
+      schedule();
+      TaskQueue outer = running;
       running = this;
       try {
         task.run();
@@ -267,7 +267,7 @@ final class SimMachine implements Threads {
 
     @Override
     public int threads() {
-      return width;
+      return parallelism;
     }
 
     @Override

@@ -27,7 +27,7 @@ final class SimMetaStore implements MetaStore {
   /// The store's name in the network.
   static final String HOST = "meta";
 
-  private static final Duration GIVE_UP = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final MetaStore store;
   private final SimScheduler scheduler;
@@ -51,34 +51,35 @@ final class SimMetaStore implements MetaStore {
     this.replies = machine.loop("meta", Integer.MAX_VALUE);
   }
 
-  private boolean isCut() {
-    return network.isCut(machine.name(), HOST);
+  private boolean isPartitioned() {
+    return network.isPartitioned(machine.name(), HOST);
   }
 
   private <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
     CompletableFuture<T> reply = new CompletableFuture<>();
-    if (isCut()) {
+    if (isPartitioned()) {
       fail(reply);
       return reply;
     }
     lastArrivalNanos =
-        Math.max(lastArrivalNanos + 1, scheduler.nowNanos() + network.storeLatency(machine.name()));
+        Math.max(
+            lastArrivalNanos + 1, scheduler.nowNanos() + network.storeLatencyNanos(machine.name()));
     scheduler.after(
         lastArrivalNanos - scheduler.nowNanos(),
         () -> {
-          if (isCut()) {
+          if (isPartitioned()) {
             fail(reply);
             return;
           }
           request
               .get()
               .whenComplete((value, failure) -> {
-                if (isCut() || network.loses()) {
+                if (isPartitioned() || network.shouldDropResponse()) {
                   fail(reply);
                   return;
                 }
                 scheduler.after(
-                    network.latency(),
+                    network.latencyNanos(),
                     () ->
                         replies.execute(() -> {
                           if (failure == null) {
@@ -94,7 +95,7 @@ final class SimMetaStore implements MetaStore {
 
   private void fail(CompletableFuture<?> reply) {
     scheduler.after(
-        GIVE_UP.toNanos(),
+        TIMEOUT.toNanos(),
         () ->
             replies.execute(() ->
                 reply.completeExceptionally(
@@ -109,38 +110,42 @@ final class SimMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<RangeResult> range(KeyRange range, int limit) {
-    return send(() -> store.range(range, limit).thenApply(mutation::range));
+    return send(() -> store.range(range, limit).thenApply(mutation::mutateRange));
   }
 
   @Override
   public CompletableFuture<TxnResult> txn(Txn txn) {
-    return send(() -> store.txn(mutation.txn(txn)));
+    return send(() -> store.txn(mutation.mutateTxn(txn)));
   }
 
   /// Events keep their order and come later; a watch isn't cut, it is late.
   @Override
   public CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener) {
-    long[] last = {0};
-    Executor late = task -> deliver(prefix, last, executor, task);
-    return send(() -> store.watch(prefix, late, listener));
+    long[] lastDeliveryNanos = {0};
+    Executor delayed = task -> deliver(prefix, lastDeliveryNanos, executor, task);
+    return send(() -> store.watch(prefix, delayed, listener));
   }
 
-  private boolean isUnheard(String prefix) {
-    return mutation == Mutation.MOVES_ARE_NOT_HEARD_OF && prefix.startsWith("balance/");
+  private boolean dropsEvents(String prefix) {
+    return mutation == Mutation.ASSIGNMENT_EVENTS_ARE_LOST && prefix.startsWith("balance/");
   }
 
-  private void deliver(String prefix, long[] last, Executor executor, Runnable task) {
-    last[0] = Math.max(last[0] + 1, scheduler.nowNanos() + network.latency());
-    scheduler.after(last[0] - scheduler.nowNanos(), () -> arrive(prefix, last, executor, task));
+  private void deliver(String prefix, long[] lastDeliveryNanos, Executor executor, Runnable task) {
+    lastDeliveryNanos[0] =
+        Math.max(lastDeliveryNanos[0] + 1, scheduler.nowNanos() + network.latencyNanos());
+    scheduler.after(
+        lastDeliveryNanos[0] - scheduler.nowNanos(),
+        () -> arrive(prefix, lastDeliveryNanos, executor, task));
   }
 
-  private void arrive(String prefix, long[] last, Executor executor, Runnable task) {
-    if (machine.isDead() || isUnheard(prefix)) {
+  private void arrive(String prefix, long[] lastDeliveryNanos, Executor executor, Runnable task) {
+    if (machine.isDead() || dropsEvents(prefix)) {
       return;
     }
-    if (isCut()) {
-      last[0] = Math.max(last[0], scheduler.nowNanos() + GIVE_UP.toNanos());
-      scheduler.after(GIVE_UP.toNanos(), () -> arrive(prefix, last, executor, task));
+    if (isPartitioned()) {
+      lastDeliveryNanos[0] =
+          Math.max(lastDeliveryNanos[0], scheduler.nowNanos() + TIMEOUT.toNanos());
+      scheduler.after(TIMEOUT.toNanos(), () -> arrive(prefix, lastDeliveryNanos, executor, task));
       return;
     }
     executor.execute(task);
@@ -148,8 +153,8 @@ final class SimMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<LeaseId> grantLease(Duration ttl) {
-    Duration asked = mutation == Mutation.LEASES_NEVER_END ? Duration.ofDays(1) : ttl;
-    return send(() -> store.grantLease(asked));
+    Duration effectiveTtl = mutation == Mutation.LEASES_NEVER_EXPIRE ? Duration.ofDays(1) : ttl;
+    return send(() -> store.grantLease(effectiveTtl));
   }
 
   @Override

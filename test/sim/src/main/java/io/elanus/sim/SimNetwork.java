@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the thread of the simulation.
 final class SimNetwork {
-  private static final Duration GIVE_UP = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final SimScheduler scheduler;
   private final Rng rng;
   private final Mutation mutation;
   private final Map<String, Host> hosts = new TreeMap<>();
-  private final TreeSet<String> cuts = new TreeSet<>();
-  private final List<Call> underWay = new ArrayList<>();
+  private final TreeSet<String> partitions = new TreeSet<>();
+  private final List<Call> inFlight = new ArrayList<>();
   private final TreeSet<String> stalled = new TreeSet<>();
   private boolean slow;
   private boolean unreliable;
@@ -54,8 +54,8 @@ final class SimNetwork {
   }
 
   /// No message passes between the two until [#heal].
-  void cut(String one, String other) {
-    cuts.add(pair(one, other));
+  void partition(String first, String second) {
+    partitions.add(pair(first, second));
   }
 
   /// Messages take up to a second.
@@ -64,12 +64,12 @@ final class SimNetwork {
   }
 
   /// Answers get lost, those of the metadata store too, and calls arrive twice.
-  void loseAndRepeat() {
+  void makeUnreliable() {
     unreliable = true;
   }
 
   /// Whether an answer that is ready now gets lost.
-  boolean loses() {
+  boolean shouldDropResponse() {
     return unreliable && rng.nextInt(12) == 0;
   }
 
@@ -80,32 +80,32 @@ final class SimNetwork {
   }
 
   void heal() {
-    cuts.clear();
+    partitions.clear();
     stalled.clear();
     slow = false;
     unreliable = false;
   }
 
-  boolean isCut(String one, String other) {
-    return cuts.contains(pair(one, other));
+  boolean isPartitioned(String first, String second) {
+    return partitions.contains(pair(first, second));
   }
 
-  private static String pair(String one, String other) {
-    return one.compareTo(other) < 0 ? one + "|" + other : other + "|" + one;
+  private static String pair(String first, String second) {
+    return first.compareTo(second) < 0 ? first + "|" + second : second + "|" + first;
   }
 
   /// The process ended: its peers see their connections break.
-  void ended(SimMachine machine) {
+  void onProcessExit(SimMachine machine) {
     hosts.remove(machine.name());
-    for (Call call : List.copyOf(underWay)) {
+    for (Call call : List.copyOf(inFlight)) {
       if (call.to.equals(machine.name())) {
-        scheduler.after(latency(), call::broken);
+        scheduler.after(latencyNanos(), call::failConnection);
       }
     }
   }
 
   /// Between 50 µs and a few milliseconds, now and then much more.
-  long latency() {
+  long latencyNanos() {
     double draw = rng.nextDouble();
     long nanos = 50_000 + (long) (-Math.log(1 - draw) * 300_000);
     if (rng.nextInt(100) == 0) {
@@ -115,10 +115,10 @@ final class SimNetwork {
   }
 
   /// The same for a request to a store, which once in a while is stuck for seconds.
-  long storeLatency(String machine) {
+  long storeLatencyNanos(String machine) {
     boolean stuck = rng.nextInt(700) == 0;
-    long seconds = stuck || stalled.contains(machine) ? rng.nextInt(1_000_000_000) * 5L : 0;
-    return latency() + seconds;
+    long stallNanos = stuck || stalled.contains(machine) ? rng.nextInt(1_000_000_000) * 5L : 0;
+    return latencyNanos() + stallNanos;
   }
 
   Connector connectorOf(SimMachine from) {
@@ -130,9 +130,9 @@ final class SimNetwork {
 
       @Override
       public void disconnect(Member member) {
-        for (Call call : List.copyOf(underWay)) {
+        for (Call call : List.copyOf(inFlight)) {
           if (call.from == from && call.to.equals(member.address())) {
-            scheduler.after(0, call::broken);
+            scheduler.after(0, call::failConnection);
           }
         }
       }
@@ -174,20 +174,20 @@ final class SimNetwork {
     }
 
     void send() {
-      underWay.add(this);
-      if (isCut(from.name(), to)) {
-        scheduler.after(GIVE_UP.toNanos(), this::broken);
+      inFlight.add(this);
+      if (isPartitioned(from.name(), to)) {
+        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
       } else {
-        scheduler.after(latency(), this::arrive);
-        if (unreliable && mayRepeat() && rng.nextInt(5) == 0) {
-          scheduler.after(latency() * 2, this::arrive);
+        scheduler.after(latencyNanos(), this::arrive);
+        if (unreliable && isIdempotent() && rng.nextInt(5) == 0) {
+          scheduler.after(latencyNanos() * 2, this::arrive);
         }
       }
     }
 
     /// Whether the callee promises that a second call does no harm: all but what clients ask a
     /// proxy for, and DDL without an idempotency key.
-    private boolean mayRepeat() {
+    private boolean isIdempotent() {
       boolean keyed = arguments[0] instanceof CallContext c && !c.idempotencyKey().isEmpty();
       return switch (arguments[1]) {
         case DdlRequest _ -> keyed;
@@ -199,61 +199,61 @@ final class SimNetwork {
       Host host = hosts.get(to);
       Object target = host == null ? null : host.services().get(service);
       if (host == null || target == null) {
-        broken();
-      } else if (isCut(from.name(), to)) {
-        scheduler.after(GIVE_UP.toNanos(), this::broken);
+        failConnection();
+      } else if (isPartitioned(from.name(), to)) {
+        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
       } else {
-        host.machine().net().execute(() -> carryOut(host.machine(), target));
+        host.machine().networkExecutor().execute(() -> invoke(host.machine(), target));
       }
     }
 
     @SuppressWarnings("unchecked")
-    private void carryOut(SimMachine host, Object target) {
-      if (mutation.swallows(method.getName())) {
-        answered(Done.INSTANCE, null);
+    private void invoke(SimMachine host, Object target) {
+      if (mutation.skipsCall(method.getName())) {
+        sendResponse(Done.INSTANCE, null);
         return;
       }
       if (arguments.length == 2) {
-        arguments[1] = mutation.request(arguments[1]);
+        arguments[1] = mutation.mutateRequest(arguments[1]);
       }
-      CompletableFuture<Object> answer;
+      CompletableFuture<Object> response;
       try {
-        answer = (CompletableFuture<Object>) method.invoke(target, arguments);
+        response = (CompletableFuture<Object>) method.invoke(target, arguments);
       } catch (InvocationTargetException e) {
         Throwable cause = e.getCause() == null ? e : e.getCause();
-        answer = CompletableFuture.failedFuture(cause);
+        response = CompletableFuture.failedFuture(cause);
       } catch (IllegalAccessException e) {
         throw new IllegalStateException(e);
       }
-      answer.whenComplete((value, failure) -> {
+      response.whenComplete((value, failure) -> {
         if (!host.isDead()) {
-          answered(value, failure);
+          sendResponse(value, failure);
         }
       });
     }
 
-    private void answered(@Nullable Object value, @Nullable Throwable failure) {
+    private void sendResponse(@Nullable Object value, @Nullable Throwable failure) {
       DbException error = failure == null ? null : WireStatus.classify(failure);
-      if (isCut(from.name(), to) || loses()) {
-        scheduler.after(GIVE_UP.toNanos(), this::broken);
+      if (isPartitioned(from.name(), to) || shouldDropResponse()) {
+        scheduler.after(TIMEOUT.toNanos(), this::failConnection);
       } else {
-        scheduler.after(latency(), () -> end(value, error));
+        scheduler.after(latencyNanos(), () -> complete(value, error));
       }
     }
 
-    void broken() {
-      end(
+    void failConnection() {
+      complete(
           null,
           DbException.described(ErrorCode.NODE_NOT_AVAILABLE, "connection to " + to + " broke"));
     }
 
-    private void end(@Nullable Object value, @Nullable DbException error) {
+    private void complete(@Nullable Object value, @Nullable DbException error) {
       if (ended) {
         return;
       }
       ended = true;
-      underWay.remove(this);
-      from.net()
+      inFlight.remove(this);
+      from.networkExecutor()
           .execute(() -> {
             if (error != null) {
               reply.completeExceptionally(error);

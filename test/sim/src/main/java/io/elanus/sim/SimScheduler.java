@@ -25,9 +25,9 @@ final class SimScheduler {
   }
 
   /// A timer's moment, then the order of arming.
-  private record Moment(long atNanos, long number) implements Comparable<Moment> {
+  private record TimerKey(long atNanos, long number) implements Comparable<TimerKey> {
     @Override
-    public int compareTo(Moment other) {
+    public int compareTo(TimerKey other) {
       int byTime = Long.compare(atNanos, other.atNanos);
       return byTime != 0 ? byTime : Long.compare(number, other.number);
     }
@@ -35,10 +35,10 @@ final class SimScheduler {
 
   private final Rng rng;
   private final List<Source> ready = new ArrayList<>();
-  private final TreeMap<Moment, Runnable> timers = new TreeMap<>();
+  private final TreeMap<TimerKey, Runnable> timers = new TreeMap<>();
   private long nowNanos;
-  private long armed;
-  private long sources;
+  private long timerCount;
+  private long sourceCount;
   private long steps;
   private long trace = 0xcbf29ce484222325L;
 
@@ -59,24 +59,24 @@ final class SimScheduler {
   }
 
   int nextSourceNumber() {
-    return (int) ++sources;
+    return (int) ++sourceCount;
   }
 
   /// `source` has something to run; it was empty, or its machine paused, before.
-  void ready(Source source) {
+  void markReady(Source source) {
     ready.add(source);
   }
 
   /// Runs `task` at a moment; answers how to call it off.
   Runnable after(long delayNanos, Runnable task) {
-    Moment moment = new Moment(nowNanos + Math.max(0, delayNanos), ++armed);
-    timers.put(moment, task);
-    return () -> timers.remove(moment);
+    TimerKey key = new TimerKey(nowNanos + Math.max(0, delayNanos), ++timerCount);
+    timers.put(key, task);
+    return () -> timers.remove(key);
   }
 
   /// Runs until `until`, or until the world is told to stop by `done`.
-  void run(Duration span, java.util.function.BooleanSupplier done) {
-    long until = nowNanos + span.toNanos();
+  void run(Duration duration, java.util.function.BooleanSupplier done) {
+    long until = nowNanos + duration.toNanos();
     while (nowNanos < until && !done.getAsBoolean()) {
       if (!step(until)) {
         nowNanos = until;
@@ -88,7 +88,7 @@ final class SimScheduler {
     steps++;
     fireDue();
     if (ready.isEmpty()) {
-      Map.Entry<Moment, Runnable> next = timers.firstEntry();
+      Map.Entry<TimerKey, Runnable> next = timers.firstEntry();
       if (next == null || next.getKey().atNanos() > until) {
         return false;
       }

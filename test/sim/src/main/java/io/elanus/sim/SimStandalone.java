@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the thread of the simulation.
 final class SimStandalone implements Deployment {
-  private static final String PLACE = "standalone";
-  private static final Duration RESTART_AFTER = Duration.ofMillis(100);
+  private static final String HOST = "standalone";
+  private static final Duration RESTART_DELAY = Duration.ofMillis(100);
 
   /// What the process was doing when the power went: nothing that runs may go on.
   private static final class PowerCut extends Error {
@@ -47,10 +47,10 @@ final class SimStandalone implements Deployment {
   private final MetaStore meta;
   private final ObjectStore objects;
   private final FaultyDirectory disk = new FaultyDirectory();
-  private final EmbeddedWalOptions log;
+  private final EmbeddedWalOptions walOptions;
   private final NodeSettings settings = NodeSettings.bind(Settings.of(SimCluster.SETTINGS));
   private @Nullable SimMachine machine;
-  private boolean serves;
+  private boolean serving;
   private int starts;
   private long clockOffsetMs;
   private int changesUntilCut = -1;
@@ -66,21 +66,22 @@ final class SimStandalone implements Deployment {
     this.rng = rng;
     this.violations = violations;
     this.mutation = mutation;
-    this.objects = BrokenStores.objects(mutation);
-    SimMachine stores = new SimMachine(scheduler, rng.split("stores"), "stores", violations::fault);
+    this.objects = MutatedStores.objectStore(mutation);
+    SimMachine stores =
+        new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
     this.meta = new MemoryMetaStore(stores.clock(), stores.timers());
-    this.log =
+    this.walOptions =
         EmbeddedWalOptions.DEFAULT
             .withSegmentBytes(2_000L << rng.nextInt(6))
-            .withUnsafeNoFsync(mutation == Mutation.LOG_ANSWERS_BEFORE_IT_SYNCS);
+            .withUnsafeNoFsync(mutation == Mutation.WAL_ACKS_BEFORE_FSYNC);
     disk.beforeChange(this::beforeChange);
     start();
   }
 
   private void start() {
     starts++;
-    String name = PLACE + "-" + starts;
-    SimMachine started = new SimMachine(scheduler, rng.split(name), name, violations::fault);
+    String name = HOST + "-" + starts;
+    SimMachine started = new SimMachine(scheduler, rng.split(name), name, violations::reportFault);
     started.jumpClock(clockOffsetMs);
     machine = started;
     StandaloneRoles roles =
@@ -88,40 +89,40 @@ final class SimStandalone implements Deployment {
             new StandaloneRoles.Host(
                 started,
                 rng.split(name + "/roles"),
-                (component, fault) -> violations.fault(name + " " + component, fault),
+                (component, fault) -> violations.reportFault(name + " " + component, fault),
                 new SimpleMeterRegistry(),
                 Tracer.NONE,
                 MemoryBudget.unlimited()),
             new Engines(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
-                new EmbeddedWal(disk, started, log),
+                new EmbeddedWal(disk, started, walOptions),
                 objects),
             settings);
     network.serve(started, Map.of(ProxyApi.class, roles.proxy().clientApi()));
-    roles.start().whenComplete((_, failure) -> started(started, failure));
+    roles.start().whenComplete((_, failure) -> onStarted(started, failure));
   }
 
-  private void started(SimMachine process, @Nullable Throwable failure) {
+  private void onStarted(SimMachine process, @Nullable Throwable failure) {
     if (process.isDead()) {
       return;
     }
     if (failure == null) {
-      serves = true;
+      serving = true;
       return;
     }
     DbException error = WireStatus.classify(failure);
     if (error.code() != ErrorCode.IO_FAILED) {
-      violations.fault(process.name() + " doesn't start", failure);
+      violations.reportFault(process.name() + " doesn't start", failure);
     }
-    end(process, Crash.PROCESS);
+    kill(process, Crash.PROCESS);
   }
 
   /// Metadata as a store inside the process has it: what didn't reach it before the end never does.
   private MetaStore storeOf(SimMachine process) {
-    return Wrapped.around(
+    return Interceptors.wrap(
         MetaStore.class,
         meta,
-        call -> process.isDead() ? new CompletableFuture<>() : call.carryOut());
+        call -> process.isDead() ? new CompletableFuture<>() : call.invoke());
   }
 
   private void beforeChange() {
@@ -129,55 +130,55 @@ final class SimStandalone implements Deployment {
     if (changesUntilCut < 0 || process == null || --changesUntilCut >= 0) {
       return;
     }
-    end(process, anyCrash());
+    kill(process, randomCrash());
     throw new PowerCut();
   }
 
-  private Crash anyCrash() {
+  private Crash randomCrash() {
     Crash[] kinds = Crash.values();
     return kinds[rng.nextInt(kinds.length)];
   }
 
-  private void end(SimMachine process, Crash how) {
+  private void kill(SimMachine process, Crash crash) {
     if (process.isDead()) {
       return;
     }
     process.kill();
-    network.ended(process);
-    serves = false;
+    network.onProcessExit(process);
+    serving = false;
     changesUntilCut = -1;
-    disk.crash(how, rng);
-    scheduler.after(RESTART_AFTER.toNanos() + rng.nextInt(400) * 1_000_000L, this::start);
+    disk.crash(crash, rng);
+    scheduler.after(RESTART_DELAY.toNanos() + rng.nextInt(400) * 1_000_000L, this::start);
   }
 
   @Override
-  public List<String> places() {
-    return List.of(PLACE);
+  public List<String> hosts() {
+    return List.of(HOST);
   }
 
   @Override
-  public @Nullable SimMachine machine(String place) {
+  public @Nullable SimMachine machine(String host) {
     return machine == null || machine.isDead() ? null : machine;
   }
 
   @Override
-  public void crash(String place) {
+  public void crash(String host) {
     SimMachine process = machine;
     if (process != null) {
-      end(process, anyCrash());
+      kill(process, randomCrash());
     }
   }
 
   @Override
-  public void jumpClock(String place, long byMs) {
-    clockOffsetMs += byMs;
+  public void jumpClock(String host, long deltaMs) {
+    clockOffsetMs += deltaMs;
     if (machine != null) {
-      machine.jumpClock(byMs);
+      machine.jumpClock(deltaMs);
     }
   }
 
   @Override
-  public void disturb(Rng faults) {
+  public void injectFault(Rng faults) {
     switch (faults.nextInt(4)) {
       case 0 -> disk.failForces(1 + faults.nextInt(3));
       case 1 -> {
@@ -189,7 +190,7 @@ final class SimStandalone implements Deployment {
   }
 
   @Override
-  public void mend() {
+  public void heal() {
     changesUntilCut = -1;
     disk.failForces(0);
     disk.clearSpaceLimit();
@@ -197,11 +198,11 @@ final class SimStandalone implements Deployment {
 
   @Override
   public List<String> proxies() {
-    return serves && machine != null ? List.of(machine.name()) : List.of();
+    return serving && machine != null ? List.of(machine.name()) : List.of();
   }
 
   @Override
-  public Map<String, Integer> starts() {
-    return Map.of(PLACE, starts);
+  public Map<String, Integer> startCounts() {
+    return Map.of(HOST, starts);
   }
 }

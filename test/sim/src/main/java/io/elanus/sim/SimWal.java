@@ -49,11 +49,11 @@ final class SimWal implements WalBackend {
   public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options) {
     CompletableFuture<WalLog> opened = new CompletableFuture<>();
     scheduler.after(
-        network.latency(),
+        network.latencyNanos(),
         () ->
             log.open(pchannel, term, options)
                 .whenComplete((handle, failure) ->
-                    later(() -> {
+                    afterLatency(() -> {
                       if (failure == null) {
                         opened.complete(new Log(handle));
                       } else {
@@ -63,8 +63,8 @@ final class SimWal implements WalBackend {
     return opened;
   }
 
-  private void later(Runnable task) {
-    scheduler.after(network.latency(), () -> machine.net().execute(task));
+  private void afterLatency(Runnable task) {
+    scheduler.after(network.latencyNanos(), () -> machine.networkExecutor().execute(task));
   }
 
   @Override
@@ -72,15 +72,15 @@ final class SimWal implements WalBackend {
 
   private final class Log implements WalLog {
     private final WalLog handle;
-    private final Loop answers;
+    private final Loop responses;
     private long lastWriteNanos;
-    private long lastAnswerNanos;
+    private long lastResponseNanos;
     private boolean lostConnection;
     private long predicted = -1;
 
     Log(WalLog handle) {
       this.handle = handle;
-      this.answers = machine.loop("wal/" + handle.pchannel(), Integer.MAX_VALUE);
+      this.responses = machine.loop("wal/" + handle.pchannel(), Integer.MAX_VALUE);
     }
 
     @Override
@@ -101,21 +101,22 @@ final class SimWal implements WalBackend {
         copy.put(record.duplicate()).flip();
         copies.add(copy);
       }
-      CompletableFuture<List<MessageId>> answer = new CompletableFuture<>();
-      if (mutation == Mutation.LOG_ANSWERS_BEFORE_IT_WRITES) {
-        answers.execute(() -> answer.complete(predict(copies.size())));
+      CompletableFuture<List<MessageId>> response = new CompletableFuture<>();
+      if (mutation == Mutation.WAL_ACKS_BEFORE_WRITE) {
+        responses.execute(() -> response.complete(predictIds(copies.size())));
       }
-      if (mutation == Mutation.LOG_SWAPS_BATCHES && rng.nextInt(20) == 0) {
-        scheduler.after(20_000_000, () -> write(copies, answer));
-        return answer;
+      if (mutation == Mutation.WAL_SWAPS_BATCHES && rng.nextInt(20) == 0) {
+        scheduler.after(20_000_000, () -> write(copies, response));
+        return response;
       }
       lastWriteNanos =
-          Math.max(lastWriteNanos + 1, scheduler.nowNanos() + network.storeLatency(machine.name()));
-      scheduler.after(lastWriteNanos - scheduler.nowNanos(), () -> write(copies, answer));
-      return answer;
+          Math.max(
+              lastWriteNanos + 1, scheduler.nowNanos() + network.storeLatencyNanos(machine.name()));
+      scheduler.after(lastWriteNanos - scheduler.nowNanos(), () -> write(copies, response));
+      return response;
     }
 
-    private List<MessageId> predict(int count) {
+    private List<MessageId> predictIds(int count) {
       predicted = Math.max(predicted, handle.lastId().value());
       List<MessageId> ids = new ArrayList<>(count);
       for (int i = 0; i < count; i++) {
@@ -126,11 +127,11 @@ final class SimWal implements WalBackend {
 
     private CompletableFuture<List<MessageId>> store(List<ByteBuffer> records) {
       return switch (mutation) {
-        case LOG_LOSES_A_BATCH ->
+        case WAL_LOSES_A_BATCH ->
             rng.nextInt(60) == 0
-                ? CompletableFuture.completedFuture(predict(records.size()))
+                ? CompletableFuture.completedFuture(predictIds(records.size()))
                 : handle.append(records);
-        case LOG_WRITES_TWICE -> {
+        case WAL_WRITES_TWICE -> {
           if (rng.nextInt(60) == 0) {
             handle.append(records);
           }
@@ -140,8 +141,8 @@ final class SimWal implements WalBackend {
       };
     }
 
-    private void write(List<ByteBuffer> records, CompletableFuture<List<MessageId>> answer) {
-      if (machine.isDead() && mutation == Mutation.LOG_ANSWERS_BEFORE_IT_WRITES) {
+    private void write(List<ByteBuffer> records, CompletableFuture<List<MessageId>> response) {
+      if (machine.isDead() && mutation == Mutation.WAL_ACKS_BEFORE_WRITE) {
         return;
       }
       if (machine.isDead()) {
@@ -158,15 +159,16 @@ final class SimWal implements WalBackend {
                   DbException.described(ErrorCode.IO_FAILED, "simulated: write failed"))
               : store(records);
       written.whenComplete((ids, failure) -> {
-        lastAnswerNanos = Math.max(lastAnswerNanos + 1, scheduler.nowNanos() + network.latency());
+        lastResponseNanos =
+            Math.max(lastResponseNanos + 1, scheduler.nowNanos() + network.latencyNanos());
         scheduler.after(
-            lastAnswerNanos - scheduler.nowNanos(),
+            lastResponseNanos - scheduler.nowNanos(),
             () ->
-                answers.execute(() -> {
+                responses.execute(() -> {
                   if (failure == null) {
-                    answer.complete(ids);
+                    response.complete(ids);
                   } else {
-                    answer.completeExceptionally(failure);
+                    response.completeExceptionally(failure);
                   }
                 }));
       });
@@ -180,7 +182,7 @@ final class SimWal implements WalBackend {
     @Override
     public CompletableFuture<Void> truncate(MessageId before) {
       CompletableFuture<Void> done = new CompletableFuture<>();
-      later(() ->
+      afterLatency(() ->
           handle
               .truncate(before)
               .whenComplete((_, failure) -> {

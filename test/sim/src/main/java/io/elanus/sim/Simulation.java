@@ -24,9 +24,9 @@ public final class Simulation {
   /// So many seeds, one of them runs a single process over the embedded log, the others a cluster.
   private static final int STANDALONE_EVERY = 3;
 
-  private static final Duration START_WITHIN = Duration.ofSeconds(60);
-  private static final Duration TROUBLE = Duration.ofSeconds(15);
-  private static final Duration MEND_WITHIN = Duration.ofSeconds(90);
+  private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration FAULT_DURATION = Duration.ofSeconds(15);
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
 
   /// What a run showed.
   ///
@@ -40,10 +40,10 @@ public final class Simulation {
       long operations,
       long failures,
       int faults,
-      Map<String, Integer> starts) {
+      Map<String, Integer> startCounts) {
     public Outcome {
       violations = List.copyOf(violations);
-      starts = Map.copyOf(starts);
+      startCounts = Map.copyOf(startCounts);
     }
   }
 
@@ -51,22 +51,22 @@ public final class Simulation {
   private final Violations violations = new Violations();
   private final SimScheduler scheduler;
   private final Deployment deployment;
-  private final Faults faults;
-  private final List<Client> clients = new ArrayList<>();
+  private final FaultInjector faults;
+  private final List<SimClient> clients = new ArrayList<>();
 
   private Simulation(long seed, Mutation mutation) {
     this.seed = seed;
     Rng rng = new Rng(seed);
     this.scheduler = new SimScheduler(rng.split("schedule"));
     SimNetwork network = new SimNetwork(scheduler, rng.split("network"), mutation);
-    Rng own = rng.split("deployment");
+    Rng deploymentRng = rng.split("deployment");
     this.deployment =
         seed % STANDALONE_EVERY == 0
-            ? new SimStandalone(scheduler, network, own, violations, mutation)
-            : new SimCluster(scheduler, network, own, violations, mutation);
-    this.faults = new Faults(scheduler, deployment, rng.split("faults"));
-    Client.World world =
-        new Client.World(
+            ? new SimStandalone(scheduler, network, deploymentRng, violations, mutation)
+            : new SimCluster(scheduler, network, deploymentRng, violations, mutation);
+    this.faults = new FaultInjector(scheduler, deployment, rng.split("faults"));
+    SimClient.Environment world =
+        new SimClient.Environment(
             scheduler,
             network,
             deployment,
@@ -76,8 +76,9 @@ public final class Simulation {
             new SharedRows(scheduler, violations));
     for (int i = 0; i < CLIENTS; i++) {
       SimMachine machine =
-          new SimMachine(scheduler, rng.split("client-" + i), "client-" + i, violations::fault);
-      clients.add(new Client(i, world, machine, rng.split("client-" + i + "/choices")));
+          new SimMachine(
+              scheduler, rng.split("client-" + i), "client-" + i, violations::reportFault);
+      clients.add(new SimClient(i, world, machine, rng.split("client-" + i + "/choices")));
     }
   }
 
@@ -105,8 +106,8 @@ public final class Simulation {
   static Outcome run(long seed, Mutation mutation, Scenario scenario) {
     Simulation simulation = new Simulation(seed, mutation);
     simulation.run(scenario);
-    long operations = simulation.clients.stream().mapToLong(Client::operations).sum();
-    long failures = simulation.clients.stream().mapToLong(Client::failures).sum();
+    long operations = simulation.clients.stream().mapToLong(SimClient::operations).sum();
+    long failures = simulation.clients.stream().mapToLong(SimClient::failures).sum();
     return new Outcome(
         seed,
         simulation.violations.all(),
@@ -115,11 +116,11 @@ public final class Simulation {
         operations,
         failures,
         simulation.faults.injected(),
-        simulation.deployment.starts());
+        simulation.deployment.startCounts());
   }
 
   private void run(Scenario scenario) {
-    if (!reach("the start", START_WITHIN, this::setUp)) {
+    if (!retryUntilSuccess("the start", SETUP_TIMEOUT, this::setUp)) {
       return;
     }
     if (scenario == Scenario.DEPOSED_OWNER && deployment instanceof SimCluster cluster) {
@@ -127,53 +128,53 @@ public final class Simulation {
     } else {
       faults.start();
     }
-    long until = scheduler.nowNanos() + TROUBLE.toNanos();
+    long until = scheduler.nowNanos() + FAULT_DURATION.toNanos();
     clients.forEach(client -> client.runUntil(until));
-    scheduler.run(TROUBLE, () -> !violations.isEmpty());
+    scheduler.run(FAULT_DURATION, () -> !violations.isEmpty());
     if (!violations.isEmpty()) {
       return;
     }
     faults.stop();
     // What was under way ends first: a client judges only what it knows the end of.
     scheduler.run(Duration.ofSeconds(12), () -> !violations.isEmpty());
-    for (Client client : clients) {
-      if (!reach("the end", MEND_WITHIN, (_, _) -> client.settle())) {
+    for (SimClient client : clients) {
+      if (!retryUntilSuccess("the end", RECOVERY_TIMEOUT, (_, _) -> client.checkFinalState())) {
         return;
       }
     }
   }
 
   /// Tries `step` until it succeeds; a violation when it doesn't in time.
-  private boolean reach(
-      String goal, Duration within, BiFunction<Client, ProxyApi, CompletableFuture<?>> step) {
-    long until = scheduler.nowNanos() + within.toNanos();
-    Throwable last = null;
+  private boolean retryUntilSuccess(
+      String goal, Duration timeout, BiFunction<SimClient, ProxyApi, CompletableFuture<?>> step) {
+    long until = scheduler.nowNanos() + timeout.toNanos();
+    Throwable lastFailure = null;
     while (violations.isEmpty() && scheduler.nowNanos() < until) {
-      Client client = clients.getFirst();
-      CompletableFuture<?> tried = step.apply(client, client.proxy());
-      scheduler.run(Duration.ofSeconds(10), () -> tried.isDone() || !violations.isEmpty());
-      if (tried.isDone() && !tried.isCompletedExceptionally()) {
+      SimClient client = clients.getFirst();
+      CompletableFuture<?> attempt = step.apply(client, client.proxy());
+      scheduler.run(Duration.ofSeconds(10), () -> attempt.isDone() || !violations.isEmpty());
+      if (attempt.isDone() && !attempt.isCompletedExceptionally()) {
         return violations.isEmpty();
       }
-      if (tried.isDone()) {
-        last = tried.exceptionNow();
+      if (attempt.isDone()) {
+        lastFailure = attempt.exceptionNow();
       }
       scheduler.run(Duration.ofMillis(200), () -> !violations.isEmpty());
     }
     if (violations.isEmpty()) {
       violations.report(
-          goal + " was not reached within " + within.toSeconds() + " s of calm: " + last);
+          goal + " was not reached within " + timeout.toSeconds() + " s of calm: " + lastFailure);
     }
     return false;
   }
 
-  private CompletableFuture<?> setUp(Client client, ProxyApi proxy) {
-    String database = Client.DATABASE;
-    String name = Client.COLLECTION;
+  private CompletableFuture<?> setUp(SimClient client, ProxyApi proxy) {
+    String database = SimClient.DATABASE;
+    String name = SimClient.COLLECTION;
     Map<String, String> index =
         Map.of("index_type", "HNSW", "metric_type", "L2", "M", "8", "efConstruction", "40");
     return proxy
-        .ddl(client.context(), NameHistory.creation(name))
+        .ddl(client.context(), DdlHistory.createRequest(name))
         .thenCompose(_ ->
             proxy.ddl(
                 client.context(),

@@ -7,18 +7,18 @@ import java.util.List;
 ///
 /// Confined to the thread of the simulation.
 final class Violations {
-  private static final int KEPT = 10;
+  private static final int MAX_RETAINED = 10;
 
-  private final List<String> found = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
 
-  void report(String what) {
-    if (found.size() < KEPT) {
-      found.add(what);
+  void report(String violation) {
+    if (violations.size() < MAX_RETAINED) {
+      violations.add(violation);
     }
   }
 
   /// A component failed: a bug by definition, whatever faults were injected.
-  void fault(String component, Throwable thrown) {
+  void reportFault(String component, Throwable thrown) {
     StringBuilder text = new StringBuilder(component).append(" failed: ").append(thrown);
     StackTraceElement[] stack = thrown.getStackTrace();
     for (int i = 0; i < Math.min(6, stack.length); i++) {
@@ -28,10 +28,10 @@ final class Violations {
   }
 
   boolean isEmpty() {
-    return found.isEmpty();
+    return violations.isEmpty();
   }
 
   List<String> all() {
-    return List.copyOf(found);
+    return List.copyOf(violations);
   }
 }

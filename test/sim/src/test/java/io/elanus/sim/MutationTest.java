@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The simulator finds what is broken: every mutation within [#BOUND] seeds. The seed that found it
-/// last is tried first; when the order of events has changed since, the others are.
+/// The simulator finds what is broken: every mutation within [#MAX_SEEDS] seeds. The seed that
+/// found it last is tried first; when the order of events has changed since, the others are.
 class MutationTest {
-  private static final long BOUND = 200;
+  private static final long MAX_SEEDS = 200;
 
   /// `| rule | mutation | ...`
   private static final Pattern ROW =
@@ -28,19 +28,19 @@ class MutationTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   @Tag("full")
-  void everyMutationIsFound(Mutation mutation) {
-    long finder =
-        LongStream.concat(LongStream.of(mutation.firstSeed()), LongStream.rangeClosed(1, BOUND))
+  void detectsEveryMutation(Mutation mutation) {
+    long detectingSeed =
+        LongStream.concat(LongStream.of(mutation.firstSeed()), LongStream.rangeClosed(1, MAX_SEEDS))
             .filter(seed -> !Simulation.run(seed, mutation).violations().isEmpty())
             .findFirst()
             .orElse(-1);
 
-    System.out.println(mutation + " is found by seed " + finder);
-    assertThat(finder).as("found within %s seeds", BOUND).isPositive();
+    System.out.println(mutation + " is found by seed " + detectingSeed);
+    assertThat(detectingSeed).as("found within %s seeds", MAX_SEEDS).isPositive();
   }
 
   @Test
-  void theSpecListsEveryMutation() throws IOException {
+  void specListsEveryMutation() throws IOException {
     String spec = Files.readString(Path.of("../../docs/internals/spec/README.md"));
     Set<String> listed = new TreeSet<>();
     Matcher row = ROW.matcher(spec);

@@ -12,16 +12,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// `-Delanus.sim.seed=N` runs one seed, `-Delanus.sim.seeds=N` the first N.
 class SimulationTest {
   static LongStream seeds() {
-    Long one = Long.getLong("elanus.sim.seed");
-    return one != null
-        ? LongStream.of(one)
+    Long seed = Long.getLong("elanus.sim.seed");
+    return seed != null
+        ? LongStream.of(seed)
         : LongStream.rangeClosed(1, Integer.getInteger("elanus.sim.seeds", 20));
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("full")
-  void everySeedKeepsTheRules(long seed) {
+  void invariantsHoldUnderRandomFaults(long seed) {
     Simulation.Outcome outcome = Simulation.run(seed);
 
     assertThat(outcome.violations())
@@ -42,7 +42,7 @@ class SimulationTest {
   /// A cluster, and a single process.
   @ParameterizedTest
   @ValueSource(longs = {7, 9})
-  void oneSeedIsOneRun(long seed) {
+  void sameSeedProducesSameTrace(long seed) {
     Simulation.Outcome first = Simulation.run(seed);
 
     assertThat(first.violations()).isEmpty();

@@ -1,4 +1,4 @@
-/// A cluster of real processes over a real etcd, Kafka and S3: [Cluster].
+/// A cluster of real processes over a real etcd, Kafka and S3: [ProcessCluster].
 @NullMarked
 package io.elanus.it.cluster;
 

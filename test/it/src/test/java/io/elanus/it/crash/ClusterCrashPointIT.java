@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [CrashPoints] over etcd and Kafka, which take seconds for each life: one kind of DDL, unless
+/// [CrashPointSuite] over etcd and Kafka, which take seconds for each life: one kind of DDL, unless
 /// `-Delanus.crash.kinds=all`.
 @Timeout(value = 900, unit = TimeUnit.SECONDS)
 @Tag("full")
-final class ClusterCrashPointIT extends CrashPoints {
-  @TempDir static Path folder = Path.of("unset");
+final class ClusterCrashPointIT extends CrashPointSuite {
+  @TempDir static Path directory = Path.of("unset");
 
   private static @Nullable EtcdServer etcd;
   private static @Nullable KafkaBroker kafka;
@@ -40,23 +40,23 @@ final class ClusterCrashPointIT extends CrashPoints {
 
   @BeforeAll
   static void open() throws IOException, InterruptedException {
-    EtcdServer meta = EtcdServer.start(folder);
+    EtcdServer meta = EtcdServer.start(directory);
     etcd = meta;
-    KafkaBroker log = KafkaBroker.start(Files.createDirectories(folder.resolve("kafka")));
+    KafkaBroker log = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
     kafka = log;
-    SystemThreads own = new SystemThreads("stores", (_, _) -> {});
-    threads = own;
+    SystemThreads storeThreads = new SystemThreads("stores", (_, _) -> {});
+    threads = storeThreads;
     engines =
         new Engines(
             EtcdMetaStore.open(
                 ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY)
                     .withLocation(meta.endpoint(), "crash"),
-                own,
+                storeThreads,
                 new Rng(1)),
             new KafkaWal(
                 ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(log.address()),
-                own),
-            new LocalObjectStore(folder.resolve("objects")));
+                storeThreads),
+            new LocalObjectStore(directory.resolve("objects")));
   }
 
   @AfterAll

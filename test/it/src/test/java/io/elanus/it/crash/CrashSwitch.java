@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: guarded by `this`.
 final class CrashSwitch {
   private final List<String> passed = new ArrayList<>();
-  private final ConcurrentHashMap<Long, CompletableFuture<?>> unanswered =
+  private final ConcurrentHashMap<Long, CompletableFuture<?>> pendingCalls =
       new ConcurrentHashMap<>();
   private final AtomicLong lastCall = new AtomicLong();
   private final Set<LeaseId> leases = ConcurrentHashMap.newKeySet();
-  private @Nullable Step fatal;
+  private @Nullable Step crashStep;
   private boolean counting;
   private boolean dead;
-  private volatile boolean buried;
+  private volatile boolean aborted;
 
   /// The `occurrence`th time, from 1, that a step of this name is met.
   record Step(String name, int occurrence) {
@@ -62,7 +62,7 @@ final class CrashSwitch {
   /// Counts steps from now on, and dies at `step` unless that is null.
   synchronized void arm(@Nullable Step step) {
     counting = true;
-    fatal = step;
+    crashStep = step;
   }
 
   /// Dies now.
@@ -71,10 +71,10 @@ final class CrashSwitch {
   }
 
   /// Lets what is left of a dead process wind down: whatever it waits for fails.
-  void bury() {
+  void abortPendingCalls() {
     kill();
-    buried = true;
-    unanswered.values().forEach(answer -> answer.completeExceptionally(gone()));
+    aborted = true;
+    pendingCalls.values().forEach(response -> response.completeExceptionally(crashedError()));
   }
 
   /// Leases that the process was granted.
@@ -94,50 +94,50 @@ final class CrashSwitch {
   private synchronized boolean pass(String name) {
     if (counting && !dead) {
       passed.add(name);
-      dead = Step.numbered(passed).getLast().equals(fatal);
+      dead = Step.numbered(passed).getLast().equals(crashStep);
     }
     return !dead;
   }
 
-  private <T> CompletableFuture<T> unanswered() {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+  private <T> CompletableFuture<T> pendingCalls() {
+    CompletableFuture<T> response = new CompletableFuture<>();
     long call = lastCall.incrementAndGet();
-    unanswered.put(call, answer);
-    answer.whenComplete((_, _) -> unanswered.remove(call));
-    if (buried) {
-      answer.completeExceptionally(gone());
+    pendingCalls.put(call, response);
+    response.whenComplete((_, _) -> pendingCalls.remove(call));
+    if (aborted) {
+      response.completeExceptionally(crashedError());
     }
-    return answer;
+    return response;
   }
 
-  private static DbException gone() {
+  private static DbException crashedError() {
     return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the process is dead");
   }
 
-  private <T> CompletableFuture<T> write(String what, Supplier<CompletableFuture<T>> write) {
-    CompletableFuture<T> answer = unanswered();
-    if (!pass("before " + what)) {
-      return answer;
+  private <T> CompletableFuture<T> write(String operation, Supplier<CompletableFuture<T>> write) {
+    CompletableFuture<T> response = pendingCalls();
+    if (!pass("before " + operation)) {
+      return response;
     }
     write
         .get()
         .whenComplete((result, failure) -> {
-          if (!pass("after " + what)) {
+          if (!pass("after " + operation)) {
             return;
           }
           if (failure != null) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
           } else {
-            answer.complete(result);
+            response.complete(result);
           }
         });
-    return answer;
+    return response;
   }
 
   private <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> read) {
-    CompletableFuture<T> answer = unanswered();
+    CompletableFuture<T> response = pendingCalls();
     if (isDead()) {
-      return answer;
+      return response;
     }
     read.get()
         .whenComplete((result, failure) -> {
@@ -145,21 +145,21 @@ final class CrashSwitch {
             return;
           }
           if (failure != null) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
           } else {
-            answer.complete(result);
+            response.complete(result);
           }
         });
-    return answer;
+    return response;
   }
 
   /// `store` as the process sees it; closing leaves the store open.
-  MetaStore over(MetaStore store) {
+  MetaStore wrap(MetaStore store) {
     return new Meta(store);
   }
 
   /// `wal` as the process sees it; closing leaves the log open.
-  WalBackend over(WalBackend wal) {
+  WalBackend wrap(WalBackend wal) {
     return new Wal(wal);
   }
 

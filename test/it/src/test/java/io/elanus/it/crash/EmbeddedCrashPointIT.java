@@ -16,24 +16,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [CrashPoints] over the engines of a standalone server.
+/// [CrashPointSuite] over the engines of a standalone server.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
-final class EmbeddedCrashPointIT extends CrashPoints {
-  @TempDir static Path folder = Path.of("unset");
+final class EmbeddedCrashPointIT extends CrashPointSuite {
+  @TempDir static Path directory = Path.of("unset");
 
   private static @Nullable SystemThreads threads;
   private static @Nullable Engines engines;
 
   @BeforeAll
   static void open() {
-    SystemThreads own = new SystemThreads("stores", (_, _) -> {});
-    threads = own;
+    SystemThreads storeThreads = new SystemThreads("stores", (_, _) -> {});
+    threads = storeThreads;
     engines =
         new Engines(
-            RocksMetaStore.open(folder.resolve("meta"), own),
-            new EmbeddedWal(folder.resolve("wal"), own, EmbeddedWalOptions.DEFAULT),
-            new LocalObjectStore(folder.resolve("objects")));
+            RocksMetaStore.open(directory.resolve("meta"), storeThreads),
+            new EmbeddedWal(directory.resolve("wal"), storeThreads, EmbeddedWalOptions.DEFAULT),
+            new LocalObjectStore(directory.resolve("objects")));
   }
 
   @AfterAll

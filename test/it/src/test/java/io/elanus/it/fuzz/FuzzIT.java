@@ -36,13 +36,13 @@ import org.junit.jupiter.api.Timeout;
 @Tag("full")
 class FuzzIT {
   /// How often the state of a load is asked for, which may wait for those of other collections.
-  private static final int MOST_QUESTIONS = 10_000;
+  private static final int MAX_LOAD_POLLS = 10_000;
 
   private static final int REQUESTS = Integer.getInteger("elanus.fuzz.requests", 2_000);
   private static final int FIRST = Integer.getInteger("elanus.fuzz.first", 0);
   private static final long SEED = Long.getLong("elanus.seed", 1);
   private static final int IN_FLIGHT = 16;
-  private static final int PATIENCE_S = 60;
+  private static final int TIMEOUT_S = 60;
   private static final long MAX_HEAP_BYTES = 256L << 20;
 
   private static final String COLLECTION =
@@ -63,10 +63,10 @@ class FuzzIT {
           + "{'fieldName': 'sparse', 'indexType': 'SPARSE_INVERTED_INDEX', 'metricType': 'IP'}]}";
 
   @Test
-  void noRequestHarmsTheServer() throws Exception {
+  void serverSurvivesFuzzedRequests() throws Exception {
     Map<String, String> settings =
         Map.of("proxy.http.requestTimeoutMs", "5s", "proxy.requestTimeout", "5s");
-    try (Findings findings = new Findings();
+    try (FuzzFindings findings = new FuzzFindings();
         Elanus db = Elanus.inMemory(settings);
         HttpClient http = HttpClient.newHttpClient()) {
       URI address = URI.create(db.uri());
@@ -75,13 +75,13 @@ class FuzzIT {
               .usePlaintext()
               .maxInboundMessageSize(Integer.MAX_VALUE)
               .build();
-      RestCalls rest = new RestCalls(http, db.uri(), findings);
-      rest.done("/collections/create", COLLECTION.formatted("fuzz_a"));
-      GrpcCalls grpc = new GrpcCalls(channel, findings);
-      RawConnections raw = new RawConnections(address.getHost(), address.getPort());
+      RestFuzzer rest = new RestFuzzer(http, db.uri(), findings);
+      rest.postOk("/collections/create", COLLECTION.formatted("fuzz_a"));
+      GrpcFuzzer grpc = new GrpcFuzzer(channel, findings);
+      SocketFuzzer raw = new SocketFuzzer(address.getHost(), address.getPort());
       try {
         sendAll(grpc, rest, raw, findings);
-        giveNodeBack(MilvusServiceGrpc.newBlockingStub(channel));
+        resetResourceGroups(MilvusServiceGrpc.newBlockingStub(channel));
         assertServes(rest);
       } finally {
         channel.shutdownNow();
@@ -91,34 +91,35 @@ class FuzzIT {
     }
   }
 
-  private static void sendAll(GrpcCalls grpc, RestCalls rest, RawConnections raw, Findings findings)
+  private static void sendAll(
+      GrpcFuzzer grpc, RestFuzzer rest, SocketFuzzer raw, FuzzFindings findings)
       throws InterruptedException {
-    Semaphore free = new Semaphore(IN_FLIGHT);
+    Semaphore permits = new Semaphore(IN_FLIGHT);
     Rng seeds = new Rng(SEED);
     for (int i = FIRST; i < FIRST + REQUESTS; i++) {
-      Values values = new Values(seeds.split(String.valueOf(i)));
-      int kind = values.below(100);
+      FuzzValues values = new FuzzValues(seeds.split(String.valueOf(i)));
+      int kind = values.nextInt(100);
       if (kind < 3) {
         raw.open(values);
         continue;
       }
-      free.acquire();
+      permits.acquire();
       String number = String.valueOf(i);
       CompletableFuture<?> call = kind < 60 ? grpc.send(values) : rest.send(values);
-      call.orTimeout(PATIENCE_S, TimeUnit.SECONDS)
+      call.orTimeout(TIMEOUT_S, TimeUnit.SECONDS)
           .whenComplete((_, fault) -> {
             if (fault != null) {
               findings.add("no answer: " + fault, "request " + number);
             }
-            free.release();
+            permits.release();
           });
     }
-    free.acquire(IN_FLIGHT);
+    permits.acquire(IN_FLIGHT);
   }
 
   /// A request may have given the only node to another resource group, which is no harm.
-  private static void giveNodeBack(MilvusServiceBlockingStub server) {
-    ResourceGroupConfig nothing =
+  private static void resetResourceGroups(MilvusServiceBlockingStub server) {
+    ResourceGroupConfig noNodes =
         ResourceGroupConfig.newBuilder()
             .setRequests(ResourceGroupLimit.getDefaultInstance())
             .setLimits(ResourceGroupLimit.getDefaultInstance())
@@ -127,22 +128,22 @@ class FuzzIT {
     server
         .listResourceGroups(ListResourceGroupsRequest.getDefaultInstance())
         .getResourceGroupsList()
-        .forEach(group -> groups.putResourceGroups(group, nothing));
+        .forEach(group -> groups.putResourceGroups(group, noNodes));
     groups.removeResourceGroups("__default_resource_group");
     assertThat(server.updateResourceGroups(groups.build()).getCode()).isZero();
   }
 
-  private static void assertServes(RestCalls rest) throws IOException, InterruptedException {
-    rest.done("/collections/create", COLLECTION.formatted("after"));
+  private static void assertServes(RestFuzzer rest) throws IOException, InterruptedException {
+    rest.postOk("/collections/create", COLLECTION.formatted("after"));
     String state = "";
-    for (int asked = 0; asked < MOST_QUESTIONS && !state.contains("LoadStateLoaded"); asked++) {
-      state = rest.done("/collections/get_load_state", "{'collectionName': 'after'}");
+    for (int polls = 0; polls < MAX_LOAD_POLLS && !state.contains("LoadStateLoaded"); polls++) {
+      state = rest.postOk("/collections/get_load_state", "{'collectionName': 'after'}");
     }
-    rest.done(
+    rest.postOk(
         "/entities/insert",
         "{'collectionName': 'after', 'data': [{'id': 1, 'v': [1, 2, 3, 4], 'bits': [1, 2],"
             + " 'sparse': {'1': 0.5}}]}");
-    rest.done(
+    rest.postOk(
         "/entities/search",
         "{'collectionName': 'after', 'annsField': 'v', 'data': [[1, 2, 3, 4]]}");
   }

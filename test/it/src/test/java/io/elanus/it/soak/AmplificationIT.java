@@ -80,7 +80,7 @@ class AmplificationIT {
     }
   }
 
-  private static String matched(String name, String filters) {
+  private static String textMatchField(String name, String filters) {
     return "{'fieldName':'%s','dataType':'VarChar','nullable':true,'elementTypeParams':{'max_length':65535,'enable_analyzer':true,'enable_match':true,'analyzer_params':{'tokenizer':'standard','filter':[%s]}}}"
         .formatted(name, filters);
   }
@@ -94,7 +94,7 @@ class AmplificationIT {
   }
 
   @Test
-  void largeFileResources() throws Exception {
+  void rejectsFileResourceOverBudget() throws Exception {
     Files.writeString(objects.resolve("words.txt"), "word\n".repeat(4_000_000));
 
     assertThatThrownBy(
@@ -103,11 +103,11 @@ class AmplificationIT {
   }
 
   @Test
-  void repeatedNames() throws Exception {
+  void boundsMemoryForRepeatedNames() throws Exception {
     create(
         "names",
         IntStream.range(0, 60)
-            .mapToObj(i -> matched("f" + i, ""))
+            .mapToObj(i -> textMatchField("f" + i, ""))
             .collect(Collectors.joining(",")));
     var names = Collections.nCopies(100_000, "names");
     var describe = BatchDescribeCollectionRequest.newBuilder().addAllCollectionName(names).build();
@@ -131,7 +131,7 @@ class AmplificationIT {
   }
 
   @Test
-  void shapesWithManyPointsOrCrossings() throws Exception {
+  void rejectsGeometriesOverBudget() throws Exception {
     create("shapes", "{'fieldName':'f','dataType':'Geometry'}");
     Random random = new Random(1);
     insert(
@@ -155,7 +155,7 @@ class AmplificationIT {
           "patterns" + c,
           IntStream.range(0, 30)
               .mapToObj(i ->
-                  matched(
+                  textMatchField(
                       i == 0 ? "f" : "f" + i,
                       "{'type':'synonym','synonyms':['x,y']},"
                           + String.join(
@@ -173,8 +173,9 @@ class AmplificationIT {
     String synonyms = "{'type':'synonym','synonyms':['x,y']}";
     create(
         "slow",
-        matched("f", synonyms + ",{'type':'regex','expr':'" + "[ab]{1000}".repeat(10) + "c'}"));
-    create("fast", matched("f", synonyms));
+        textMatchField(
+            "f", synonyms + ",{'type':'regex','expr':'" + "[ab]{1000}".repeat(10) + "c'}"));
+    create("fast", textMatchField("f", synonyms));
     String rows = "'data':" + Collections.nCopies(60, row("a".repeat(65_000)));
 
     try (var _ = client.stall("entities/insert", "slow", rows, 0);

@@ -1,0 +1,188 @@
+package io.elanus.it.cluster;
+
+import io.elanus.dist.Main;
+import io.elanus.testkit.S3Server;
+import io.elanus.testkit.ServerProcesses;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// The processes of a cluster, each started by its command and, as by a supervisor, started again
+/// when it ends because the others took it for gone.
+///
+/// Confined to the caller, but for the supervision.
+final class ProcessCluster implements AutoCloseable {
+  /// What a process answers that lost its place.
+  private static final int EXIT_SESSION_LOST = 3;
+
+  private final Path directory;
+  private final Path config;
+  private final List<Member> members = new ArrayList<>();
+  private volatile boolean closing;
+
+  /// One process, on ports that stay its own.
+  final class Member {
+    private final String command;
+    private final int clientPort;
+    private final int managementPort;
+    private volatile Process process;
+
+    private Member(String command) throws IOException {
+      this.command = command;
+      this.clientPort = command.equals("proxy") ? ServerProcesses.freePort() : -1;
+      this.managementPort = ServerProcesses.freePort();
+      this.process = launch();
+    }
+
+    /// Its client port, -1 when it has none.
+    int clientPort() {
+      return clientPort;
+    }
+
+    /// Its management port.
+    int managementPort() {
+      return managementPort;
+    }
+
+    private Process launch() throws IOException {
+      Process started = startProcess(command, clientPort, managementPort);
+      started
+          .onExit()
+          .thenAccept(exited -> {
+            if (exited.exitValue() == EXIT_SESSION_LOST && !closing) {
+              try {
+                process = launch();
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            }
+          });
+      return started;
+    }
+
+    private void awaitReady() throws IOException {
+      for (int i = 0; i < MAX_READY_POLLS; i++) {
+        try (Socket socket = new Socket()) {
+          socket.connect(
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), managementPort), 1000);
+          return;
+        } catch (IOException e) {
+          LockSupport.parkNanos(50_000_000);
+          if (!process.isAlive() && process.exitValue() != EXIT_SESSION_LOST) {
+            break;
+          }
+        }
+      }
+      throw new IOException(
+          command + " did not start:\n" + Files.readString(directory.resolve(command + ".log")));
+    }
+
+    /// As kill −9 does.
+    void kill() throws InterruptedException {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  private static final int MAX_READY_POLLS = 1200;
+
+  ProcessCluster(Path directory, ExternalServices services) throws IOException {
+    this.directory = directory;
+    this.config =
+        Files.writeString(
+            directory.resolve("cluster.yaml"),
+            """
+            etcd:
+              endpoints: %s
+            kafka:
+              brokerList: %s
+            minio:
+              address: %s
+              accessKeyID: %s
+              secretAccessKey: %s
+              bucketName: cluster
+            localStorage:
+              path: %s
+            common:
+              session:
+                ttl: 2s
+            rootCoord:
+              dmlChannelNum: 4
+            """
+                .formatted(
+                    services.etcd().endpoint(),
+                    services.kafka().address(),
+                    services.s3().address(),
+                    S3Server.ACCESS_KEY,
+                    S3Server.SECRET_KEY,
+                    directory.resolve("files")));
+  }
+
+  /// Starts processes, one after another, and waits until each is ready.
+  List<Member> start(String... commands) throws IOException {
+    List<Member> started = new ArrayList<>();
+    for (String command : commands) {
+      Member member = new Member(command);
+      members.add(member);
+      started.add(member);
+      member.awaitReady();
+    }
+    return started;
+  }
+
+  private Process startProcess(String command, int clientPort, int managementPort)
+      throws IOException {
+    List<String> commandLine = new ArrayList<>();
+    commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    commandLine.addAll(
+        List.of(
+            "--add-modules",
+            "jdk.incubator.vector",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow",
+            "-XX:+UseSerialGC",
+            "-Xmx256m",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            System.getProperty("java.class.path"),
+            Main.class.getName(),
+            command,
+            "--config",
+            config.toString(),
+            "--management-port",
+            Integer.toString(managementPort)));
+    if (clientPort > 0) {
+      commandLine.addAll(List.of("--port", Integer.toString(clientPort)));
+    }
+    return new ProcessBuilder(commandLine)
+        .redirectErrorStream(true)
+        .redirectOutput(
+            ProcessBuilder.Redirect.appendTo(directory.resolve(command + ".log").toFile()))
+        .start();
+  }
+
+  @Override
+  public void close() {
+    closing = true;
+    for (Member member : members.reversed()) {
+      member.process.destroy();
+    }
+    for (Member member : members) {
+      try {
+        if (!member.process.waitFor(20, TimeUnit.SECONDS)) {
+          member.process.destroyForcibly();
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        member.process.destroyForcibly();
+      }
+    }
+  }
+}

@@ -1,0 +1,435 @@
+package io.elanus.it.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.LeaseId;
+import io.elanus.it.crash.CrashSwitch.Step;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.server.cluster.Connector;
+import io.elanus.server.cluster.Role;
+import io.elanus.server.cluster.Session;
+import io.elanus.server.cluster.Session.Member;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.node.ClusterProcess;
+import io.elanus.server.node.EngineSource;
+import io.elanus.server.node.Engines;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.CollectionView;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.CatalogService.FindImports;
+import io.elanus.wire.service.CatalogService.ImportList;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.IndexStatus;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.status.WireStatus;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// For every step of a DDL's six phases that touches a store: the process dies there, another one
+/// recovers, and the DDL is whole or absent; its retry under the same idempotency key is answered
+/// and runs once (rules B-11 to B-15, B-30, B-41).
+///
+/// Subclasses name the engines. Each life uses the same engines, which stay open, as services do.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class CrashPointSuite {
+  private static final String DB = "default";
+  private static final String FILE = "import/rows.jsonl";
+  private static final int FILE_ROWS = 3;
+  private static final Duration TTL = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final FieldSchema.Flags NULLABLE =
+      new FieldSchema.Flags(false, false, false, false, false, true, false);
+
+  /// Few channels: a life starts faster.
+  private static final NodeSettings SETTINGS =
+      NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "2")));
+
+  /// The engines of all lives.
+  abstract Engines engines() throws Exception;
+
+  /// The kinds that are tried: all, unless that takes too long.
+  Set<Kind> kinds() {
+    return EnumSet.allOf(Kind.class);
+  }
+
+  /// A kind of DDL on collection `name`: what must be there before, the request, and how its effect
+  /// shows.
+  enum Kind {
+    CREATE_COLLECTION,
+    DROP_COLLECTION,
+    RENAME_COLLECTION,
+    TRUNCATE_COLLECTION,
+    ADD_FIELD,
+    DROP_FIELD,
+    CREATE_PARTITION,
+    CREATE_ALIAS,
+    CREATE_INDEX,
+    LOAD,
+    IMPORT;
+
+    List<DdlRequest> prerequisites(String name) {
+      return switch (this) {
+        case CREATE_COLLECTION -> List.of();
+        case DROP_FIELD -> List.of(create(name), ADD_FIELD.request(name), index(name, "more"));
+        case LOAD -> List.of(create(name), index(name, "v"));
+        default -> List.of(create(name));
+      };
+    }
+
+    DdlRequest request(String name) {
+      return switch (this) {
+        case CREATE_COLLECTION -> create(name);
+        case DROP_COLLECTION -> new DdlRequest.DropCollection(DB, name);
+        case RENAME_COLLECTION -> new DdlRequest.RenameCollection(DB, name, "", name + "_new");
+        case TRUNCATE_COLLECTION -> new DdlRequest.TruncateCollection(DB, name);
+        case ADD_FIELD ->
+            new DdlRequest.AddField(
+                DB, name, FieldSchema.of(0, "more", DataType.INT64).withFlags(NULLABLE));
+        case DROP_FIELD -> new DdlRequest.DropField(DB, name, "more", null);
+        case CREATE_PARTITION -> new DdlRequest.CreatePartition(DB, name, "p");
+        case CREATE_ALIAS -> new DdlRequest.CreateAlias(DB, name, name + "_alias");
+        case CREATE_INDEX -> index(name, "v");
+        case LOAD -> new DdlRequest.Load(DB, name, List.of(), 0, List.of());
+        case IMPORT -> new DdlRequest.Import(DB, name, "", List.of(List.of(FILE)), Map.of());
+      };
+    }
+
+    String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    /// Whether the effect is there.
+    Predicate<Incarnation> effect(String name) {
+      return switch (this) {
+        case CREATE_COLLECTION -> server -> server.find(name).isPresent();
+        case DROP_COLLECTION -> server -> server.find(name).isEmpty();
+        case RENAME_COLLECTION ->
+            server -> {
+              boolean moved = server.find(name + "_new").isPresent();
+              assertThat(server.find(name).isPresent()).as("one of both names").isNotEqualTo(moved);
+              return moved;
+            };
+        case TRUNCATE_COLLECTION ->
+            server -> server.get(name).vchannels().stream().allMatch(server::isTruncated);
+        case ADD_FIELD -> server -> server.get(name).schema().fields().size() == 3;
+        case DROP_FIELD ->
+            server -> {
+              boolean dropped = server.get(name).schema().field("more") == null;
+              assertThat(server.indexes(name).isEmpty()).as("its index too").isEqualTo(dropped);
+              return dropped;
+            };
+        case CREATE_PARTITION -> server -> server.get(name).partitions().size() == 2;
+        case CREATE_ALIAS -> server -> server.find(name + "_alias").isPresent();
+        case CREATE_INDEX -> server -> !server.indexes(name).isEmpty();
+        case LOAD -> server -> server.isLoaded(name);
+        case IMPORT -> server -> server.isImported(name);
+      };
+    }
+
+    private static DdlRequest create(String name) {
+      FieldSchema key =
+          FieldSchema.of(0, "id", DataType.INT64)
+              .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+      FieldSchema vector =
+          FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "4"));
+      return new DdlRequest.CreateCollection(
+          DB,
+          new CollectionSchema(name, "", false, 1, List.of(key, vector)),
+          2,
+          0,
+          new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
+    }
+
+    private static DdlRequest index(String name, String field) {
+      Map<String, String> params = Map.of("index_type", "FLAT", "metric_type", "L2");
+      return new DdlRequest.CreateIndex(DB, name, field, "i", params, params);
+    }
+  }
+
+  /// One process with every role, from its start to its death.
+  static final class Incarnation implements AutoCloseable {
+    private final Engines engines;
+    private final CrashSwitch crashSwitch = new CrashSwitch();
+    private final SystemThreads threads = new SystemThreads("life", (_, _) -> {});
+    private final ClusterProcess process;
+
+    Incarnation(Engines engines) throws Exception {
+      this.engines = engines;
+      EngineSource wrapped =
+          new Engines(
+              crashSwitch.wrap(engines.meta()), crashSwitch.wrap(engines.wal()), engines.objects());
+      NodeId id = Session.newNodeId(wrapped.meta()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      Self connector = new Self();
+      this.process =
+          new ClusterProcess(
+              new ClusterProcess.Host(
+                  threads, new Rng(id.value()), (_, _) -> {}, new SimpleMeterRegistry()),
+              wrapped,
+              SETTINGS,
+              id,
+              List.of(Role.values()),
+              connector,
+              TTL);
+      connector.services = process.services();
+      process.start("here:1").get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      while (!process.isLeader()) {
+        pause(process.lost());
+      }
+      coordinator().whenChannelsReady().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /// Every service of the cluster is this process's own.
+    private static final class Self implements Connector {
+      private volatile Map<Class<?>, Object> services = Map.of();
+
+      @Override
+      public <S> S connect(Member member, Class<S> service) {
+        return service.cast(Objects.requireNonNull(services.get(service)));
+      }
+
+      @Override
+      public void disconnect(Member member) {}
+    }
+
+    private Coordinator coordinator() {
+      return Objects.requireNonNull(process.coordinatorOrNull());
+    }
+
+    private CallContext context(String key) {
+      return new CallContext(Deadline.after(threads.clock(), TIMEOUT), "test", key);
+    }
+
+    CompletableFuture<DdlReply> send(DdlRequest request, String key) {
+      return coordinator().catalog().ddl(context(key), request);
+    }
+
+    DdlReply ddl(DdlRequest request, String key) throws Exception {
+      return send(request, key).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    Optional<CollectionMeta> find(String name) {
+      try {
+        return Optional.of(
+            coordinator()
+                .catalog()
+                .collection(context(""), FindCollection.byName(DB, name))
+                .thenApply(CollectionView::meta)
+                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+      } catch (ExecutionException e) {
+        DbException error = WireStatus.classify(e);
+        assertThat(error.code()).isEqualTo(ErrorCode.COLLECTION_NOT_FOUND);
+        return Optional.empty();
+      } catch (InterruptedException | TimeoutException e) {
+        throw new AssertionError(e);
+      }
+    }
+
+    List<IndexStatus> indexes(String name) {
+      return coordinator()
+          .dataCoord()
+          .indexes(context(""), new DataCoordService.ListIndexes(get(name).id()))
+          .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+          .join()
+          .indexes();
+    }
+
+    boolean isTruncated(VChannel vchannel) {
+      return coordinator()
+          .dataCoord()
+          .channelRecovery(context(""), new DataCoordService.FindChannelRecovery(vchannel))
+          .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+          .join()
+          .checkpoint()
+          .truncatedTo()
+          .isAfter(HybridTs.ZERO);
+    }
+
+    boolean isLoaded(String name) {
+      return coordinator()
+              .queryCoord()
+              .loadStatus(context(""), new QueryCoordService.FindLoad(get(name).id(), List.of()))
+              .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+              .join()
+              .state()
+          != QueryCoordService.LoadState.NOT_LOADED;
+    }
+
+    /// Waits until every import job has ended or the process has died.
+    void awaitImports() throws Exception {
+      while (!crashSwitch.isDead()) {
+        CompletableFuture<ImportList> jobs = imports(null);
+        await(jobs);
+        if (crashSwitch.isDead()
+            || jobs.join().imports().stream().allMatch(j -> j.phase().isFinished())) {
+          return;
+        }
+        pause(process.lost());
+      }
+    }
+
+    private CompletableFuture<ImportList> imports(@Nullable CollectionId collection) {
+      return coordinator().catalog().imports(context(""), new FindImports(0, collection));
+    }
+
+    /// Whether there was a job, whose end was awaited: then it has brought each row once.
+    boolean isImported(String name) {
+      CollectionMeta collection = get(name);
+      List<ImportStatus> jobs = imports(collection.id()).join().imports();
+      if (jobs.isEmpty()) {
+        return false;
+      }
+      assertThat(jobs).as("one job under one key").hasSize(1);
+      assertThat(jobs.getFirst().phase()).isEqualTo(ImportPhase.COMPLETED);
+      assertThat(
+              coordinator()
+                  .dataCoord()
+                  .countRows(context(""), new DataCoordService.CountRows(collection.id(), null))
+                  .join()
+                  .rows())
+          .isEqualTo(FILE_ROWS);
+      return true;
+    }
+
+    /// Recovered broadcasts go on in the background.
+    void awaitIdle() throws Exception {
+      CompletableFuture<Void> lost = process.lost();
+      while (!coordinator().broadcaster().tasks().get().isEmpty()) {
+        pause(lost);
+      }
+      awaitImports();
+    }
+
+    CollectionMeta get(String name) {
+      return find(name).orElseThrow();
+    }
+
+    /// Waits until the call is answered or the process has died.
+    void await(CompletableFuture<?> response) throws Exception {
+      while (!crashSwitch.isDead() && !response.isDone()) {
+        pause(response);
+      }
+      if (!crashSwitch.isDead()) {
+        response.get();
+      }
+    }
+
+    /// A moment, or until `future` completes.
+    private static void pause(CompletableFuture<?> future) throws Exception {
+      try {
+        future.get(2, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        return; // The caller looks again.
+      }
+    }
+
+    /// Ends without a word to the stores; its leases run out.
+    @Override
+    public void close() {
+      crashSwitch.abortPendingCalls();
+      process.close();
+      threads.close();
+      for (LeaseId lease : crashSwitch.leases()) {
+        engines.meta().revokeLease(lease).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("kinds")
+  void ddlIsAtomicAndIdempotentAtEveryCrashPoint(Kind kind) throws Exception {
+    List<Step> steps = Step.numbered(stepsOf(kind));
+    assertThat(steps)
+        .extracting(Step::name)
+        .as("every phase has steps")
+        .contains("before write of broadcast/task/", "after write of broadcast/task/")
+        .anyMatch(name -> name.startsWith("before append"))
+        .anyMatch(name -> name.startsWith("after append"));
+    int crashed = 0;
+    for (int i = 0; i < steps.size(); i++) {
+      if (crashAndRecover(kind, steps.get(i), kind.label() + "_" + i)) {
+        crashed++;
+      }
+    }
+    // Work in the background has steps of its own, which may not come again.
+    assertThat(crashed).isGreaterThan(steps.size() / 2);
+  }
+
+  private List<String> stepsOf(Kind kind) throws Exception {
+    String name = kind.label() + "_whole";
+    String row = "{\"id\":1,\"v\":[1,2,3,4]}\n";
+    engines().objects().put(FILE, row.repeat(FILE_ROWS).getBytes(StandardCharsets.UTF_8));
+    try (Incarnation server = new Incarnation(engines())) {
+      for (DdlRequest earlier : kind.prerequisites(name)) {
+        server.ddl(earlier, "");
+      }
+      server.crashSwitch.arm(null);
+      server.ddl(kind.request(name), "key-" + name);
+      server.awaitImports();
+      return server.crashSwitch.passed();
+    }
+  }
+
+  /// True when the process met `step` and so died.
+  private boolean crashAndRecover(Kind kind, Step step, String name) throws Exception {
+    Predicate<Incarnation> effect = kind.effect(name);
+    DdlRequest request = kind.request(name);
+    boolean crashed;
+    try (Incarnation first = new Incarnation(engines())) {
+      for (DdlRequest earlier : kind.prerequisites(name)) {
+        first.ddl(earlier, "");
+      }
+      first.crashSwitch.arm(step);
+      first.await(first.send(request, "key-" + name));
+      first.awaitImports();
+      crashed = first.crashSwitch.isDead();
+    }
+    try (Incarnation second = new Incarnation(engines())) {
+      second.awaitIdle();
+      // Once it is stored it happens; the very first step is the only one before that.
+      boolean stored = !crashed || !step.equals(new Step("before write of broadcast/task/", 1));
+      assertThat(effect.test(second)).as("death %s", step).isEqualTo(stored);
+
+      DdlReply retried = second.ddl(request, "key-" + name);
+      assertThat(second.ddl(request, "key-" + name)).as("one result").isEqualTo(retried);
+      second.awaitIdle();
+      assertThat(effect.test(second)).as("after the retry, death %s", step).isTrue();
+    }
+    return crashed;
+  }
+}

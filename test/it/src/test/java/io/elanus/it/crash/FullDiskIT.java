@@ -1,0 +1,115 @@
+package io.elanus.it.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.elanus.it.support.SdkCalls;
+import io.elanus.it.support.ServerProcess;
+import io.milvus.v2.client.MilvusClientV2;
+import io.milvus.v2.exception.MilvusClientException;
+import io.milvus.v2.service.utility.request.FlushReq;
+import io.milvus.v2.service.vector.request.InsertReq;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A server whose disk runs full refuses writes with a reason, keeps what it acknowledged through
+/// kills and restarts, and works again when there is space.
+@Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("full")
+class FullDiskIT {
+  private static final String NAME = "rows_on_a_small_disk";
+  private static final int DISK_MIB = 160;
+  // Storing the rows takes their size once more beside the log, so more is freed than they fill.
+  private static final int BALLAST_MIB = 100;
+  private static final int BATCH = 250;
+  private static final int DIM = 256;
+
+  @TempDir Path directory = Path.of("unset");
+
+  @Test
+  void acknowledgedRowsSurviveFullDisk() throws Exception {
+    Path disk = Files.createDirectory(directory.resolve("disk"));
+    Optional<SmallDisk> mounted = SmallDisk.mount(disk, DISK_MIB);
+    assertThat(mounted)
+        .withFailMessage(
+            "This test needs unshare (Debian: apt-get install util-linux) and permission to create user and mount namespaces")
+        .isPresent();
+    try (SmallDisk small = mounted.get()) {
+      small.reserveSpace(BALLAST_MIB);
+      long acknowledged;
+      try (ServerProcess server = start(small, disk);
+          SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
+        SdkCalls.createVersioned(client.client(), NAME, DIM);
+        acknowledged = insertUntilFull(client.client());
+        assertRowsPresent(client.client(), acknowledged);
+        server.kill();
+      }
+      assertStartupFailsOrRowsPresent(small, disk, acknowledged);
+      small.freeSpace();
+      try (ServerProcess server = start(small, disk);
+          SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
+        assertRowsPresent(client.client(), acknowledged);
+        insert(client.client(), 1_000_000, 1);
+        client.client().flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
+        assertThat(SdkCalls.count(client.client(), NAME, "id == 1000000")).isEqualTo(1);
+        assertRowsPresent(client.client(), acknowledged);
+        assertThat(server.stop()).isIn(0, 143);
+      }
+    }
+  }
+
+  private static ServerProcess start(SmallDisk small, Path disk) throws IOException {
+    return ServerProcess.start(disk.resolve("data"), List.of(), small.wrapper());
+  }
+
+  /// Inserts until the server refuses; answers how many rows it acknowledged, keys 0 until this.
+  private static long insertUntilFull(MilvusClientV2 client) {
+    for (long inserted = 0; ; inserted += BATCH) {
+      assertThat(inserted).as("rows on a disk of %d MiB", DISK_MIB).isLessThan(200_000);
+      try {
+        insert(client, inserted, BATCH);
+      } catch (MilvusClientException e) {
+        assertThat(inserted).as("rows before the disk was full").isPositive();
+        assertThat(e.getMessage()).containsIgnoringCase("space");
+        return inserted;
+      }
+    }
+  }
+
+  private static void insert(MilvusClientV2 client, long first, int count) {
+    List<JsonObject> rows = new ArrayList<>();
+    for (long id = first; id < first + count; id++) {
+      float[] vector = new float[DIM];
+      vector[(int) (id % DIM)] = id;
+      rows.add(SdkCalls.row(id, 0, vector));
+    }
+    client.insert(InsertReq.builder().collectionName(NAME).data(rows).build());
+  }
+
+  /// All acknowledged rows are there once; of the refused batch there may be all or nothing.
+  private static void assertRowsPresent(MilvusClientV2 client, long acknowledged) {
+    assertThat(SdkCalls.count(client, NAME, "id < " + acknowledged)).isEqualTo(acknowledged);
+    assertThat(SdkCalls.count(client, NAME, "id >= " + acknowledged + " and id < 1000000"))
+        .isIn(0L, (long) BATCH);
+  }
+
+  /// On a disk that is still full a start may be refused, but what runs has all rows.
+  private static void assertStartupFailsOrRowsPresent(
+      SmallDisk small, Path disk, long acknowledged) {
+    try (ServerProcess server = start(small, disk);
+        SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
+      assertRowsPresent(client.client(), acknowledged);
+    } catch (IOException rejected) {
+      assertThat(rejected.getMessage()).containsIgnoringCase("space");
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package io.elanus.it.fuzz;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Sends REST requests for every route that the server's OpenAPI document names, and judges the
+/// answers.
+///
+/// Confined to the caller, but for what calls report.
+final class RestFuzzer {
+  private static final String ROW =
+      "{'id': 1, 'text': 'a fox', 'doc': {'a': 1}, 'tags': [1, 2], 'real': 0.5, 'v': [1, 2, 3, 4],"
+          + " 'sparse': {'1': 0.5}, 'bits': [1, 2], 'extra': 'more'}";
+
+  /// Good requests by the end of their path.
+  private static final Map<String, String> EXAMPLES =
+      Map.of(
+          "/entities/insert", "{'collectionName': 'fuzz_a', 'data': [" + ROW + "]}",
+          "/entities/upsert", "{'collectionName': 'fuzz_a', 'data': [" + ROW + "]}",
+          "/entities/search",
+              "{'collectionName': 'fuzz_a', 'annsField': 'v', 'data': [[1, 2, 3, 4]],"
+                  + " 'filter': 'id > 0', 'outputFields': ['*'], 'searchParams': {'ef': 10}}",
+          "/entities/hybrid_search",
+              "{'collectionName': 'fuzz_a', 'rerank': {'strategy': 'rrf', 'params': {}}, 'search':"
+                  + " [{'annsField': 'v', 'data': [[1, 2, 3, 4]]},"
+                  + " {'annsField': 'sparse', 'data': [{'1': 0.5}]}]}",
+          "/entities/query",
+              "{'collectionName': 'fuzz_a', 'filter': 'id in {x}', 'exprParams': {'x': [1, 2]}}",
+          "/entities/get", "{'collectionName': 'fuzz_a', 'id': [1, 2]}",
+          "/collections/create", "{'collectionName': 'fuzz_c', 'dimension': 4}");
+
+  private record Route(String path, List<String> members) {}
+
+  private final HttpClient http;
+  private final String uri;
+  private final FuzzFindings findings;
+  private final List<Route> routes = new ArrayList<>();
+
+  RestFuzzer(HttpClient http, String uri, FuzzFindings findings)
+      throws IOException, InterruptedException {
+    this.http = http;
+    this.uri = uri;
+    this.findings = findings;
+    HttpRequest request = HttpRequest.newBuilder(URI.create(uri + "/openapi.json")).build();
+    JsonParser.parseString(http.send(request, BodyHandlers.ofString()).body())
+        .getAsJsonObject()
+        .getAsJsonObject("paths")
+        .entrySet()
+        .forEach(path -> routes.add(new Route(path.getKey(), members(path.getValue()))));
+  }
+
+  private static List<String> members(JsonElement path) {
+    JsonElement node = path;
+    for (String step :
+        List.of("post", "requestBody", "content", "application/json", "schema", "properties")) {
+      node = node.getAsJsonObject().get(step);
+    }
+    return List.copyOf(node.getAsJsonObject().keySet());
+  }
+
+  /// The answer to a request that has to succeed.
+  String postOk(String route, String body) throws IOException, InterruptedException {
+    String response =
+        http.send(
+                request(route, body.replace('\'', '"').getBytes(StandardCharsets.UTF_8)),
+                BodyHandlers.ofString())
+            .body();
+    if (!response.startsWith("{\"code\":0")) {
+      findings.add("can't " + route, response);
+    }
+    return response;
+  }
+
+  private HttpRequest request(String route, byte[] body) {
+    return HttpRequest.newBuilder(URI.create(uri + "/v2/vectordb" + route))
+        .POST(BodyPublishers.ofByteArray(body))
+        .timeout(Duration.ofMinutes(2))
+        .build();
+  }
+
+  /// Sends one request; the future ends with its answer.
+  CompletableFuture<?> send(FuzzValues values) {
+    Route route = values.pick(routes);
+    String text = body(values, route).toString();
+    byte[] body = text.getBytes(StandardCharsets.UTF_8);
+    if (values.oneIn(20)) {
+      body =
+          values.oneIn(2)
+              ? values.mutated(body)
+              : values.nestedJson().getBytes(StandardCharsets.UTF_8);
+    }
+    String sent = new String(body, StandardCharsets.UTF_8);
+    return http.sendAsync(
+            request(route.path().substring("/v2/vectordb".length()), body), BodyHandlers.ofString())
+        .handle((response, fault) -> {
+          checkResponse(
+              route.path() + " " + sent.substring(0, Math.min(1500, sent.length())),
+              response,
+              fault);
+          return null;
+        });
+  }
+
+  private void checkResponse(
+      String request,
+      @org.jspecify.annotations.Nullable HttpResponse<String> response,
+      @org.jspecify.annotations.Nullable Throwable fault) {
+    String path = request.substring(0, request.indexOf(' '));
+    if (response == null) {
+      findings.add(path + ": " + fault, request);
+      return;
+    }
+    if (response.statusCode() >= 500) {
+      findings.add(path + ": " + response.body(), request);
+    }
+  }
+
+  private static JsonElement body(FuzzValues values, Route route) {
+    JsonObject body = new JsonObject();
+    String example = EXAMPLES.get(route.path().substring("/v2/vectordb".length()));
+    if (example != null && !values.oneIn(5)) {
+      body = JsonParser.parseString(example.replace('\'', '"')).getAsJsonObject();
+      for (int i = values.nextInt(4); i > 0; i--) {
+        mutate(values, body);
+      }
+      return body;
+    }
+    for (String member : route.members()) {
+      if (!values.oneIn(member.endsWith("Name") ? 20 : 3)) {
+        body.add(member, value(values, member, 0));
+      }
+    }
+    return body;
+  }
+
+  /// Sets one member, at any depth, to something else.
+  private static void mutate(FuzzValues values, JsonElement node) {
+    if (node instanceof JsonArray array && !array.isEmpty()) {
+      int index = values.nextInt(array.size());
+      if (array.get(index).isJsonPrimitive() || values.oneIn(4)) {
+        array.set(index, value(values, "", 1));
+      } else {
+        mutate(values, array.get(index));
+      }
+    } else if (node instanceof JsonObject object && !object.isEmpty()) {
+      String name = values.pick(List.copyOf(object.keySet()));
+      if (object.get(name).isJsonPrimitive() || values.oneIn(4)) {
+        object.add(name, value(values, name, 1));
+      } else {
+        mutate(values, object.get(name));
+      }
+    }
+  }
+
+  private static JsonElement value(FuzzValues values, String member, int depth) {
+    if (member.endsWith("Name") && !values.oneIn(10)) {
+      return new JsonPrimitive(values.stringFor(member));
+    }
+    return switch (values.nextInt(depth > 5 ? 4 : 8)) {
+      case 0 -> new JsonPrimitive(values.nextLong());
+      case 1 ->
+          JsonParser.parseString(values.oneIn(9) ? "1e999" : String.valueOf(values.nextLong()));
+      case 2 -> new JsonPrimitive(values.oneIn(2));
+      case 3, 4 -> new JsonPrimitive(values.stringFor(member));
+      case 5 -> com.google.gson.JsonNull.INSTANCE;
+      case 6 -> {
+        JsonArray array = new JsonArray();
+        for (int i = values.nextInt(values.oneIn(50) ? 3000 / (1 + depth * depth * depth * 9) : 5);
+            i > 0;
+            i--) {
+          array.add(value(values, member, depth + 1));
+        }
+        yield array;
+      }
+      default -> {
+        JsonObject object = new JsonObject();
+        for (int i = values.nextInt(4); i > 0; i--) {
+          String name = values.stringFor("fieldName");
+          object.add(name, value(values, name, depth + 1));
+        }
+        yield object;
+      }
+    };
+  }
+}

@@ -1,0 +1,303 @@
+package io.elanus.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Tenant isolation over gRPC and REST. `ann` administers collection `mine`; `nobody` has no
+/// grants.
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
+class AuthorizationIT {
+  private static final String ROOT = "root:Milvus";
+  private static final String ANN = "ann:secret";
+  private static final String NOBODY = "nobody:secret";
+  private static final int KEYS_PER_USER = 8;
+  private static final Elanus DB =
+      Elanus.inMemory(
+          Map.of(
+              "common.security.authorizationEnabled",
+              "true",
+              "streaming.walBroadcaster.tombstone.maxCount",
+              "" + KEYS_PER_USER));
+  private static final ManagedChannel CHANNEL =
+      ManagedChannelBuilder.forTarget(URI.create(DB.uri()).getAuthority()).usePlaintext().build();
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @BeforeAll
+  static void createTenants() {
+    ok(ROOT, "databases/create", "'dbName':'other'");
+    for (String name : List.of("'mine'", "'hidden'", "'mine','dbName':'other'")) {
+      ok(ROOT, "collections/create", "'dimension':2,'collectionName':" + name);
+    }
+    ok(ROOT, "aliases/create", "'collectionName':'hidden','aliasName':'hidden_alias'");
+    ok(ROOT, "users/create", "'userName':'ann','password':'secret'");
+    ok(ROOT, "users/create", "'userName':'nobody','password':'secret'");
+    ok(ROOT, "roles/create", "'roleName':'tenant'");
+    ok(ROOT, "users/grant_role", "'userName':'ann','roleName':'tenant'");
+    ok(
+        ROOT,
+        "roles/grant_privilege_v2",
+        "'roleName':'tenant','privilege':'CollectionAdmin','collectionName':'mine'");
+  }
+
+  @AfterAll
+  static void close() {
+    CHANNEL.shutdownNow();
+    HTTP.close();
+    DB.close();
+  }
+
+  private static HttpResponse<String> post(String user, String key, String path, String members) {
+    URI uri = URI.create(DB.uri() + (path.startsWith("/") ? "" : "/v2/vectordb/") + path);
+    return HTTP.sendAsync(
+            HttpRequest.newBuilder(uri)
+                .header("Authorization", "Bearer " + user)
+                .header("Content-Type", "application/json")
+                .header("Idempotency-Key", key)
+                .POST(HttpRequest.BodyPublishers.ofString("{" + members.replace('\'', '"') + "}"))
+                .build(),
+            HttpResponse.BodyHandlers.ofString())
+        .join();
+  }
+
+  private static String ok(String user, String path, String members) {
+    return okWithKey(user, "", path, members);
+  }
+
+  private static String okWithKey(String user, String key, String path, String members) {
+    String body = post(user, key, path, members).body();
+    assertThat(body).as(path).startsWith("{\"code\":0");
+    return body;
+  }
+
+  private static void assertDenied(String user, String path, String members) {
+    HttpResponse<String> response = post(user, "", path, members);
+    assertThat(response.body()).as(path).contains("\"code\":65535", "permission deny");
+    assertThat(response.statusCode()).isEqualTo(403);
+  }
+
+  private static long number(String json, String member) {
+    Matcher matcher = Pattern.compile(member + "\":\"?(\\d+)").matcher(json);
+    assertThat(matcher.find()).as(json).isTrue();
+    return Long.parseLong(matcher.group(1));
+  }
+
+  private static long idOf(String name) {
+    return number(ok(ROOT, "collections/describe", "'collectionName':" + name), "collectionID");
+  }
+
+  /// Calls a method with those of `fields` that its request has; returns the response or error.
+  @SuppressWarnings("unchecked") // Every method takes and returns protobuf messages.
+  private static String rpc(String user, String name, Map<String, ?> fields) {
+    var method =
+        (io.grpc.MethodDescriptor<Message, Message>)
+            MilvusServiceGrpc.getServiceDescriptor().getMethods().stream()
+                .filter(each -> name.equals(each.getBareMethodName()))
+                .findAny()
+                .orElseThrow();
+    Message.Builder request = method.parseRequest(InputStream.nullInputStream()).toBuilder();
+    for (var field : request.getDescriptorForType().getFields()) {
+      Object value = fields.get(field.getName().replace("_", "").toLowerCase(Locale.ROOT));
+      if (value != null) {
+        request.setField(
+            field, field.isRepeated() && !(value instanceof List) ? List.of(value) : value);
+      }
+    }
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+        Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)));
+    try {
+      return io.grpc.stub.ClientCalls.blockingUnaryCall(
+              MetadataUtils.newAttachHeadersInterceptor(headers)
+                  .interceptCall(method, CallOptions.DEFAULT, CHANNEL),
+              request.build())
+          .toString();
+    } catch (StatusRuntimeException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  @Test
+  void collectionPrivilegesDoNotApplyToOtherCollections() {
+    Map<String, ?> hidden =
+        Map.of(
+            "collectionname",
+            "hidden_alias",
+            "collectionnames",
+            List.of("mine", "hidden"),
+            "partitionname",
+            "p",
+            "partitionnames",
+            "p",
+            "alias",
+            "hidden_alias",
+            "placeholder",
+            ByteString.copyFromUtf8("text"));
+    String methods =
+        """
+        AlterAlias AlterIndex CreateAlias CreateIndex CreatePartition Delete DescribeAlias DropAlias
+        DropIndex DropPartition Flush GetCollectionStatistics GetFlushState GetLoadState
+        GetLoadingProgress GetPartitionStatistics GetPersistentSegmentInfo GetQuerySegmentInfo
+        GetReplicas HasPartition HybridSearch Import Insert ListImportTasks LoadBalance
+        LoadCollection LoadPartitions ManualCompaction Query ReleaseCollection ReleasePartitions
+        RunAnalyzer ShowPartitions Upsert
+        """;
+    for (String method : List.of(methods.split("\\s+"))) {
+      assertThat(rpc(ANN, method, hidden)).as(method).startsWith("PERMISSION_DENIED: Privilege");
+    }
+    assertDenied(ANN, "entities/search", "'collectionName':'hidden','data':[[1,1]],'explain':true");
+    assertDenied(ANN, "entities/query", "'collectionName':'missing','filter':'id > 0'");
+    assertDenied(
+        ANN, "entities/query", "'collectionName':'mine','dbName':'other','filter':'id > 0'");
+    assertDenied(ANN, "/v1/vector/delete", "'collectionName':'hidden','id':1");
+    assertDenied(ANN, "/v1/vector/query", "'collectionName':'hidden','filter':'id > 0'");
+    String probe = "{\"request_type\":\"query\",\"expr\":\"id > 0\",\"collection_name\":\"";
+    assertThat(rpc(ANN, "Dummy", Map.of("requesttype", probe + "hidden\"}"))).contains("fail");
+    assertThat(rpc(ANN, "Dummy", Map.of("requesttype", probe + "mine\"}"))).contains("success");
+  }
+
+  @Test
+  void reportsUnauthorizedCollectionIdsAsNotFound() {
+    ok(ANN, "entities/query", "'collectionName':'mine','filter':'id > 0'"); // Waits for the load.
+    for (String method :
+        List.of(
+            "DescribeCollection",
+            "BatchDescribeCollection",
+            "ShowPartitions",
+            "GetReplicas",
+            "ManualCompaction")) {
+      assertThat(rpc(ANN, method, Map.of("collectionid", idOf("'mine'"))))
+          .as(method)
+          .doesNotContain("code:", "PERMISSION_DENIED");
+      for (String name : List.of("'hidden'", "'mine','dbName':'other'")) {
+        assertThat(rpc(ANN, method, Map.of("collectionid", idOf(name))))
+            .as(method)
+            .contains("code: 100\n");
+      }
+    }
+    ok(ANN, "segments/describe", "'collectionID':" + idOf("'mine'"));
+    assertThat(post(NOBODY, "", "segments/describe", "'collectionID':" + idOf("'mine'")).body())
+        .contains("\"code\":100,");
+  }
+
+  @Test
+  void aliasChangesRequireBothCollections() {
+    ok(ANN, "aliases/create", "'collectionName':'mine','aliasName':'own'");
+    ok(ANN, "aliases/describe", "'aliasName':'own'");
+    assertThat(ok(ANN, "aliases/list", "")).contains("[\"own\"]");
+    assertThat(ok(NOBODY, "aliases/list", "")).contains("[]");
+    assertDenied(ANN, "aliases/alter", "'collectionName':'hidden','aliasName':'own'");
+    assertDenied(ANN, "aliases/alter", "'collectionName':'mine','aliasName':'hidden_alias'");
+    assertDenied(ANN, "aliases/create", "'collectionName':'mine','aliasName':'hidden_alias'");
+    ok(ANN, "aliases/drop", "'aliasName':'own'");
+    ok(ANN, "aliases/drop", "'aliasName':'own'");
+  }
+
+  @Test
+  void importJobsBelongToTheirCollections() {
+    String create = "'files':[['a.json']],'collectionName':";
+    long own = number(ok(ANN, "jobs/import/create", create + "'mine'"), "jobId");
+    long hidden = number(ok(ROOT, "jobs/import/create", create + "'hidden'"), "jobId");
+    long other =
+        number(ok(ROOT, "jobs/import/create", create + "'mine','dbName':'other'"), "jobId");
+    assertThat(ok(ROOT, "jobs/import/list", ""))
+        .contains(own + "\"", hidden + "\"")
+        .doesNotContain(other + "\"");
+    assertThat(ok(ANN, "jobs/import/list", "")).contains(own + "\"").containsOnlyOnce("jobId");
+    assertThat(rpc(NOBODY, "ListImportTasks", Map.of())).doesNotContain("tasks");
+    ok(ANN, "jobs/import/describe", "'jobId':'" + own + "'");
+    for (long job : List.of(hidden, other)) {
+      assertThat(rpc(ANN, "GetImportState", Map.of("task", job))).startsWith("PERMISSION_DENIED");
+      for (String action : List.of("describe", "commit", "abort")) {
+        assertDenied(ANN, "jobs/import/" + action, "'collectionName':'mine','jobId':'" + job + "'");
+      }
+    }
+  }
+
+  @Test
+  void compactionsAndSizesBelongToTheirCollections() {
+    String mine = "'collectionName':'mine'";
+    for (int id = 0; id < 2; id++) {
+      ok(ANN, "entities/insert", mine + ",'data':[{'vector':[1,1],'id':" + id + "}]");
+      ok(ANN, "collections/flush", mine);
+    }
+    String job = "'jobID':" + number(ok(ANN, "collections/compact", mine), "compactionID");
+    ok(ANN, "collections/get_compaction_state", job);
+    assertDenied(NOBODY, "collections/get_compaction_state", job);
+    assertThat(ok(ANN, "quotacenter/describe", "")).contains("" + idOf("'mine'"));
+    assertThat(ok(NOBODY, "quotacenter/describe", "")).doesNotContain("" + idOf("'mine'"));
+  }
+
+  @Test
+  void usersSeeTheirOwnAccountRolesAndDatabases() {
+    ok(ANN, "users/describe", "'userName':'ann'");
+    ok(ANN, "roles/describe", "'roleName':'tenant'");
+    ok(ANN, "databases/describe", "'dbName':'default'");
+    assertThat(ok(ANN, "databases/list", "")).contains("[\"default\"]");
+    assertThat(ok(ANN, "collections/list", "")).contains("[\"mine\"]");
+    assertDenied(ANN, "users/describe", "'userName':'root'");
+    assertDenied(ANN, "users/list", "'userName':'ann'");
+    assertDenied(ANN, "users/update_password", "'userName':'nobody','description':'x'");
+    assertDenied(NOBODY, "roles/describe", "'roleName':'tenant'");
+    assertDenied(ANN, "databases/describe", "'dbName':'other'");
+    assertDenied(ANN, "databases/alter", "'dbName':'default','properties':{}");
+  }
+
+  @Test
+  void evictsIdempotencyKeysPerUser() {
+    okWithKey(ROOT, "k0", "roles/create", "'roleName':'once'");
+    for (int i = 0; i <= KEYS_PER_USER; i++) {
+      okWithKey(NOBODY, "k" + i, "users/update_password", "'userName':'nobody','description':'a'");
+    }
+    okWithKey(ROOT, "k0", "roles/create", "'roleName':'once'");
+    okWithKey(NOBODY, "k0", "users/update_password", "'userName':'nobody','description':'b'");
+  }
+
+  @Test
+  void rejectsIdempotencyKeyReusedWithDifferentPassword() {
+    String user = "'userName':'rotor','password':";
+    for (int i = 0; i < 2; i++) {
+      okWithKey(ROOT, "create", "users/create", user + "'first!'");
+      okWithKey(ROOT, "rotate", "users/update_password", user + "'first!','newPassword':'second'");
+    }
+    assertThat(post(ROOT, "create", "users/create", user + "'third!'").body())
+        .contains("used for another request");
+    assertThat(
+            post(ROOT, "rotate", "users/update_password", user + "'second','newPassword':'third!'")
+                .body())
+        .contains("used for another request");
+    assertThat(
+            post(ROOT, "unused", "users/update_password", user + "'first!','newPassword':'third!'")
+                .body())
+        .contains("old password not correct");
+    ok("rotor:second", "collections/list", "");
+  }
+}

@@ -1,0 +1,153 @@
+package io.elanus.it.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.config.Settings;
+import io.elanus.server.node.StandaloneNode;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Authentication and browser checks on both ports of a server with authorization enabled.
+@Timeout(60)
+class PortSecurityIT {
+  private static final String ROOT = "root:Milvus";
+
+  private static StandaloneNode node;
+  private static HttpClient client;
+
+  @BeforeAll
+  static void start() throws Exception {
+    node =
+        StandaloneNode.startInMemory(
+            Settings.of(
+                Map.of(
+                    "proxy.port",
+                    "0",
+                    "common.http.managementPort",
+                    "0",
+                    "common.security.authorizationEnabled",
+                    "true")));
+    client = HttpClient.newHttpClient();
+    post("collections/create", "{'collectionName': 'payroll', 'dimension': 2}");
+    post("users/create", "{'userName': 'nobody', 'password': 'secret'}");
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    node.close();
+  }
+
+  private static HttpRequest.Builder request(int port, String path, String login) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path));
+    String token = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+    return login.isEmpty() ? request : request.header("Authorization", "Basic " + token);
+  }
+
+  private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+    return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static void post(String route, String body) throws Exception {
+    HttpRequest.BodyPublisher json = HttpRequest.BodyPublishers.ofString(body.replace('\'', '"'));
+    assertThat(send(request(node.port(), "/v2/vectordb/" + route, ROOT).POST(json)).body())
+        .contains("\"code\":0");
+  }
+
+  private static HttpResponse<String> page(String path, String login) throws Exception {
+    return send(request(node.managementPort(), path, login));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/",
+        "/webui/",
+        "/api/v1/_cluster/info",
+        "/api/v1/_cluster/broadcasts",
+        "/api/v1/_cluster/locks",
+        "/api/v1/_cluster/channels"
+      })
+  void statusPagesRequireGlobalAccess(String path) throws Exception {
+    assertThat(page(path, "").headers().firstValue("WWW-Authenticate").orElse(""))
+        .startsWith("Basic");
+    assertThat(page(path, "root:wrong").statusCode()).isEqualTo(401);
+    assertThat(page(path, "nobody:secret").statusCode()).isEqualTo(403);
+    assertThat(page(path, ROOT).statusCode()).isEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"tenant, default, 403", "monitor, *, 200"})
+  void onlyAGrantOnAllDatabasesShowsTheStatus(String name, String database, int status)
+      throws Exception {
+    post("users/create", "{'userName': '%s', 'password': 'secret'}".formatted(name));
+    post("roles/create", "{'roleName': '%s'}".formatted(name));
+    post("users/grant_role", "{'userName': '%s', 'roleName': '%s'}".formatted(name, name));
+    post(
+        "roles/grant_privilege_v2",
+        "{'roleName': '%s', 'privilege': 'Query', 'dbName': '%s', 'collectionName': '*'}"
+            .formatted(name, database));
+
+    assertThat(page("/", name + ":secret").statusCode()).isEqualTo(status);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/healthz", "/livez", "/metrics", "/metrics_default"})
+  void healthAndMetricsArePublicAndLeakNoNames(String path) throws Exception {
+    HttpResponse<String> response = page(path, "");
+
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(response.body()).doesNotContain("payroll", "nobody", "\"default\"");
+  }
+
+  @Test
+  void explainIsAuthorizedAsARead() throws Exception {
+    assertThat(page("/explain", "").statusCode()).isEqualTo(401);
+    assertThat(page("/explain?collection=payroll&limit=1", "nobody:secret").body())
+        .contains("permission deny");
+  }
+
+  @Test
+  void bothPortsRejectForeignOrigins() throws Exception {
+    for (int port : List.of(node.port(), node.managementPort())) {
+      assertThat(
+              send(request(port, "/healthz", ROOT).header("Origin", "http://site.example"))
+                  .statusCode())
+          .isEqualTo(403);
+    }
+  }
+
+  @Test
+  void guessesAreThrottledButAnAuthenticatedConnectionIsNot() throws Exception {
+    post("users/create", "{'userName': 'victim', 'password': 'secret'}");
+    assertThat(page("/explain", "victim:secret").statusCode()).isEqualTo(200);
+
+    try (HttpClient attacker = HttpClient.newHttpClient()) {
+      int throttled = 0;
+      for (int i = 0; i < 100; i++) {
+        HttpRequest guess = request(node.managementPort(), "/", "victim:guess" + i).build();
+        if (attacker.send(guess, HttpResponse.BodyHandlers.discarding()).statusCode() == 429) {
+          throttled++;
+        }
+        assertThat(page("/explain", "victim:secret").statusCode()).isEqualTo(200);
+      }
+      assertThat(throttled).isPositive();
+    }
+    assertThat(page("/metrics", "").body())
+        .containsPattern("elanus_login_failures_total\\{reason=\"throttled\"} [1-9]");
+  }
+}

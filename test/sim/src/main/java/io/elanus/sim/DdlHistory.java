@@ -1,0 +1,211 @@
+package io.elanus.sim;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/// One client's collection, made, renamed and dropped again and again. Each DDL has an idempotency
+/// key and is repeated under it while its outcome is unknown; old ones are repeated too. Each must
+/// run once (B-41), and once it is acknowledged every proxy knows it. Names whose DDL was
+/// never answered are left alone: it happened or not.
+///
+/// Confined to the thread of the simulation.
+final class DdlHistory {
+  private static final int MAX_ATTEMPTS = 4;
+
+  private record Ddl(String key, DdlRequest request) {}
+
+  private final String prefix;
+  private final Violations violations;
+  private final TreeMap<String, Boolean> existence = new TreeMap<>();
+  private final List<Ddl> acknowledged = new ArrayList<>();
+  private final TreeSet<String> usedNames = new TreeSet<>();
+  private String currentName = "";
+  private int nameCount;
+  private int keyCount;
+
+  DdlHistory(String prefix, Violations violations) {
+    this.prefix = prefix;
+    this.violations = violations;
+  }
+
+  CompletableFuture<?> runRandomOperation(SimClient client, Rng rng) {
+    int draw = rng.nextInt(6);
+    if (draw == 0 && !acknowledged.isEmpty()) {
+      return send(client, acknowledged.get(rng.nextInt(acknowledged.size())), 1);
+    }
+    if (draw < 3 && !existence.isEmpty()) {
+      List<String> all = List.copyOf(existence.keySet());
+      return checkExistence(client, all.get(rng.nextInt(all.size())));
+    }
+    String before = currentName;
+    if (before.isEmpty()) {
+      String name = freeName(rng);
+      return change(client, createRequest(name), before, name);
+    }
+    if (rng.nextInt(2) == 0) {
+      return change(client, new DdlRequest.DropCollection(SimClient.DATABASE, before), before, "");
+    }
+    String name = freeName(rng);
+    return change(
+        client,
+        new DdlRequest.RenameCollection(SimClient.DATABASE, before, SimClient.DATABASE, name),
+        before,
+        name);
+  }
+
+  /// A name that no collection has: one that had one, or a new one.
+  private String freeName(Rng rng) {
+    List<String> free =
+        existence.keySet().stream().filter(name -> !existence.getOrDefault(name, true)).toList();
+    return free.isEmpty() || rng.nextInt(3) == 0
+        ? prefix + "_" + ++nameCount
+        : free.get(rng.nextInt(free.size()));
+  }
+
+  /// `request` takes the collection from the name `before` to the name `after`; empty for none.
+  private CompletableFuture<?> change(
+      SimClient client, DdlRequest request, String before, String after) {
+    Ddl ddl = new Ddl(prefix + "/" + ++keyCount, request);
+    existence.remove(before);
+    existence.remove(after);
+    if (!after.isEmpty()) {
+      usedNames.add(after);
+    }
+    currentName = "";
+    return send(client, ddl, MAX_ATTEMPTS)
+        .thenRun(() -> {
+          acknowledged.add(ddl);
+          if (!before.isEmpty()) {
+            existence.put(before, false);
+          }
+          if (!after.isEmpty()) {
+            existence.put(after, true);
+          }
+          currentName = after;
+        });
+  }
+
+  /// Until it is answered, `attempts` times at most. It was possible when it was sent first, so a
+  /// refusal means that it ran twice, or on a state that was never acknowledged.
+  private CompletableFuture<?> send(SimClient client, Ddl ddl, int attempts) {
+    return client
+        .proxy()
+        .ddl(client.context(ddl.key()), ddl.request())
+        .exceptionallyCompose(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (isRejection(error.code())) {
+            violations.report(ddl + " was refused: " + error.getMessage());
+          }
+          return attempts == 1
+              ? CompletableFuture.failedFuture(error)
+              : client
+                  .backOff()
+                  .thenCompose(_ -> send(client, ddl, attempts - 1).thenApply(_ -> null));
+        });
+  }
+
+  /// Whether the answer is about the request and not about trouble on the way.
+  static boolean isRejection(ErrorCode code) {
+    return code == ErrorCode.PARAMETER_INVALID
+        || code == ErrorCode.COLLECTION_NOT_FOUND
+        || code == ErrorCode.FIELD_NOT_FOUND
+        || code == ErrorCode.QUERY_PLAN
+        || code == ErrorCode.UNEXPECTED;
+  }
+
+  private CompletableFuture<?> checkExistence(SimClient client, String name) {
+    Boolean expected = existence.get(name);
+    return client
+        .proxy()
+        .describeCollection(client.context(), FindCollection.byName(SimClient.DATABASE, name))
+        .handle((_, failure) -> {
+          DbException error = failure == null ? null : WireStatus.classify(failure);
+          if (error != null && error.code() != ErrorCode.COLLECTION_NOT_FOUND) {
+            throw error;
+          }
+          if (expected != null && expected != (error == null)) {
+            violations.report(
+                "collection "
+                    + name
+                    + (error == null ? " is there" : " is not there")
+                    + ", was acknowledged otherwise");
+          }
+          return null;
+        });
+  }
+
+  /// Every known name is as it was acknowledged. Then each name that was ever used is whole or
+  /// absent: what is there takes rows, and all can be dropped.
+  CompletableFuture<?> checkFinalState(SimClient client) {
+    CompletableFuture<?> checked = CompletableFuture.completedFuture(null);
+    for (String name : List.copyOf(existence.keySet())) {
+      checked = checked.thenCompose(_ -> checkExistence(client, name));
+    }
+    for (String name : usedNames) {
+      checked = checked.thenCompose(_ -> writeAndDropIfPresent(client, name));
+    }
+    return checked;
+  }
+
+  private CompletableFuture<?> writeAndDropIfPresent(SimClient client, String name) {
+    return client
+        .proxy()
+        .describeCollection(client.context(), FindCollection.byName(SimClient.DATABASE, name))
+        .handle((_, failure) -> failure)
+        .thenCompose(failure -> {
+          if (failure == null) {
+            return client.upsert(name, 1, 1).thenCompose(_ -> drop(client, name));
+          }
+          DbException error = WireStatus.classify(failure);
+          return error.code() == ErrorCode.COLLECTION_NOT_FOUND
+              ? CompletableFuture.completedFuture(null)
+              : CompletableFuture.failedFuture(error);
+        });
+  }
+
+  private CompletableFuture<?> drop(SimClient client, String name) {
+    existence.remove(name);
+    return client
+        .proxy()
+        .ddl(client.context(), new DdlRequest.DropCollection(SimClient.DATABASE, name))
+        .thenRun(() -> existence.put(name, false))
+        .thenCompose(_ -> checkExistence(client, name));
+  }
+
+  static DdlRequest createRequest(String collection) {
+    FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
+    FieldSchema.Flags sorted =
+        new FieldSchema.Flags(false, false, false, true, false, false, false);
+    CollectionSchema schema =
+        new CollectionSchema(
+            collection,
+            "",
+            false,
+            0,
+            List.of(
+                FieldSchema.of(0, "id", DataType.INT64).withFlags(key),
+                FieldSchema.of(0, "value", DataType.INT64).withFlags(sorted),
+                FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2")),
+                SharedRows.ARRAY));
+    return new DdlRequest.CreateCollection(
+        SimClient.DATABASE,
+        schema,
+        SimClient.SHARDS,
+        0,
+        new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
+  }
+}

@@ -1,0 +1,104 @@
+package io.elanus.sim;
+
+import io.elanus.base.random.Rng;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What goes wrong, as the seed has it: processes end or pause, clocks jump, and what the
+/// deployment itself can suffer from.
+///
+/// Confined to the thread of the simulation.
+final class FaultInjector {
+  private static final int MEAN_INTERVAL_MS = 900;
+  private static final int MEAN_STALL_MS = 80;
+
+  private final SimScheduler scheduler;
+  private final Deployment deployment;
+  private final Rng rng;
+  private int injected;
+  private boolean stopped;
+
+  FaultInjector(SimScheduler scheduler, Deployment deployment, Rng rng) {
+    this.scheduler = scheduler;
+    this.deployment = deployment;
+    this.rng = rng;
+  }
+
+  int injected() {
+    return injected;
+  }
+
+  void start() {
+    scheduler.after(randomDelayNanos(MEAN_INTERVAL_MS), this::injectNext);
+    stallThread();
+  }
+
+  /// Threads of a busy computer: now and then one of them gets no processor.
+  private void stallThread() {
+    if (stopped) {
+      return;
+    }
+    SimMachine machine = randomMachine();
+    if (machine != null) {
+      machine.stallThread(rng, randomDelayNanos(MEAN_STALL_MS));
+    }
+    scheduler.after(randomDelayNanos(MEAN_STALL_MS / 2), this::stallThread);
+  }
+
+  /// Nothing goes wrong any more, and what did is mended.
+  void stop() {
+    stopped = true;
+    deployment.heal();
+    for (String host : deployment.hosts()) {
+      SimMachine machine = deployment.machine(host);
+      if (machine != null && machine.isPaused()) {
+        machine.resume();
+      }
+    }
+  }
+
+  private long randomDelayNanos(int meanMs) {
+    return randomDelayNanos(rng, meanMs);
+  }
+
+  /// A random span with that mean, in nanoseconds.
+  static long randomDelayNanos(Rng rng, int meanMs) {
+    return (long) (-Math.log(1 - rng.nextDouble()) * meanMs * 1_000_000);
+  }
+
+  private void injectNext() {
+    if (stopped) {
+      return;
+    }
+    injected++;
+    switch (rng.nextInt(10)) {
+      case 0, 1, 2, 3 -> deployment.crash(randomHost());
+      case 4, 5 -> pause();
+      case 6 -> jumpClock();
+      default -> deployment.injectFault(rng);
+    }
+    scheduler.after(randomDelayNanos(MEAN_INTERVAL_MS), this::injectNext);
+  }
+
+  private String randomHost() {
+    List<String> hosts = deployment.hosts();
+    return hosts.get(rng.nextInt(hosts.size()));
+  }
+
+  private @Nullable SimMachine randomMachine() {
+    return deployment.machine(randomHost());
+  }
+
+  private void pause() {
+    SimMachine machine = randomMachine();
+    if (machine == null || machine.isPaused()) {
+      return;
+    }
+    machine.pause();
+    scheduler.after(randomDelayNanos(2_500), machine::resume);
+  }
+
+  private void jumpClock() {
+    deployment.jumpClock(randomHost(), rng.nextInt(10_000) - 5_000L);
+  }
+}

@@ -1,0 +1,68 @@
+package io.elanus.sim;
+
+import io.elanus.base.id.PChannel;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalLog;
+import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// The object store and the log service, and what a mutation makes of them.
+///
+/// Confined to the thread of the simulation.
+final class MutatedStores {
+  private MutatedStores() {}
+
+  static ObjectStore objectStore(Mutation mutation) {
+    ObjectStore objects = new MemoryObjectStore();
+    return mutation == Mutation.OBJECTS_ARE_LOST ? lossy(objects) : objects;
+  }
+
+  static WalBackend wal(Mutation mutation) {
+    WalBackend log = new MemoryWal();
+    return mutation == Mutation.OLD_OWNERS_ARE_NOT_FENCED ? unfenced(log) : log;
+  }
+
+  /// Who once opened a channel goes on appending: the newest handle writes for all.
+  private static WalBackend unfenced(WalBackend log) {
+    Map<PChannel, WalLog> newest = new TreeMap<>();
+    return Interceptors.wrap(
+        WalBackend.class,
+        log,
+        open ->
+            open.name().equals("open")
+                ? ((CompletableFuture<?>) open.invoke())
+                    .thenApply(handle -> unfencedHandle((WalLog) handle, newest))
+                : open.invoke());
+  }
+
+  private static WalLog unfencedHandle(WalLog handle, Map<PChannel, WalLog> newest) {
+    PChannel pchannel = handle.pchannel();
+    newest.put(pchannel, handle);
+    return Interceptors.wrap(
+        WalLog.class,
+        handle,
+        call ->
+            call.name().equals("append")
+                ? call.withTarget(newest.getOrDefault(pchannel, handle)).invoke()
+                : call.invoke());
+  }
+
+  /// Every seventh object that is put is not kept.
+  private static ObjectStore lossy(ObjectStore objects) {
+    int[] puts = {0};
+    return Interceptors.wrap(
+        ObjectStore.class,
+        objects,
+        call -> {
+          Object response = call.invoke();
+          if (call.name().equals("put") && ++puts[0] % 7 == 0) {
+            objects.delete((String) call.arguments()[0]);
+          }
+          return response;
+        });
+  }
+}

@@ -1,0 +1,417 @@
+package io.elanus.sim;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.sim.KeyHistory.Level;
+import io.elanus.sim.KeyHistory.Read;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/// A client program: one operation after another, each through some proxy, each checked.
+///
+/// Confined to the thread of the simulation.
+final class SimClient {
+  static final String COLLECTION = "c";
+  static final String DATABASE = "default";
+  private static final String COUNT = "count(*)";
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
+  private static final int KEYS = 6;
+  private static final int KEY_SPACE = 1_000_000;
+  private static final int MAX_FIELDS = 5;
+  static final int SHARDS = 2;
+
+  private final int number;
+  private final Environment environment;
+  private final SimMachine machine;
+  private final Rng rng;
+  private final TreeMap<Long, KeyHistory> keys = new TreeMap<>();
+  private final DdlHistory ddlHistory;
+  private int fieldCount;
+  private long nextKey;
+  private long nextValue = 1;
+  private long writes;
+  private HybridTs lastWrite = new HybridTs(1);
+  private long operations;
+  private long failures;
+
+  /// What a client lives in.
+  record Environment(
+      SimScheduler scheduler,
+      SimNetwork network,
+      Deployment deployment,
+      Violations violations,
+      List<SimClient> clients,
+      List<String> addedFields,
+      SharedRows shared) {}
+
+  SimClient(int number, Environment environment, SimMachine machine, Rng rng) {
+    this.number = number;
+    this.environment = environment;
+    this.machine = machine;
+    this.rng = rng;
+    this.nextKey = (long) (number + 1) * KEY_SPACE;
+    this.ddlHistory = new DdlHistory("n" + number, environment.violations());
+  }
+
+  long operations() {
+    return operations;
+  }
+
+  long failures() {
+    return failures;
+  }
+
+  CallContext context() {
+    return new CallContext(Deadline.after(machine.clock(), REQUEST_TIMEOUT), "client-" + number);
+  }
+
+  /// For a DDL that runs once under `key`.
+  CallContext context(String key) {
+    CallContext plain = context();
+    return new CallContext(plain.deadline(), plain.requestId(), key);
+  }
+
+  /// A while, as between two tries.
+  CompletableFuture<Void> backOff() {
+    CompletableFuture<Void> elapsed = new CompletableFuture<>();
+    Duration span = Duration.ofMillis(rng.nextInt(600));
+    machine.timers().after(span, machine.networkExecutor(), () -> elapsed.complete(null));
+    return elapsed;
+  }
+
+  /// A proxy that is up, or was a moment ago.
+  ProxyApi proxy() {
+    List<String> up = environment.deployment().proxies();
+    String address = up.isEmpty() ? "nobody" : pick(up);
+    return environment.network().client(machine, address, ProxyApi.class);
+  }
+
+  private long now() {
+    return environment.scheduler().nowNanos();
+  }
+
+  /// Does one thing after another until `until`.
+  void runUntil(long until) {
+    if (now() >= until) {
+      return;
+    }
+    operations++;
+    runRandomOperation()
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            failures++;
+          }
+          machine
+              .timers()
+              .after(
+                  Duration.ofNanos(200_000 + rng.nextInt(40_000_000)),
+                  machine.networkExecutor(),
+                  () -> runUntil(until));
+        });
+  }
+
+  private CompletableFuture<?> runRandomOperation() {
+    int draw = rng.nextInt(100);
+    if (draw < 5) {
+      return environment.shared().runRandomOperation(this, rng);
+    }
+    if (draw < 40) {
+      return write(rng.nextInt(4) == 0);
+    }
+    if (draw < 44) {
+      return countRows();
+    }
+    if (draw < 60) {
+      return readOne(pick(environment.clients()), Level.STRONG);
+    }
+    if (draw < 70) {
+      return readOne(this, Level.SESSION);
+    }
+    if (draw < 80) {
+      return readOne(
+          pick(environment.clients()), rng.nextInt(2) == 0 ? Level.BOUNDED : Level.EVENTUALLY);
+    }
+    if (draw < 86) {
+      return readAll(Level.STRONG);
+    }
+    if (draw < 90) {
+      return readAll(pick(List.of(Level.values())));
+    }
+    if (draw < 92) {
+      return proxy().flush(context(), DATABASE, COLLECTION);
+    }
+    if (draw == 92) {
+      return proxy().compact(context(), DATABASE, COLLECTION, true);
+    }
+    return draw == 93 && number == 0 && environment.addedFields().size() < MAX_FIELDS
+        ? addField()
+        : ddlHistory.runRandomOperation(this, rng);
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(rng.nextInt(choices.size()));
+  }
+
+  /// From its acknowledgement on every read can ask for it, at any level (C-04).
+  private CompletableFuture<?> addField() {
+    String name = "f" + ++fieldCount;
+    FieldSchema.Flags nullable =
+        new FieldSchema.Flags(false, false, false, false, false, true, false);
+    FieldSchema field = FieldSchema.of(0, name, DataType.INT64).withFlags(nullable);
+    return proxy()
+        .ddl(context("field/" + name), new DdlRequest.AddField(DATABASE, COLLECTION, field))
+        .thenCompose(_ -> {
+          environment.addedFields().add(name);
+          return readAll(Level.EVENTUALLY);
+        });
+  }
+
+  private List<String> outputFields() {
+    List<String> outputs = new ArrayList<>(List.of("id", "value"));
+    if (!environment.addedFields().isEmpty()) {
+      outputs.add(environment.addedFields().getLast());
+    }
+    return outputs;
+  }
+
+  private CompletableFuture<?> write(boolean delete) {
+    KeyHistory history = pickWritableKey();
+    boolean isNew = history.lastValue() == KeyHistory.NONE;
+    boolean deletes = delete && !isNew;
+    long value = deletes ? KeyHistory.NONE : nextValue++;
+    history.recordInvocation(value, ++writes);
+    CompletableFuture<WriteReply> reply =
+        deletes
+            ? delete(history.key())
+            : isNew ? insert(history.key(), value) : upsert(COLLECTION, history.key(), value);
+    return reply.thenAccept(written -> {
+      history.recordAck(now(), written.timestamp());
+      lastWrite = HybridTs.max(lastWrite, written.timestamp());
+    });
+  }
+
+  private KeyHistory pickWritableKey() {
+    List<KeyHistory> certain = keys.values().stream().filter(KeyHistory::isCertain).toList();
+    if (certain.size() < KEYS) {
+      KeyHistory fresh = new KeyHistory(nextKey++);
+      keys.put(fresh.key(), fresh);
+      return fresh;
+    }
+    return pick(certain);
+  }
+
+  private CompletableFuture<WriteReply> insert(long key, long value) {
+    return proxy()
+        .insert(
+            context(),
+            new WriteRequest.Insert(DATABASE, COLLECTION, "", columns(key, value), 1, 0));
+  }
+
+  private static List<NamedColumn> columns(long key, long value) {
+    return List.of(integers("id", key), integers("value", value), vector(key));
+  }
+
+  CompletableFuture<WriteReply> upsert(String collection, long key, long value) {
+    List<NamedColumn> columns = columns(key, value);
+    return proxy()
+        .upsert(
+            context(),
+            new WriteRequest.Upsert(
+                DATABASE, collection, "", columns, 1, new WriteRequest.Upsert.Options(0, false)));
+  }
+
+  private CompletableFuture<WriteReply> delete(long key) {
+    return proxy()
+        .delete(
+            context(),
+            new WriteRequest.Delete(DATABASE, COLLECTION, "", "id in [" + key + "]", Map.of()));
+  }
+
+  private static NamedColumn integers(String name, long value) {
+    ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
+    column.addInteger(value);
+    return new NamedColumn(name, false, column.build());
+  }
+
+  private static NamedColumn vector(long key) {
+    ColumnBuilder column = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    column.addFloatVector(new float[] {key, 0}, 0);
+    return new NamedColumn("v", false, column.build());
+  }
+
+  /// Every timestamp that was answered by now is smaller than the read's own, from which a Bounded
+  /// read goes back.
+  private Read beginRead(Level level, SimClient owner) {
+    HybridTs newest = lastWrite;
+    for (SimClient client : environment.clients()) {
+      newest = HybridTs.max(newest, client.lastWrite);
+    }
+    return new Read(now(), level, owner == this, newest.minusMs(SimCluster.GRACEFUL_MS));
+  }
+
+  private CompletableFuture<?> readOne(SimClient owner, Level level) {
+    if (owner.keys.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    List<KeyHistory> histories = List.copyOf(owner.keys.values());
+    KeyHistory history = pick(histories);
+    Read read = beginRead(level, owner);
+    return query("id in [" + history.key() + "]", level)
+        .thenAccept(
+            rows -> check(history, read, rows.getOrDefault(history.key(), KeyHistory.NONE)));
+  }
+
+  /// Every key of this client, in one read: each right, none twice, no stranger; and on each shard
+  /// the writes up to some moment, all of them and whole.
+  CompletableFuture<?> readAll(Level level) {
+    long first = (long) (number + 1) * KEY_SPACE;
+    Read read = beginRead(level, this);
+    return query("id >= " + first + " and id < " + (first + KEY_SPACE), level)
+        .thenAccept(rows -> {
+          TreeSet<Long> unknownKeys = new TreeSet<>(rows.keySet());
+          unknownKeys.removeAll(keys.keySet());
+          if (!unknownKeys.isEmpty()) {
+            report("read keys never written: " + unknownKeys);
+          }
+          keys.values()
+              .forEach(history ->
+                  check(history, read, rows.getOrDefault(history.key(), KeyHistory.NONE)));
+          for (int shard = 0; shard < SHARDS; shard++) {
+            checkConsistentPrefix(shard, level, rows);
+          }
+        });
+  }
+
+  /// Rows, where reads answer keys: an insert that happened twice shows here (W-12).
+  private CompletableFuture<?> countRows() {
+    List<KeyHistory> certain = keys.values().stream().filter(KeyHistory::isCertain).toList();
+    long expected = certain.stream().filter(key -> key.lastValue() != KeyHistory.NONE).count();
+    String filter = "id in " + certain.stream().map(KeyHistory::key).toList();
+    return query(filter, Level.STRONG, List.of(COUNT))
+        .thenAccept(reply -> {
+          long counted = column(reply, COUNT).longAt(0);
+          if (counted != expected) {
+            report("counted " + counted + " rows of " + expected + " keys");
+          }
+        });
+  }
+
+  /// A shard orders a client's writes as the client did, and a read sees it at one timestamp.
+  private void checkConsistentPrefix(int shard, Level level, Map<Long, Long> rows) {
+    List<List<KeyHistory.Span>> spans = new ArrayList<>();
+    TreeSet<Long> prefixes = new TreeSet<>(Set.of(0L));
+    for (KeyHistory history : keys.values()) {
+      if (KeyHashing.hashLong(history.key()) % SHARDS == shard) {
+        List<KeyHistory.Span> keySpans =
+            history.spans(rows.getOrDefault(history.key(), KeyHistory.NONE));
+        spans.add(keySpans);
+        keySpans.forEach(span -> prefixes.add(span.from()));
+      }
+    }
+    for (long prefix : prefixes) {
+      if (spans.stream()
+          .allMatch(keySpans -> keySpans.stream().anyMatch(span -> span.contains(prefix)))) {
+        return;
+      }
+    }
+    report("a " + level + " read mixes moments on shard " + shard + ": " + rows + ", " + spans);
+  }
+
+  private void report(String violation) {
+    environment
+        .violations()
+        .report("client " + number + ", at " + now() / 1_000_000 + " ms, " + violation);
+  }
+
+  private void check(KeyHistory history, Read read, long value) {
+    String violation = history.check(read, value, now());
+    if (!violation.isEmpty()) {
+      report(violation);
+    }
+  }
+
+  private CompletableFuture<Map<Long, Long>> query(String filter, Level level) {
+    return query(filter, level, outputFields()).thenApply(this::rows);
+  }
+
+  CompletableFuture<QueryReply> query(String filter, Level level, List<String> outputs) {
+    return proxy()
+        .query(
+            context(),
+            new QueryRequest(
+                new ReadTarget(DATABASE, COLLECTION, List.of(), filter, Map.of(), outputs),
+                Map.of(),
+                consistency(level)))
+        .whenComplete((_, failure) -> {
+          if (failure != null && DdlHistory.isRejection(WireStatus.classify(failure).code())) {
+            report("a " + level + " read was refused: " + failure);
+          }
+        });
+  }
+
+  private Consistency consistency(Level level) {
+    return switch (level) {
+      case STRONG -> new Consistency(false, ConsistencyLevel.STRONG, 0);
+      case SESSION -> new Consistency(false, ConsistencyLevel.SESSION, lastWrite.value());
+      case BOUNDED -> new Consistency(false, ConsistencyLevel.BOUNDED, 0);
+      case EVENTUALLY -> new Consistency(false, ConsistencyLevel.EVENTUALLY, 0);
+    };
+  }
+
+  private Map<Long, Long> rows(QueryReply reply) {
+    TreeMap<Long, Long> rows = new TreeMap<>();
+    Column ids = column(reply, "id");
+    Column values = column(reply, "value");
+    List<Long> duplicates = new ArrayList<>();
+    for (int i = 0; i < ids.rows(); i++) {
+      if (rows.put(ids.longAt(i), values.longAt(i)) != null) {
+        duplicates.add(ids.longAt(i));
+      }
+    }
+    if (!duplicates.isEmpty()) {
+      report("read keys twice: " + duplicates);
+    }
+    return rows;
+  }
+
+  static Column column(QueryReply reply, String name) {
+    for (NamedColumn column : reply.columns()) {
+      if (column.name().equals(name)) {
+        return column.column();
+      }
+    }
+    throw new IllegalStateException("no column " + name + " in the answer");
+  }
+
+  /// After the faults: everything is as it was acknowledged.
+  CompletableFuture<?> checkFinalState() {
+    return readAll(Level.STRONG)
+        .thenCompose(_ -> countRows())
+        .thenCompose(_ -> environment.shared().check(this))
+        .thenCompose(_ -> ddlHistory.checkFinalState(this));
+  }
+}
