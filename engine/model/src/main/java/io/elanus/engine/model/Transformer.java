@@ -69,10 +69,10 @@ final class Transformer implements AutoCloseable {
       OrtSession session =
           OrtEnvironment.getEnvironment().createSession(files.onnx().toString(), options);
       Transformer model = new Transformer(name, files, session, tokenizer);
-      if (!INPUTS.containsAll(session.getInputNames())) {
+      Set<String> inputs = session.getInputNames();
+      if (!INPUTS.containsAll(inputs)) {
         model.close();
-        throw DbException.invalid(
-            "model [%s] has unsupported inputs: %s".formatted(name, session.getInputNames()));
+        throw DbException.invalid("model [%s] has unsupported inputs: %s".formatted(name, inputs));
       }
       return model;
     } catch (OrtException e) {

@@ -201,4 +201,14 @@ class LocalModelsTest {
     embed("embedder", List.of("a"));
     assertThat(Utils.getEnvOrSystemProperty("OPT_OUT_TRACKING")).isEqualTo("true");
   }
+
+  @Test
+  void rejectsModelWithUnsupportedInputs() throws IOException {
+    Path onnx = embedder.resolve("model.onnx");
+    String model = Files.readString(onnx, StandardCharsets.ISO_8859_1);
+    // A name of the same length keeps the protobuf encoding valid.
+    Files.writeString(onnx, model.replace("input_ids", "pixel_ids"), StandardCharsets.ISO_8859_1);
+
+    assertRejected("embedder", "has unsupported inputs");
+  }
 }
