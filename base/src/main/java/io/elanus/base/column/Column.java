@@ -119,10 +119,12 @@ public final class Column {
     return data;
   }
 
+  /// Returns the offsets buffer, or null for a fixed-width column.
   public @Nullable MemorySegment offsets() {
     return offsets;
   }
 
+  /// Returns the validity bitmap, or null if no row is null.
   public @Nullable MemorySegment validity() {
     return validity;
   }
@@ -207,6 +209,7 @@ public final class Column {
     return Objects.requireNonNull(offsets).get(INT, 4L * row);
   }
 
+  /// Returns the length of a variable-width value.
   public int lengthBytesAt(int row) {
     return offsetAt(row + 1) - offsetAt(row);
   }
@@ -227,6 +230,7 @@ public final class Column {
     return value;
   }
 
+  /// Decodes a variable-width value as UTF-8.
   public String stringAt(int row) {
     return new String(bytesAt(row), StandardCharsets.UTF_8);
   }

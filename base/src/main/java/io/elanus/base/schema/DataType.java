@@ -85,6 +85,7 @@ public enum DataType {
     return wireName;
   }
 
+  /// Returns the representation of values in a column.
   public PhysicalType physicalType() {
     return physicalType;
   }

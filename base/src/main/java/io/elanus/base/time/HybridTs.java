@@ -13,6 +13,7 @@ public record HybridTs(long value) implements Comparable<HybridTs> {
   public static final HybridTs ZERO = new HybridTs(0);
   public static final HybridTs MAX = new HybridTs(-1L);
 
+  /// Combines epoch milliseconds with the low 18 bits of `logical`.
   public static HybridTs of(long physicalMs, long logical) {
     return new HybridTs((physicalMs << LOGICAL_BITS) | (logical & LOGICAL_MASK));
   }

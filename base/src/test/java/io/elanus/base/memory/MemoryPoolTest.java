@@ -42,7 +42,7 @@ class MemoryPoolTest {
   }
 
   @Test
-  void servesWaitersOldestFirstAndSmallRequestsAtOnce() {
+  void servesWaitersOldestFirstAndSmallRequestsImmediately() {
     Reservation running = holding(50);
     Reservation large = holding(0);
     CompletableFuture<Void> first = await(large, 65);

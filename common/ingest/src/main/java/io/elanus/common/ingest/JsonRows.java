@@ -373,8 +373,8 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     throw invalidData(CollectionSchema.DYNAMIC_FIELD + " should be a JSON object, got " + value);
   }
 
-  /// A string that contains a JSON document stands for that document, which is also how REST
-  /// returns JSON fields.
+  /// Serializes the value of a JSON field. A string that contains a JSON document is stored as that
+  /// document, because REST returns JSON fields in this form.
   private static String jsonText(String name, JsonNode value) {
     boolean isDocument =
         value.isString()

@@ -85,7 +85,7 @@ public final class IndexParams {
     IndexFamily family = IndexFamilies.of(type);
     params.putAll(family.persistedParams(family.parseBuild(type, params)));
     // These parameters belong to the metric, so they also apply to AUTOINDEX.
-    switch (params.getOrDefault("metric_type", "")) {
+    switch (params.getOrDefault(IndexParamKeys.METRIC_TYPE, "")) {
       case "BM25" -> SparseFamily.fillBm25Defaults(params);
       case "MHJACCARD" -> MinHashFamily.fillDefaults(params);
       default -> {}

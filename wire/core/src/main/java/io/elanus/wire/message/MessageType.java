@@ -144,10 +144,12 @@ public enum MessageType {
     return type;
   }
 
+  /// Returns the type tag that is persisted in the WAL.
   public int number() {
     return number;
   }
 
+  /// Returns the body version that this build writes, which is also the highest that it reads.
   public int version() {
     return version;
   }

@@ -31,6 +31,7 @@ public record SnapshotMeta(
   /// @param id the handle with which the client unpins
   /// @param untilMs the expiry in epoch milliseconds, or 0 for none
   public record Pin(long id, long untilMs) {
+    /// Returns whether the pin has not yet expired at `ms`, in epoch milliseconds.
     public boolean isActiveAt(long ms) {
       return untilMs == 0 || untilMs > ms;
     }

@@ -163,7 +163,7 @@ public final class ScalarIndexBuilder {
 
   private static void emitValues(Column column, KeySink sink) {
     DataType type = column.type();
-    if (type == DataType.VARCHAR) {
+    if (type.isVariableWidth() && type.isOrderable()) {
       forEachValue(column, (row, text) -> sink.add(row, text, 0, text.length));
       return;
     }

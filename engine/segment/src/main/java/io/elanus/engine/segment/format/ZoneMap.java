@@ -169,9 +169,9 @@ public final class ZoneMap {
         }
       } else {
         long value =
-            switch (type) {
-              case BOOL -> column.boolAt(row) ? 1 : 0;
-              case VARCHAR -> addString(column.bytesAt(row));
+            switch (type.physicalType()) {
+              case BOOLEAN -> column.boolAt(row) ? 1 : 0;
+              case BYTES -> addString(column.bytesAt(row));
               default -> column.integerAt(row);
             };
         minLong = Math.min(minLong, value);

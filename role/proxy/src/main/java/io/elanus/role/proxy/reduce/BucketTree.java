@@ -211,9 +211,9 @@ public final class BucketTree {
       case BOOL -> column.boolAt(row);
       case FLOAT -> column.floatAt(row);
       case DOUBLE -> column.doubleAt(row);
-      case VARCHAR -> column.stringAt(row);
+
       case JSON -> column.bytesAt(row);
-      default -> column.integerAt(row);
+      default -> column.type().isVariableWidth() ? column.stringAt(row) : column.integerAt(row);
     };
   }
 }

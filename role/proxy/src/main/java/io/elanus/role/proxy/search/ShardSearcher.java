@@ -158,7 +158,7 @@ final class ShardSearcher {
 
   /// Milvus does not support grouping on IVF_PQ, so it is rejected for compatibility.
   private static void checkGroupingSupported(Map<String, String> index) {
-    IndexType type = IndexType.ofName(index.getOrDefault("index_type", ""));
+    IndexType type = IndexType.ofName(IndexParamKeys.indexType(index));
     if (type != null && !IndexFamilies.of(type).supportsGroupBy(type)) {
       throw DbException.verbatim(
               ErrorCode.SEGCORE, "Failed to group_by, current index:" + type + " doesn't support")
