@@ -18,13 +18,13 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-etcd</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-kafka</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
-    <!-- Newer than the one that goes with our Jackson 3: the broker needs it. -->
+    <!-- The Kafka broker needs a newer version than the one Jackson 3 depends on. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>${jackson.annotations.version}</version><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>
       <plugin>
-        <!-- The class path of `run`: the distribution has no Kafka broker. -->
+        <!-- Writes the class path for the `run` script. The test scope adds the Kafka broker. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>

@@ -25,12 +25,15 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
-/// Create + index + load of an empty collection, one after the other, then collections created a
-/// second by several threads; raw stubs, for the clients' own polling hides what the server does.
+/// Measures DDL against a running server: the latency of creating, indexing and loading an empty
+/// collection, and the throughput of concurrent `CreateCollection` calls. It uses gRPC stubs
+/// directly, because the SDKs' polling intervals would dominate the result.
 ///
-/// `DdlProbe HOST:PORT [cycles=50] [threads=8] [creates=4000]`; prints one line of JSON. All
-/// collections are dropped at the end. A first pass of the same size warms the server.
+/// Usage: `DdlBench HOST:PORT [cycles] [threads] [creates]`; the defaults are 50, 8 and 4,000. Each
+/// measurement follows a warm-up pass. Prints one line of JSON and drops the collections it
+/// created.
 public final class DdlProbe {
   private static final int DIM = 100;
 
@@ -75,7 +78,7 @@ public final class DdlProbe {
     return sorted[Math.min(sorted.length - 1, (int) (q * sorted.length))];
   }
 
-  /// Milliseconds of each cycle, ascending.
+  /// Returns the sorted latencies of `count` create, index and load cycles, in milliseconds.
   private double[] cycles(int count) throws InterruptedException {
     double[] ms = new double[count];
     for (int i = 0; i < count; i++) {
@@ -119,7 +122,7 @@ public final class DdlProbe {
     }
   }
 
-  /// Collections created a second.
+  /// Returns the number of collections created per second.
   private double createMany(int threads, int count) throws Exception {
     List<String> created = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -132,17 +135,14 @@ public final class DdlProbe {
     return rate;
   }
 
-  private interface Step {
-    void run(String name);
-  }
-
-  private static void each(int threads, List<String> names, Step step) throws Exception {
+  private static void each(int threads, List<String> names, Consumer<String> action)
+      throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Integer> worker =
         () -> {
           int done = 0;
           for (int i = next.getAndIncrement(); i < names.size(); i = next.getAndIncrement()) {
-            step.run(names.get(i));
+            action.accept(names.get(i));
             done++;
           }
           return done;

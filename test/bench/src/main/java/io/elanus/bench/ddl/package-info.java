@@ -1,4 +1,4 @@
-/// Speed of schema changes against a running server.
+/// DDL latency and throughput against a running server. The entry point is [DdlProbe].
 @NullMarked
 package io.elanus.bench.ddl;
 

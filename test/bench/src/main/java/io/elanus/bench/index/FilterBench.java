@@ -28,13 +28,17 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Filters over one sealed segment that let 0.1, 1, 10 and 50 % of the rows pass: with the field's
-/// index, and testing every row. Both are measured in turns, the best of several rounds counts.
+/// Compares scalar indexes with full scans on one sealed segment, for filters that match 0.1%, 1%,
+/// 10% and 50% of the rows. The two alternate, and the fastest round of each is reported.
 ///
-/// Confined to the caller.
+/// Usage: `FilterBench [rows]`; the default is 1,000,000.
 public final class FilterBench {
   private static final int[] PERMILLE = {1, 10, 100, 500};
   private static final int ROUNDS = 9;
+
+  /// Maps a selectivity in permille to a word that occurs in that fraction of the titles.
+  private static final Map<Integer, String> SHARES =
+      Map.of(1, "quartz", 10, "velvet", 100, "lemon", 500, "tomorrow");
 
   private final int rows;
   private final Rng rng = new Rng(7);
@@ -42,14 +46,14 @@ public final class FilterBench {
   private final Map<FieldId, Column> columns = new TreeMap<>();
   private final List<FieldSchema> fields = new ArrayList<>();
 
-  /// A field, the parameters of its index, and the filter that lets some permille of rows pass.
+  /// A field, its index parameters, and a function from a selectivity in permille to a filter.
   private record Case(FieldSchema field, Map<String, String> params, IntFunction<String> filter) {}
 
   private FilterBench(int rows) {
     this.rows = rows;
   }
 
-  /// Takes the number of rows, 1,000,000 when it isn't given.
+  /// Prints one line per field and selectivity.
   public static void main(String[] args) {
     FilterBench bench = new FilterBench(args.length > 0 ? Integer.parseInt(args[0]) : 1_000_000);
     bench.fill();
@@ -102,10 +106,6 @@ public final class FilterBench {
         (to, row) -> to.addBytes(point(rng.nextDouble() * 100, rng.nextDouble() * 100)));
   }
 
-  /// Words that so many permille of the titles hold.
-  private static final Map<Integer, String> SHARES =
-      Map.of(1, "quartz", 10, "velvet", 100, "lemon", 500, "tomorrow");
-
   private String title() {
     StringBuilder title = new StringBuilder("a title");
     SHARES.forEach(
@@ -113,7 +113,7 @@ public final class FilterBench {
     return title.append(' ').append(rng.nextInt(1000)).toString();
   }
 
-  /// Well-known binary, little-endian.
+  /// Encodes a point as little-endian well-known binary (WKB).
   private static byte[] point(double x, double y) {
     return ByteBuffer.allocate(21)
         .order(ByteOrder.LITTLE_ENDIAN)
@@ -182,7 +182,7 @@ public final class FilterBench {
       }
       System.out.printf(
           Locale.ROOT,
-          "%s: built in %d ms, %.1f bytes a row%n",
+          "%s: built in %d ms, %.1f bytes per row%n",
           field.name(),
           built / 1_000_000,
           (double) index.sizeBytes() / rows);
@@ -190,7 +190,7 @@ public final class FilterBench {
     segment.release();
   }
 
-  /// A filter object's rows are remembered, so that each measurement takes a new one.
+  /// Results are cached per filter instance, so each measurement compiles a new one.
   private static SegmentFilter compiled(String filter, CollectionSchema schema) {
     return Objects.requireNonNull(SegmentFilter.compile(filter, schema));
   }

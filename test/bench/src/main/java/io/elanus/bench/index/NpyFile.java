@@ -12,9 +12,12 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A float32 matrix in NumPy's file format, C order: `data` lies within the mapped `file`.
+/// A memory-mapped, row-major float32 matrix in NumPy's `.npy` format.
 ///
 /// Immutable.
+///
+/// @param file the mapping of the whole file
+/// @param data the slice of `file` that follows the header
 record NpyFile(int rows, int dim, MemorySegment file, MemorySegment data) {
   private static final Pattern SHAPE = Pattern.compile("\\((\\d+), (\\d+)\\)");
 
@@ -26,7 +29,7 @@ record NpyFile(int rows, int dim, MemorySegment file, MemorySegment data) {
       byte[] header = file.asSlice(10, headerBytes).toArray(ValueLayout.JAVA_BYTE);
       Matcher shape = SHAPE.matcher(new String(header, StandardCharsets.US_ASCII));
       if (!shape.find()) {
-        throw new IOException("no matrix in " + path);
+        throw new IOException("expected a two-dimensional array in " + path);
       }
       int rows = Integer.parseInt(shape.group(1));
       int dim = Integer.parseInt(shape.group(2));
@@ -34,12 +37,12 @@ record NpyFile(int rows, int dim, MemorySegment file, MemorySegment data) {
     }
   }
 
-  /// The first `count` rows where they are mapped.
+  /// Returns a view of the first `count` rows, backed by the mapping.
   Column mapped(int count) {
     return Column.fixed(DataType.FLOAT_VECTOR, dim, count, data.asSlice(0, 4L * count * dim), null);
   }
 
-  /// The first `count` rows, copied to anonymous memory as the peers hold theirs.
+  /// Copies the first `count` rows to anonymous memory, which is where the peers keep theirs.
   Column column(int count) {
     MemorySegment copy = Arena.global().allocate(4L * count * dim, 64);
     copy.copyFrom(data.asSlice(0, 4L * count * dim));

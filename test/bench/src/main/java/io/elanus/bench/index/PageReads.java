@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What searches read from the disk when nothing of some mapped files is in memory. Linux only.
+/// Evicts mapped files from the page cache and counts the disk reads that follow. Linux only.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class PageReads {
+  /// The value of both `MADV_DONTNEED` and `POSIX_FADV_DONTNEED`.
   private static final int DONT_NEED = 4;
+
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
   private static final MethodHandle OPEN = function("open", ValueLayout.ADDRESS, INT);
@@ -34,17 +36,17 @@ final class PageReads {
         linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(INT, arguments));
   }
 
-  /// `memory` is the whole of `file`, mapped from its start.
+  /// Registers a file for eviction. `memory` must map the whole file.
   void add(Path file, MemorySegment memory) {
     try (Arena arena = Arena.ofConfined()) {
       int descriptor = (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), 0);
       files.add(new Mapped(memory, descriptor));
     } catch (Throwable e) {
-      throw new IllegalStateException("open", e);
+      throw new IllegalStateException("cannot open " + file, e);
     }
   }
 
-  /// Takes every page of the files out of memory, unless another process has it mapped.
+  /// Evicts every page of the registered files that no other process has mapped.
   void forget() {
     try {
       for (Mapped file : files) {
@@ -52,15 +54,15 @@ final class PageReads {
         int dropped = (int) MADVISE.invokeExact(file.memory.address(), size, DONT_NEED);
         int forgotten = (int) FADVISE.invokeExact(file.descriptor, 0L, 0L, DONT_NEED);
         if (dropped != 0 || forgotten != 0) {
-          throw new IllegalStateException("the system keeps the files in memory");
+          throw new IllegalStateException("madvise or posix_fadvise failed");
         }
       }
     } catch (Throwable e) {
-      throw new IllegalStateException("advice", e);
+      throw new IllegalStateException("cannot evict the files from the page cache", e);
     }
   }
 
-  /// What this thread has read from the disk so far, in bytes.
+  /// Returns the number of bytes the current thread has read from disk.
   static long bytesRead() throws IOException {
     for (String line : Files.readAllLines(Path.of("/proc/thread-self/io"))) {
       if (line.startsWith("read_bytes: ")) {
@@ -70,7 +72,7 @@ final class PageReads {
     throw new IOException("no read_bytes");
   }
 
-  /// How often this thread has waited for a page from the disk so far.
+  /// Returns the number of major page faults of the current thread.
   static long waits() throws IOException {
     String stat = Files.readString(Path.of("/proc/thread-self/stat"));
     return Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[9]);

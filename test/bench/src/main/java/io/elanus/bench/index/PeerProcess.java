@@ -6,10 +6,12 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Another engine in a process of its own: it prints `ready ...` once, then answers each line
-/// `param` with `recall qps`, both measured over the same queries.
+/// Another vector search library in a child process, such as `test/bench/index_peer.py`.
 ///
-/// Confined to the caller.
+/// The child prints `ready ...` once its index is built. For each input line with an `ef` or
+/// `nprobe` value, it runs the benchmark's queries and prints `RECALL QPS`.
+///
+/// Not thread-safe.
 final class PeerProcess implements AutoCloseable {
   private final Process process;
   private final BufferedReader answers;
@@ -29,7 +31,7 @@ final class PeerProcess implements AutoCloseable {
     questions.println(param);
     String line = answers.readLine();
     if (line == null) {
-      throw new IOException("peer ended");
+      throw new IOException("the peer process exited");
     }
     String[] parts = line.split(" ", -1);
     return new VectorIndexBench.Point(Double.parseDouble(parts[0]), Double.parseDouble(parts[1]));

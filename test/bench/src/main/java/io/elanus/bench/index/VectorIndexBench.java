@@ -32,20 +32,29 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/// Recall and speed of one index over word vectors, alone or in turns with a peer process.
+/// Measures the recall and throughput of a vector index, alone or alternating with a peer library.
+/// QPS is queries per CPU second of the searching thread, which is less sensitive to other load
+/// than elapsed time.
 ///
-/// `VectorIndexBench <folder> key=value...` with `base.npy` and `queries.npy` in the folder. Keys:
-/// `rows` 100000, `queries` 1000, `type` FLOAT_VECTOR (or FLOAT16_VECTOR, BFLOAT16_VECTOR),
-/// `metric` COSINE, `index` HNSW (or a comma list, measured one after another), `m` 16, `efc` 200,
-/// `nlist` 512, for indexes of codes `sq` SQ8, `parts` 25, `bits` 8 and `refine` 3 (how many times
-/// `k` rows are scored by their vectors), `threads` 1, `k` 10, `params` (comma list of ef or
-/// nprobe), `filters` (comma list of shares of the rows, chosen at random, or with `near` behind
-/// one those nearest to some row), `rounds` 3, `saved` (file to open, or to write when absent),
-/// `peer` (command line of a process that speaks [PeerProcess]'s protocol), `cold` (`true`, with
-/// `saved`: before each query the index's file and that of the vectors leave memory, and what it
-/// reads from the disk is counted).
+/// Usage: `VectorIndexBench DATA key=value...`, where `DATA` contains `base.npy` and `queries.npy`.
 ///
-/// QPS counts CPU seconds of the searching thread, which a busy machine disturbs least.
+/// | Key | Default | Meaning |
+/// | --- | --- | --- |
+/// | `rows`, `queries`, `k` | 100000, 1000, 10 | Workload size |
+/// | `type` | FLOAT_VECTOR | Or FLOAT16_VECTOR, BFLOAT16_VECTOR |
+/// | `metric` | COSINE | Metric type |
+/// | `index` | HNSW | Comma-separated index types |
+/// | `m`, `efc`, `nlist` | 16, 200, 512 | `M`, `efConstruction`, `nlist` |
+/// | `sq` | SQ8 | Scalar quantizer type |
+/// | `parts`, `bits` | 25, 8 | Product quantizer `m` and `nbits` |
+/// | `refine` | 3 | Candidates to rescore, as a multiple of `k` |
+/// | `threads` | 1 | Build threads |
+/// | `params` | 16 to 640 | Comma-separated `ef` or `nprobe` values |
+/// | `filters` | | Selectivities: `0.3` is random, `0.3near` is clustered |
+/// | `rounds` | 3 | Repetitions of each measurement |
+/// | `saved` | | Index file; written if it does not exist |
+/// | `peer` | | Command line of a [PeerProcess] |
+/// | `cold` | false | Evict files before each query and count reads; needs `saved` |
 public final class VectorIndexBench {
   private final Map<String, String> args;
   private final MetricType metric;
@@ -99,7 +108,7 @@ public final class VectorIndexBench {
         .toArray();
   }
 
-  /// Runs what the arguments ask for and prints one line a measurement.
+  /// Prints one line per measurement.
   public static void main(String[] argv) throws Exception {
     Map<String, String> args = new TreeMap<>();
     for (int i = 1; i < argv.length; i++) {
@@ -145,7 +154,7 @@ public final class VectorIndexBench {
     }
   }
 
-  /// Beside the scan of the filter's rows, which no index needs to be slower than.
+  /// Measures filtered search, with an exact scan of the matching rows as the baseline.
   private void filtered(VectorIndex index, int[] params, String which) {
     double share = Double.parseDouble(which.replace("near", ""));
     RowSet filter = which.endsWith("near") ? nearSet(share) : randomSet(base.rows(), share);
@@ -168,7 +177,7 @@ public final class VectorIndexBench {
     return RowSet.of(words, rows);
   }
 
-  /// The rows nearest to a row: what belongs together often lies together.
+  /// Returns the rows nearest to one row, which models a filter correlated with the vectors.
   private RowSet nearSet(double share) {
     int count = (int) (base.rows() * share);
     TopK near = new TopK();
@@ -181,7 +190,8 @@ public final class VectorIndexBench {
     return RowSet.of(words, base.rows());
   }
 
-  /// The index from the file `saved` when that exists; else built, and saved there if asked.
+  /// Builds the index in memory or, with the `saved` option, maps that file, writing it first if it
+  /// does not exist.
   private VectorIndex load() throws IOException {
     String saved = text("saved", "");
     Path file = Path.of(saved);
@@ -290,7 +300,7 @@ public final class VectorIndexBench {
     }
     System.out.printf(
         Locale.ROOT,
-        "cold, param %d: recall %.4f, a query waits for %.0f pages and reads %.0f KB%n",
+        "cold, param %d: recall %.4f, %.0f major faults and %.0f KB read per query%n",
         param,
         (double) hits / (k * queryCount),
         (double) waits / queryCount,
@@ -358,7 +368,7 @@ public final class VectorIndexBench {
           other[i] = process.measure(params[i]);
           System.out.printf(
               Locale.ROOT,
-              "round %d param %d: own %.4f at %.0f, peer %.4f at %.0f QPS%n",
+              "round %d param %d: Elanus %.4f at %.0f, peer %.4f at %.0f QPS%n",
               round,
               params[i],
               own[i].recall,
@@ -382,7 +392,8 @@ public final class VectorIndexBench {
     }
   }
 
-  /// QPS at a recall, interpolated between two points on logarithmic scales; NaN outside the curve.
+  /// Returns the QPS at a recall, interpolating log(QPS) over log(1 - recall), or NaN if the recall
+  /// is outside the curve.
   private static double qpsAt(Point[] curve, double recall) {
     for (int i = 0; i + 1 < curve.length; i++) {
       Point a = curve[i];

@@ -1,4 +1,5 @@
-/// Benchmarks of the vector indexes beside a peer in the same run.
+/// Index benchmarks that need no server: [VectorIndexBench] for vector indexes and [FilterBench]
+/// for scalar indexes. Each measures its baseline in the same run.
 @NullMarked
 package io.elanus.bench.index;
 

@@ -13,16 +13,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Broadcasts a second with keys that don't conflict, and the latency of one at a time. The DDL is
-/// a change of a collection's properties: all six phases, two appends (the shard's and the control
-/// channel's), the callback's metadata transaction. Each single one is followed by a bare write and
-/// fsync, of which a broadcast needs three in a row: no disk gives it less than three times that.
+/// Measures the throughput of non-conflicting broadcasts and the latency of sequential ones (rule
+/// B-40).
 ///
-/// `BroadcastBench [collections=512] [broadcasts=40000]`
+/// Each broadcast alters a collection's properties, which takes two WAL appends (the shard and the
+/// control channel) and the ack callback's metadata transaction. Sequential broadcasts alternate
+/// with a raw write and fsync. A broadcast needs three consecutive fsyncs, so three times the raw
+/// latency is its lower bound.
+///
+/// Usage: `BroadcastBench [collections] [broadcasts]`; the defaults are 512 and 40,000.
 public final class BroadcastBench {
   private static final int SINGLE = 500;
 
-  /// Passes before the measured one: the compiler takes a third of the CPU during the first ones.
+  /// Unmeasured passes that let JIT compilation finish.
   private static final int WARM_UP = 3;
 
   private BroadcastBench() {}
@@ -42,7 +45,7 @@ public final class BroadcastBench {
       }
       Cost before = Cost.now();
       double rate = many(one, collections, broadcasts);
-      before.report("each of them", broadcasts);
+      before.report("per broadcast", broadcasts);
       double[] ms = new double[SINGLE];
       double[] bare = new double[SINGLE];
       Path file = Files.createTempFile(Path.of("."), "bench-", ".sync");
@@ -63,10 +66,10 @@ public final class BroadcastBench {
       } finally {
         Files.delete(file);
       }
-      Report.line("broadcasts, " + collections + " under way", rate, "/s", 5000, true);
-      Report.line("one broadcast at a time, p50", Report.quantile(ms, 0.5), "ms");
-      Report.line("one broadcast at a time, p99", Report.quantile(ms, 0.99), "ms", 10, false);
-      Report.line("one bare write and fsync, p99", Report.quantile(bare, 0.99), "ms");
+      Report.printAtLeast("broadcasts, " + collections + " in flight", rate, "/s", 5000);
+      Report.line("sequential broadcast, p50", Report.quantile(ms, 0.5), "ms");
+      Report.printAtMost("sequential broadcast, p99", Report.quantile(ms, 0.99), "ms", 10);
+      Report.line("raw write and fsync, p99", Report.quantile(bare, 0.99), "ms");
     }
   }
 
@@ -74,14 +77,13 @@ public final class BroadcastBench {
     void run() throws IOException;
   }
 
-  /// Milliseconds.
   private static double timed(Step step) throws IOException {
     long start = System.nanoTime();
     step.run();
     return (System.nanoTime() - start) / 1e6;
   }
 
-  /// Each collection has one broadcast under way at a time.
+  /// Returns broadcasts per second, with one broadcast in flight per collection.
   private static double many(OneProcess one, int collections, int broadcasts) {
     AtomicInteger left = new AtomicInteger(broadcasts);
     List<CompletableFuture<Void>> chains = new ArrayList<>();

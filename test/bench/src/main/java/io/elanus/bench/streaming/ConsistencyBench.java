@@ -7,11 +7,11 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
-/// What it costs to read one's own write: queries for one key under Strong and under Eventually in
-/// turns, beside a writer of 500 rows a second (rule P-03). None may take as long as the tick
-/// interval, which is 200 ms.
+/// Measures the extra latency of Strong reads (rule P-03). Primary key queries alternate between
+/// Strong and Eventually while a writer inserts 500 rows per second. A histogram shows whether any
+/// read took as long as the 200 ms time tick interval.
 ///
-/// `ConsistencyBench embedded|kafka [reads=3000]`
+/// Usage: `ConsistencyBench embedded|kafka [reads]`; the default is 3,000 reads.
 public final class ConsistencyBench {
   private static final int ROWS = 10;
   private static final long PAUSE_NANOS = 20_000_000;
@@ -58,7 +58,7 @@ public final class ConsistencyBench {
     }
   }
 
-  /// How long single writes take, when nobody else writes.
+  /// Returns the latencies of uncontended single-row inserts, in milliseconds.
   private static double[] appends(SmallCollection rows) {
     double[] ms = new double[200];
     for (int i = 0; i < ms.length; i++) {
@@ -79,14 +79,14 @@ public final class ConsistencyBench {
     Report.line("Eventually, p50", Report.quantile(eventually, 0.5), "ms");
     Report.line("Eventually, p99", Report.quantile(eventually, 0.99), "ms");
     Report.line("one append, p50", oneAppend, "ms");
-    Report.line("Strong - Eventually, medians", difference, "ms", limit, false);
+    Report.printAtMost("Strong - Eventually, medians", difference, "ms", limit);
     distribution("Strong", strong);
     distribution("Eventually", eventually);
   }
 
-  /// How many reads lie below each bound and not below the one before it.
+  /// Prints a latency histogram with non-cumulative buckets.
   private static void distribution(String what, double[] ms) {
-    StringBuilder line = new StringBuilder(what).append(", reads by ms:");
+    StringBuilder line = new StringBuilder(what).append(", latency histogram (ms):");
     double from = 0;
     for (double to : BOUNDS_MS) {
       double low = from;

@@ -3,8 +3,8 @@ package io.elanus.bench.streaming;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 
-/// What this process's threads have spent so far, in CPU and allocation, without the compiler's and
-/// the collector's. Unlike times, it says the same on a busy machine.
+/// A snapshot of the CPU time and heap allocation of all Java threads, excluding JIT compiler and
+/// GC threads. Both are less sensitive to other load than elapsed time.
 ///
 /// Immutable.
 record Cost(long cpuNanos, long bytes) {
@@ -17,12 +17,12 @@ record Cost(long cpuNanos, long bytes) {
     return new Cost(cpu, threads.getTotalThreadAllocatedBytes());
   }
 
-  /// Allocated since this moment.
+  /// Returns the bytes allocated since this snapshot.
   long bytesSince() {
     return now().bytes - bytes;
   }
 
-  /// A line with the CPU time and the allocation of each of `count` operations since this moment.
+  /// Prints the CPU time and allocation since this snapshot, divided by `count` operations.
   void report(String what, long count) {
     Cost now = now();
     Report.line(what + ": CPU", (now.cpuNanos - cpuNanos) / 1e3 / count, "us");

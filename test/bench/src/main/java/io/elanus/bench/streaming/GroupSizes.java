@@ -7,9 +7,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A disk that notes how many bytes the log writes with each fsync, in order.
+/// A [FileDirectory] wrapper that records the number of bytes written before each fsync.
 ///
-/// Confined to the log's writer, save for [#take], which is called while nobody appends.
+/// Confined to the WAL's writer thread, except for [#take], which requires that no append is in
+/// flight.
 final class GroupSizes implements FileDirectory {
   private final FileDirectory disk;
   private final List<Integer> sizes;
@@ -23,7 +24,7 @@ final class GroupSizes implements FileDirectory {
     this.sizes = sizes;
   }
 
-  /// What was noted since the last call.
+  /// Returns the sizes recorded since the last call, in order.
   List<Integer> take() {
     List<Integer> taken = List.copyOf(sizes);
     sizes.clear();

@@ -29,19 +29,20 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WriteOptions;
 
-/// The embedded log with many writers of 1 KB records, each waiting for its fsync, beside a bare
-/// loop of write and fsync that repeats the very sizes that the log wrote, and beside RocksDB's
-/// synced puts by as many threads, in turns; then a replay from a warm cache.
+/// Measures the embedded WAL's group commit and replay throughput. Each writer appends a 1 KB
+/// record and waits until it is durable. The WAL alternates with two baselines: a raw write and
+/// fsync loop that repeats the WAL's batch sizes, and synchronous RocksDB puts.
 ///
-/// Writers are virtual threads beside the bare loop, for it is the log that is measured and not how
-/// fast the system wakes threads, and platform threads beside RocksDB, which needs them.
+/// The comparison with the raw loop uses virtual threads, so that OS thread wake-ups do not
+/// dominate. The comparison with RocksDB uses platform threads on both sides, because RocksDB
+/// blocks in native code.
 ///
-/// `LogBench [writers=64] [seconds=3] [rounds=5]`
+/// Usage: `WalBench [writers] [seconds] [rounds]`; the defaults are 64, 3 and 5.
 public final class LogBench {
   private static final int RECORD = 1024;
   private static final int REPLAYS = 20;
 
-  /// What the log adds to a record.
+  /// The WAL's framing overhead per record.
   private static final int FRAME = 24;
 
   private static final PChannel CHANNEL = new PChannel("bench_0");
@@ -75,16 +76,17 @@ public final class LogBench {
         toRocks[round] =
             log(log, Writers.PLATFORM, writers, seconds) / rocks(rocks, writers, seconds);
       }
-      Report.line("log, " + writers + " writers of 1 KB", Report.quantile(own, 0.5), "records/s");
-      Report.line("records with one fsync", Report.quantile(group, 0.5), "");
-      Report.line("log / bare loop of write + fsync", Report.quantile(toBare, 0.5), "x", 0.8, true);
-      Report.line("log / RocksDB synced puts", Report.quantile(toRocks, 0.5), "x", 1.5, true);
+      Report.line("WAL, " + writers + " writers of 1 KB", Report.quantile(own, 0.5), "records/s");
+      Report.line("records per fsync", Report.quantile(group, 0.5), "");
+      Report.printAtLeast("WAL / raw write and fsync loop", Report.quantile(toBare, 0.5), "x", 0.8);
+      Report.printAtLeast(
+          "WAL / synchronous RocksDB puts", Report.quantile(toRocks, 0.5), "x", 1.5);
       double[] replays = new double[REPLAYS];
       for (int i = 0; i < REPLAYS; i++) {
         replays[i] = replay(log);
       }
       double warm = Report.quantile(Arrays.copyOfRange(replays, REPLAYS / 2, REPLAYS), 0.5);
-      Report.line("replay from a warm cache", warm, "GB/s", 1, true);
+      Report.printAtLeast("replay from a warm cache", warm, "GB/s", 1);
     } finally {
       OneProcess.delete(directory);
     }
@@ -95,7 +97,7 @@ public final class LogBench {
     PLATFORM
   }
 
-  /// Records a second of writers that wait for each record.
+  /// Returns the writes per second of threads that each call the blocking `write` in a loop.
   private static double each(Writers kind, int writers, int seconds, Callable<?> write)
       throws Exception {
     long until = System.nanoTime() + seconds * 1_000_000_000L;
@@ -144,7 +146,8 @@ public final class LogBench {
     }
   }
 
-  /// One thread: the batches of `sizes`, each written and synced. Answers records a second.
+  /// Writes and syncs batches of the given sizes on one thread, and returns the equivalent number
+  /// of records per second.
   private static double bare(Path file, List<Integer> sizes, int seconds) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocateDirect(Collections.max(sizes));
     long until = System.nanoTime() + seconds * 1_000_000_000L;
@@ -165,6 +168,7 @@ public final class LogBench {
     return (double) written / (RECORD + FRAME) / seconds;
   }
 
+  /// Reads the whole log and returns the throughput in GB/s.
   private static double replay(WalLog log) {
     long bytes = 0;
     long start = System.nanoTime();

@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/// Every role in this JVM over engines with a folder of their own, with real fsync.
+/// A cluster that runs every role in this JVM, on real storage engines in a temporary directory.
 final class OneProcess implements AutoCloseable {
   private static final Duration TTL = Duration.ofSeconds(60);
   private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -60,7 +60,7 @@ final class OneProcess implements AutoCloseable {
     System.err.println(where + ": " + fault);
   }
 
-  /// Every service is this process's own.
+  /// Resolves every service to its in-process instance.
   private static final class Self implements Connector {
     private volatile Map<Class<?>, Object> services = Map.of();
 
@@ -81,7 +81,7 @@ final class OneProcess implements AutoCloseable {
     return start(kind, settings, Files.createTempDirectory(Path.of("."), "bench-"));
   }
 
-  /// `directory` is there and empty; it goes when the process is closed.
+  /// Starts a cluster in an existing, empty directory, which is deleted on close.
   static OneProcess start(Stores.Kind kind, Settings settings, Path directory) throws Exception {
     SystemThreads threads = new SystemThreads("bench", OneProcess::report);
     Stores stores = Stores.open(kind, directory, threads);
@@ -95,7 +95,7 @@ final class OneProcess implements AutoCloseable {
       one.coordinator().whenChannelsReady().get();
       return one;
     } catch (Exception e) {
-      stores.close(); // Its servers would outlive this process.
+      stores.close(); // Otherwise etcd and Kafka would outlive this process.
       throw e;
     }
   }

@@ -3,23 +3,32 @@ package io.elanus.bench.streaming;
 import java.util.Arrays;
 import java.util.Locale;
 
-/// Lines of a benchmark's table.
+/// Prints benchmark results as aligned table rows.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class Report {
   private Report() {}
 
-  /// @param least whether the limit is a least value, or a greatest one
-  static void line(String what, double measured, String unit, double limit, boolean least) {
-    boolean met = least ? measured >= limit : measured <= limit;
+  /// Prints a measurement and whether it reaches the target minimum.
+  static void printAtLeast(String what, double measured, String unit, double minimum) {
+    printWithTarget(what, measured, unit, ">=", minimum, measured >= minimum);
+  }
+
+  /// Prints a measurement and whether it stays within the target maximum.
+  static void printAtMost(String what, double measured, String unit, double maximum) {
+    printWithTarget(what, measured, unit, "<=", maximum, measured <= maximum);
+  }
+
+  private static void printWithTarget(
+      String what, double measured, String unit, String operator, double target, boolean met) {
     System.out.printf(
         Locale.ROOT,
         "%-58s %14.2f %-14s %s %12.2f  %s%n",
         what,
         measured,
         unit,
-        least ? ">=" : "<=",
-        limit,
+        operator,
+        target,
         met ? "met" : "MISSED");
   }
 

@@ -11,12 +11,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.DoubleStream;
 
-/// Searches within the process through the proxy, 10 hits out of an HNSW index of random vectors:
-/// what one allocates on the heap, and how even the times of two threads are beside a writer of 500
-/// rows a second. Each thread takes turns between a search and plain computing of about the same
-/// length on a pool of two threads: how uneven that is, is the machine's doing.
+/// Measures in-process top-10 HNSW searches through the proxy: heap allocation per search, and the
+/// tail latency of two threads while a writer inserts 500 rows per second.
 ///
-/// `SearchBench [rows=50000] [searches=20000]`
+/// Each search alternates with a control task, a pure computation of similar duration on a
+/// two-thread pool. The control's tail latency shows how much jitter the machine itself causes.
+///
+/// Usage: `SearchBench [rows] [searches]`; the defaults are 50,000 and 20,000.
 public final class SearchBench {
   private static final int DIM = 100;
   private static final int BATCH = 1000;
@@ -46,14 +47,14 @@ public final class SearchBench {
       Cost before = Cost.now();
       search(vectors, searches, 0);
       double allocated = before.bytesSince() / 1024.0 / searches;
-      Report.line("one search: allocated", allocated, "KB", 64, false);
+      Report.printAtMost("one search: allocated", allocated, "KB", 64);
       besideWriter(vectors, rows, searches);
     } finally {
       COMPUTING.shutdown();
     }
   }
 
-  /// Milliseconds of each.
+  /// Returns the latency of each search in milliseconds.
   private static double[] search(SmallCollection vectors, int searches, long firstKey) {
     double[] ms = new double[searches];
     for (int i = 0; i < searches; i++) {
@@ -64,7 +65,7 @@ public final class SearchBench {
     return ms;
   }
 
-  /// Milliseconds of each search and of each computation of `steps` steps.
+  /// The latencies of alternating searches and control tasks, in milliseconds.
   private record Turns(double[] searches, double[] computations) {
     static Turns take(SmallCollection vectors, int count, long firstKey, int steps) {
       Turns turns = new Turns(new double[count], new double[count]);
@@ -86,14 +87,14 @@ public final class SearchBench {
   }
 
   private static void compute(int steps) {
-    long hash = computed | 1; // And so it is not optimised away.
+    long hash = computed | 1; // The volatile field keeps the JIT from removing the loop.
     for (int i = 0; i < steps; i++) {
-      hash = (hash ^ i) * 0x100000001b3L;
+      hash = (hash ^ i) * 1_000_003;
     }
     computed = hash;
   }
 
-  /// Steps of [#compute] that take `ms`.
+  /// Returns the number of [#compute] steps that take `ms` milliseconds.
   private static int stepsIn(double ms) {
     int steps = 10_000_000;
     compute(steps);
@@ -107,16 +108,16 @@ public final class SearchBench {
     int steps = stepsIn(Report.quantile(search(vectors, searches / 10, 0), 0.5));
     AtomicBoolean ended = new AtomicBoolean();
     Thread writer = Thread.ofPlatform().daemon().start(() -> write(vectors, rows, ended));
-    inTurns(vectors, searches, steps); // What the first fresh rows need is compiled here.
+    inTurns(vectors, searches, steps); // Warms up the growing segment search path.
     Turns turns = inTurns(vectors, searches, steps);
     ended.set(true);
     writer.join();
     double median = Report.quantile(turns.searches, 0.5);
-    Report.line("2 threads beside a writer, p50", median, "ms");
+    Report.line("2 threads with a concurrent writer, p50", median, "ms");
     double late = Report.quantile(turns.searches, 0.99);
-    Report.line("2 threads beside a writer, p99", late, "ms", 4 * median, false);
-    Report.line("computing in turns, p50", Report.quantile(turns.computations, 0.5), "ms");
-    Report.line("computing in turns, p99", Report.quantile(turns.computations, 0.99), "ms");
+    Report.printAtMost("2 threads with a concurrent writer, p99", late, "ms", 4 * median);
+    Report.line("control task, p50", Report.quantile(turns.computations, 0.5), "ms");
+    Report.line("control task, p99", Report.quantile(turns.computations, 0.99), "ms");
   }
 
   private static Turns inTurns(SmallCollection vectors, int searches, int steps) {

@@ -26,14 +26,14 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/// A loaded collection of keys and vectors, used through the proxy. A row's vector follows from its
-/// key.
+/// A loaded collection with a primary key and a vector field, accessed through the proxy. Each
+/// vector is generated deterministically from its key.
 ///
-/// Thread-safe: immutable.
+/// Thread-safe.
 final class SmallCollection {
   static final String DB = "default";
 
-  /// Of vectors whose collection says nothing else.
+  /// The default vector dimension.
   static final int DIM = 4;
 
   private static final Map<String, String> FLAT = Map.of("index_type", "FLAT", "metric_type", "L2");
@@ -66,12 +66,12 @@ final class SmallCollection {
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 
-  /// Creates and loads it.
+  /// Creates and loads a collection with the default dimension and a FLAT index.
   static SmallCollection load(OneProcess one, String name) throws InterruptedException {
     return load(one, name, DIM, FLAT);
   }
 
-  /// The same with vectors of `dim` numbers under an index of these parameters.
+  /// Creates and loads a collection with the given dimension and index parameters.
   static SmallCollection load(OneProcess one, String name, int dim, Map<String, String> params)
       throws InterruptedException {
     one.proxy().ddl(one.context(), create(name, dim)).join();
@@ -86,7 +86,7 @@ final class SmallCollection {
     return new SmallCollection(one, name, dim);
   }
 
-  /// Rows with the keys `[first, first + count)`.
+  /// Inserts rows with the keys `[first, first + count)`.
   CompletableFuture<WriteReply> insert(long first, int count) {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, count);
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, count);
@@ -111,7 +111,7 @@ final class SmallCollection {
     return vector;
   }
 
-  /// Seals and writes what was inserted, and waits until its index is searched.
+  /// Flushes the collection and waits until every row is indexed and loaded.
   void flush() throws InterruptedException {
     one.proxy().flush(one.context(), DB, name).join();
     while (!isIndexed()) {
@@ -129,7 +129,7 @@ final class SmallCollection {
     return index.pendingRows() == 0 && loaded == index.totalRows();
   }
 
-  /// The 10 rows nearest to the row of `key`.
+  /// Searches for the neighbours of the vector generated from `key`.
   SearchReply search(long key, ConsistencyLevel level, Map<String, String> params) {
     ByteBuffer query = ByteBuffer.allocate(4 * dim).order(ByteOrder.LITTLE_ENDIAN);
     query.asFloatBuffer().put(vector(key));
@@ -143,7 +143,7 @@ final class SmallCollection {
     return one.proxy().search(one.context(), request).join();
   }
 
-  /// Whether a read at `level` finds the row with this key.
+  /// Returns whether a query at `level` finds the row with this key.
   boolean holds(long key, ConsistencyLevel level) {
     ReadTarget target =
         new ReadTarget(DB, name, List.of(), "id in [" + key + "]", Map.of(), List.of("id"));

@@ -21,13 +21,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The engines of a run, and the servers behind them, which end with it.
-///
-/// Immutable.
+/// The storage engines of a benchmark run and the external servers started for them. Closing it
+/// also stops the servers.
 record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable {
-  /// Which engines a run is about.
+  /// The choice of metadata store and WAL.
   enum Kind {
-    /// RocksDB and the embedded log.
+    /// RocksDB and the embedded WAL.
     EMBEDDED,
     /// etcd and Kafka, one server each on this machine.
     KAFKA

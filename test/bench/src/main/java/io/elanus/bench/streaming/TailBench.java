@@ -29,16 +29,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/// From the moment that an append of one row has returned to the moment that a reader of the tail,
-/// as a delegator is one, has the row. 0 when the reader had it first.
+/// Measures the delay between the completion of a single-row append and its delivery to a tailing
+/// WAL subscriber, such as a shard delegator. The delay counts as zero if delivery comes first.
 ///
-/// `TailBench [appends=5000]`
+/// Usage: `TailBench [appends]`; the default is 5,000.
 public final class TailBench {
   private static final PChannel CHANNEL = new PChannel("bench_0");
 
   private TailBench() {}
 
-  /// Notes when each batch with a row came.
+  /// Records the arrival time of each insert message.
   private record Seen(LinkedBlockingQueue<Long> times) implements WalTail.Listener {
     @Override
     public void onBatch(WalTail.TailBatch batch) {
@@ -74,15 +74,11 @@ public final class TailBench {
           ms[i] = Math.max(0, (had - returned) / 1e6);
         }
       }
-      Report.line("append returned -> the reader has it, p50", quantile(ms, 0.5), "ms", 0.5, false);
-      Report.line("append returned -> the reader has it, p99", quantile(ms, 0.99), "ms");
+      Report.printAtMost("append to delivery, p50", Report.quantile(ms, 0.5), "ms", 0.5);
+      Report.line("append to delivery, p99", Report.quantile(ms, 0.99), "ms");
     } finally {
       OneProcess.delete(directory);
     }
-  }
-
-  private static double quantile(double[] ms, double q) {
-    return Report.quantile(ms, q);
   }
 
   private static StreamingNode node(OneProcess one, Stores stores, SystemThreads threads) {

@@ -28,11 +28,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// A Broadcaster that starts with a million idempotency keys of finished broadcasts: how long it
-/// takes, what they take in memory, what a look-up costs. The tombstones are copies of a real one,
-/// of a CreateCollection, with other ids and keys.
+/// Measures a [Broadcaster] with many tombstones of completed broadcasts: recovery time, heap per
+/// tombstone, and idempotency key lookups. The tombstones are copies of a real `CreateCollection`
+/// tombstone with different IDs and keys.
 ///
-/// `TombstoneBench [tombstones=1000000]`
+/// Usage: `TombstoneBench [tombstones]`; the default is 1,000,000.
 public final class TombstoneBench {
   private static final String PREFIX = "broadcast/";
   private static final int ID_DIGITS = 20;
@@ -51,7 +51,7 @@ public final class TombstoneBench {
       try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
         fill(stores.engines().meta(), real, count);
       }
-      // Opened again, so that the start reads files as after a real one.
+      // Reopen the store, so that recovery reads from files as it would after a restart.
       try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
         FencedStore store = new FencedStore(stores.engines().meta());
         store.acquireTerm().join();
@@ -61,10 +61,10 @@ public final class TombstoneBench {
         try (Broadcaster broadcaster = broadcaster(one, threads, store)) {
           broadcaster.recover().join();
           double seconds = (System.nanoTime() - start) / 1e9;
-          cost.report("recovery, a tombstone", count);
+          cost.report("recovery, per tombstone", count);
           double bytes = (double) (heap() - before) / count;
-          Report.line("recovery with " + count + " tombstones", seconds, "s", 5, false);
-          Report.line("memory a tombstone", bytes, "B");
+          Report.printAtMost("recovery with " + count + " tombstones", seconds, "s", 5);
+          Report.line("heap per tombstone", bytes, "B");
           lookUp(one, broadcaster, count);
         }
       }
@@ -73,7 +73,7 @@ public final class TombstoneBench {
     }
   }
 
-  /// The entries of one.
+  /// Runs one broadcast and returns the metadata entries of its tombstone.
   private static List<KeyValue> tombstone(OneProcess one) {
     one.coordinator().catalog().ddl(one.context(FIRST), SmallCollection.create("c")).join();
     return one.meta().range(KeyRange.prefix(PREFIX)).join().entries();
@@ -109,11 +109,11 @@ public final class TombstoneBench {
     return "key-" + "0".repeat(9 - digits.length()) + digits;
   }
 
-  /// Changes the first `from`, if there is one.
+  /// Replaces the first occurrence of `from`, if any, with a string of the same length.
   private static void replace(byte[] bytes, String from, String to) {
     int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(from);
     if (from.length() != to.length()) {
-      throw new IllegalStateException(from + " can't be replaced by " + to);
+      throw new IllegalStateException(from + " differs in length from " + to);
     }
     if (at >= 0) {
       System.arraycopy(to.getBytes(StandardCharsets.US_ASCII), 0, bytes, at, to.length());
@@ -139,14 +139,15 @@ public final class TombstoneBench {
         new AckCallbacks());
   }
 
-  /// Look-ups of unknown keys, which every request with a key pays, then answers from the store.
+  /// Measures lookup misses, which every new idempotency key incurs, and then hits, which read the
+  /// metadata store.
   private static void lookUp(OneProcess one, Broadcaster broadcaster, int count) {
     try (BroadcastHandle handle = handle(one, broadcaster)) {
       double nanos = 0;
       for (int round = 0; round < 5; round++) {
         nanos = CompletableFuture.supplyAsync(() -> unknown(handle), broadcaster.executor()).join();
       }
-      Report.line("look-up of a key", nanos / 1e3, "us", 1, false);
+      Report.printAtMost("idempotency key miss", nanos / 1e3, "us", 1);
     }
     Rng rng = new Rng(2);
     double[] us = new double[2000];
@@ -158,11 +159,11 @@ public final class TombstoneBench {
               () -> handle.findOriginal(MessageType.CREATE_COLLECTION, properties),
               broadcaster.executor())
           .thenCompose(answer -> answer)
-          .exceptionally(_ -> null) // The digest is another: that is known once it is read.
+          .exceptionally(_ -> null) // The digest mismatch is expected and follows the read.
           .join();
       us[i] = (System.nanoTime() - start) / 1e3;
     }
-    Report.line("answer of a finished broadcast, p50", Report.quantile(us, 0.5), "us");
+    Report.line("idempotency key hit, p50", Report.quantile(us, 0.5), "us");
   }
 
   private static BroadcastHandle handle(OneProcess one, Broadcaster broadcaster) {
@@ -173,7 +174,7 @@ public final class TombstoneBench {
     return Map.of(MessageHeader.IDEMPOTENCY_KEY, "2:1:" + clientKey);
   }
 
-  /// Nanoseconds each.
+  /// Returns the mean time to look up an unknown key, in nanoseconds.
   private static double unknown(BroadcastHandle handle) {
     List<Map<String, String>> asked = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {

@@ -5,9 +5,9 @@ import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Timestamps granted and calls answered a second, in process, by several callers.
+/// Measures the in-process throughput of the timestamp oracle for single and batched allocations.
 ///
-/// `TsoBench [threads=2] [seconds=3]`
+/// Usage: `TsoBench [threads] [seconds]`; the defaults are 2 and 3.
 public final class TsoBench {
   private static final int LARGE = 10_000;
 
@@ -21,12 +21,13 @@ public final class TsoBench {
       rate(one, tso, threads, 1, seconds);
       double calls = rate(one, tso, threads, 1, seconds);
       double large = rate(one, tso, threads, LARGE, seconds) * LARGE;
-      Report.line("TSO, calls of 1 timestamp, " + threads + " threads", calls, "/s", 200_000, true);
-      Report.line("TSO, timestamps by calls of " + LARGE, large, "/s", 20_000_000, true);
+      Report.printAtLeast(
+          "TSO, calls of 1 timestamp, " + threads + " threads", calls, "/s", 200_000);
+      Report.printAtLeast("TSO, timestamps in batches of " + LARGE, large, "/s", 20_000_000);
     }
   }
 
-  /// Calls a second.
+  /// Returns calls per second, each allocating `count` timestamps.
   private static double rate(OneProcess one, TsoService tso, int threads, int count, int seconds)
       throws InterruptedException {
     long until = System.nanoTime() + seconds * 1_000_000_000L;

@@ -1,6 +1,9 @@
-/// Benchmarks of the log, the timestamp oracle, the Broadcaster and reads under each consistency
-/// level, in process and beside what limits them: [LogBench], [TsoBench], [BroadcastBench],
-/// [TombstoneBench], [TailBench], [ConsistencyBench].
+/// In-process benchmarks of the WAL, the timestamp oracle, the broadcaster and the read path. Each
+/// prints its measurements next to their targets and uses real fsyncs in a temporary directory
+/// under the working directory.
+///
+/// The entry points are [LogBench], [TsoBench], [BroadcastBench], [TombstoneBench], [TailBench],
+/// [ConsistencyBench] and [SearchBench].
 @NullMarked
 package io.elanus.bench.streaming;
 

@@ -11,14 +11,14 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// WordNet's glosses as texts, each behind its words. Queries are quoted examples of use, which are
-/// taken out of their gloss.
+/// A corpus with one document per WordNet synset: its words followed by its gloss. The queries are
+/// quoted usage examples, which are removed from their documents.
 ///
 /// Immutable.
 record Glosses(List<String> texts, List<String> queries) {
   private static final Pattern EXAMPLE = Pattern.compile("\"([^\"]+)\"");
 
-  /// Reads `data.noun` and the others of WordNet's `dict` folder.
+  /// Reads the four `data.*` files in WordNet's `dict` directory.
   static Glosses read(Path directory, int queryCount) throws IOException {
     List<String> texts = new ArrayList<>();
     for (String part : List.of("noun", "verb", "adj", "adv")) {
@@ -42,7 +42,8 @@ record Glosses(List<String> texts, List<String> queries) {
     return new Glosses(List.copyOf(texts), List.copyOf(queries));
   }
 
-  /// The fourth number says how many words there are; each has a number behind it.
+  /// Returns a synset's words. The fourth field is the word count in hexadecimal, followed by pairs
+  /// of a word and its lexical ID.
   private static String words(String[] head) {
     StringBuilder words = new StringBuilder();
     int count = Integer.parseInt(head[3], 16);

@@ -20,9 +20,9 @@ import org.apache.lucene.search.TermQuery;
 import org.apache.lucene.search.TopScoreDocCollectorManager;
 import org.apache.lucene.store.ByteBuffersDirectory;
 
-/// The same terms in an index of Lucene, in one segment and in memory.
+/// The Lucene baseline: an in-memory, single-segment index of already analyzed documents.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class LuceneTexts {
   private static final String FIELD = "t";
 
@@ -55,12 +55,12 @@ final class LuceneTexts {
     return out.build();
   }
 
-  /// Finds the `k` best texts for a query; answers how many there are.
+  /// Searches for the top `k` documents with dynamic pruning and returns the number of hits.
   int search(int query, int k) throws IOException {
     return search(query, k, k);
   }
 
-  /// The same by the scores of all texts that have a term of the query.
+  /// Scores every matching document, without pruning, and returns the number of top hits.
   int exhaustive(int query, int k) throws IOException {
     return search(query, k, Integer.MAX_VALUE);
   }
@@ -71,7 +71,7 @@ final class LuceneTexts {
         .length;
   }
 
-  /// Terms that are there already.
+  /// A token stream over a list of terms.
   private static final class Terms extends TokenStream {
     private final CharTermAttribute term = addAttribute(CharTermAttribute.class);
     private final List<String> terms;

@@ -18,13 +18,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/// Inner products of sparse vectors: the index, which leaves out what can't be among the best,
-/// beside a search that adds up all postings of a query's terms and then takes the best.
+/// Sparse inner product search in two variants: the index with dynamic pruning, and an exhaustive
+/// term-at-a-time baseline.
 ///
-/// The vectors are texts with BM25's share of each term as its value, so that the product with a
-/// query of the terms' rarities is BM25's score.
+/// Document vectors hold BM25's term frequency component and query vectors hold IDF weights, so
+/// their inner product is the BM25 score. A vector is a sequence of little-endian (int32 term,
+/// float32 value) pairs.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class SparseProducts {
   /// The postings of a term.
   private record Postings(int[] rows, float[] values) {}
@@ -35,7 +36,7 @@ final class SparseProducts {
   private final Map<Integer, Postings> postings = new HashMap<>();
   private final float[] sums;
 
-  /// `counted` has each text's number of every term, `asked` that of the queries.
+  /// Builds both variants from the term frequency vectors of the documents and the queries.
   SparseProducts(Column counted, Column asked, int k) {
     this.k = k;
     TermStatistics statistics = new TermStatistics(TermStatistics.termsOf(asked));
@@ -86,14 +87,14 @@ final class SparseProducts {
     }
   }
 
-  /// The best `k` by the index.
+  /// Returns the top `k` found by the index.
   TopK search(int query) {
     TopK out = new TopK();
     index.search(queries, query, k, SearchParams.DEFAULT, null, out);
     return out;
   }
 
-  /// The best `k` of all sums.
+  /// Returns the top `k` after accumulating every posting of the query's terms.
   TopK exhaustive(int query) {
     Arrays.fill(sums, 0);
     ByteBuffer entries = entries(queries, query);
@@ -123,7 +124,7 @@ final class SparseProducts {
     return heap.scoreAt(0);
   }
 
-  /// Queries of which both searches answer other scores.
+  /// Returns the number of queries for which the two variants return different scores.
   int differing() {
     int differing = 0;
     for (int query = 0; query < queries.rows(); query++) {

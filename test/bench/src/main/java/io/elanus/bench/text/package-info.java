@@ -1,4 +1,4 @@
-/// Full text search beside Lucene.
+/// Full-text search compared with Lucene. The entry point is [FullTextBench].
 @NullMarked
 package io.elanus.bench.text;
 

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// With ticks an hour apart, a read that waited for one would be seen.
+/// Checks that Strong reads never wait for a periodic time tick (rule P-03). The tick interval is
+/// one hour, so a read that waited would time out.
 @Timeout(value = 600, unit = TimeUnit.SECONDS)
 class StrongReadTest {
   private static final Settings HOURLY =
@@ -39,7 +40,7 @@ class StrongReadTest {
     }
   }
 
-  /// A demand for a tick may meet a batch at any moment of its life.
+  /// An on-demand time tick may race with any stage of an append batch.
   @ParameterizedTest
   @EnumSource(Stores.Kind.class)
   void strongReadsBesideAWriterNeverWaitForAnInterval(Stores.Kind kind) throws Exception {
