@@ -139,7 +139,7 @@ final class SimNetwork {
     };
   }
 
-  /// A client of another machine's service, as [Connector] has it.
+  /// A client of another machine's service, as [io.elanus.server.cluster.Connector] has it.
   <S> S client(SimMachine from, String to, Class<S> service) {
     Object client =
         Proxy.newProxyInstance(

@@ -1,4 +1,4 @@
-/// DDL latency and throughput against a running server. The entry point is [DdlProbe].
+/// DDL latency and throughput against a running server. The entry point is [DdlBench].
 @NullMarked
 package io.elanus.bench.ddl;
 

@@ -37,7 +37,7 @@ public final class FilterBench {
   private static final int ROUNDS = 9;
 
   /// Maps a selectivity in permille to a word that occurs in that fraction of the titles.
-  private static final Map<Integer, String> SHARES =
+  private static final Map<Integer, String> WORD_BY_PERMILLE =
       Map.of(1, "quartz", 10, "velvet", 100, "lemon", 500, "tomorrow");
 
   private final int rows;
@@ -56,59 +56,62 @@ public final class FilterBench {
   /// Prints one line per field and selectivity.
   public static void main(String[] args) {
     FilterBench bench = new FilterBench(args.length > 0 ? Integer.parseInt(args[0]) : 1_000_000);
-    bench.fill();
+    bench.generateColumns();
     bench.run();
   }
 
-  private void fill() {
+  private void generateColumns() {
     FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
-    add(FieldSchema.of(100, "id", DataType.INT64).withFlags(key), (to, row) -> to.addInteger(row));
-    test(
+    add(
+        FieldSchema.of(100, "id", DataType.INT64).withFlags(key),
+        (column, row) -> column.addInteger(row));
+    addCase(
         FieldSchema.of(101, "price", DataType.INT64),
         Map.of(),
         permille -> "price < " + 1000 * permille,
-        (to, row) -> to.addInteger(rng.nextInt(1_000_000)));
-    test(
+        (column, row) -> column.addInteger(rng.nextInt(1_000_000)));
+    addCase(
         FieldSchema.of(102, "shop", DataType.INT16),
         Map.of(),
         permille -> "shop in " + IntStream.range(0, permille).boxed().toList(),
-        (to, row) -> to.addInteger(rng.nextInt(1000)));
-    test(
+        (column, row) -> column.addInteger(rng.nextInt(1000)));
+    addCase(
         FieldSchema.of(103, "weight", DataType.DOUBLE),
         Map.of(),
         permille -> "weight > 1 and weight < " + (1 + permille / 1000.0),
-        (to, row) -> to.addDouble(1 + rng.nextInt(1_000_000) / 1e6));
-    test(
+        (column, row) -> column.addDouble(1 + rng.nextInt(1_000_000) / 1e6));
+    addCase(
         FieldSchema.of(104, "city", DataType.VARCHAR),
         Map.of(),
         permille ->
             IntStream.range(0, permille)
                 .mapToObj("\"city %03d\""::formatted)
                 .collect(Collectors.joining(",", "city in [", "]")),
-        (to, row) -> to.addString("city %03d".formatted(rng.nextInt(1000))));
-    test(
+        (column, row) -> column.addString("city %03d".formatted(rng.nextInt(1000))));
+    addCase(
         FieldSchema.of(105, "title", DataType.VARCHAR),
         Map.of("index_type", "NGRAM", "min_gram", "2", "max_gram", "3"),
-        permille -> "title like \"%" + SHARES.get(permille) + "%\"",
-        (to, row) -> to.addString(title()));
-    test(
+        permille -> "title like \"%" + WORD_BY_PERMILLE.get(permille) + "%\"",
+        (column, row) -> column.addString(randomTitle()));
+    addCase(
         FieldSchema.of(106, "doc", DataType.JSON),
         Map.of("json_path", "/size", "json_cast_type", "DOUBLE"),
         permille -> "doc[\"size\"] < " + permille,
-        (to, row) ->
-            to.addString("{\"name\": \"n%d\", \"size\": %d}".formatted(row, rng.nextInt(1000))));
-    test(
+        (column, row) ->
+            column.addString(
+                "{\"name\": \"n%d\", \"size\": %d}".formatted(row, rng.nextInt(1000))));
+    addCase(
         FieldSchema.of(107, "place", DataType.GEOMETRY),
         Map.of(),
         permille ->
             "st_within(place, \"POLYGON((0 0, 0 100, %1$s 100, %1$s 0, 0 0))\")"
                 .formatted(permille / 10.0),
-        (to, row) -> to.addBytes(point(rng.nextDouble() * 100, rng.nextDouble() * 100)));
+        (column, row) -> column.addBytes(point(rng.nextDouble() * 100, rng.nextDouble() * 100)));
   }
 
-  private String title() {
+  private String randomTitle() {
     StringBuilder title = new StringBuilder("a title");
-    SHARES.forEach(
+    WORD_BY_PERMILLE.forEach(
         (permille, word) -> title.append(' ').append(rng.nextInt(1000) < permille ? word : "and"));
     return title.append(' ').append(rng.nextInt(1000)).toString();
   }
@@ -124,20 +127,23 @@ public final class FilterBench {
         .array();
   }
 
-  private interface Filler {
-    void add(ColumnBuilder to, int row);
+  private interface ValueGenerator {
+    void add(ColumnBuilder column, int row);
   }
 
-  private void test(
-      FieldSchema field, Map<String, String> params, IntFunction<String> filter, Filler filler) {
-    add(field, filler);
+  private void addCase(
+      FieldSchema field,
+      Map<String, String> params,
+      IntFunction<String> filter,
+      ValueGenerator generator) {
+    add(field, generator);
     cases.add(new Case(field, params, filter));
   }
 
-  private void add(FieldSchema field, Filler filler) {
+  private void add(FieldSchema field, ValueGenerator generator) {
     ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows);
     for (int row = 0; row < rows; row++) {
-      filler.add(builder, row);
+      generator.add(builder, row);
     }
     fields.add(field);
     columns.put(field.id(), builder.build());
@@ -151,51 +157,51 @@ public final class FilterBench {
     writer.finish();
     SealedSegment segment = SealedSegment.open(store, "segment");
     System.out.println("field | passing % | index us | scan us | scan / index | plan");
-    for (Case one : cases) {
-      FieldSchema field = one.field;
+    for (Case benchCase : cases) {
+      FieldSchema field = benchCase.field;
       long before = System.nanoTime();
       var index =
           ScalarIndexBuilder.build(
-              field, Objects.requireNonNull(segment.column(field.id())), one.params);
-      long built = System.nanoTime() - before;
+              field, Objects.requireNonNull(segment.column(field.id())), benchCase.params);
+      long buildNanos = System.nanoTime() - before;
       for (int permille : PERMILLE) {
-        String filter = one.filter.apply(permille);
-        long indexed = Long.MAX_VALUE;
-        long scanned = Long.MAX_VALUE;
+        String filter = benchCase.filter.apply(permille);
+        long indexNanos = Long.MAX_VALUE;
+        long scanNanos = Long.MAX_VALUE;
         String plan = "";
         for (int round = 0; round < ROUNDS; round++) {
           segment.attachScalarIndex("index", field.id(), LazyIndex.of(index));
-          plan = "" + segment.plan(compiled(filter, schema));
-          indexed = Math.min(indexed, nanos(segment, compiled(filter, schema)));
+          plan = "" + segment.plan(compile(filter, schema));
+          indexNanos = Math.min(indexNanos, timeSelect(segment, compile(filter, schema)));
           segment.retainScalarIndexes(Set.of());
-          scanned = Math.min(scanned, nanos(segment, compiled(filter, schema)));
+          scanNanos = Math.min(scanNanos, timeSelect(segment, compile(filter, schema)));
         }
         System.out.printf(
             Locale.ROOT,
             "%s | %.1f | %d | %d | %.1f | %s%n",
             field.name(),
             permille / 10.0,
-            indexed / 1000,
-            scanned / 1000,
-            (double) scanned / indexed,
+            indexNanos / 1000,
+            scanNanos / 1000,
+            (double) scanNanos / indexNanos,
             plan);
       }
       System.out.printf(
           Locale.ROOT,
           "%s: built in %d ms, %.1f bytes per row%n",
           field.name(),
-          built / 1_000_000,
+          buildNanos / 1_000_000,
           (double) index.sizeBytes() / rows);
     }
     segment.release();
   }
 
   /// Results are cached per filter instance, so each measurement compiles a new one.
-  private static SegmentFilter compiled(String filter, CollectionSchema schema) {
+  private static SegmentFilter compile(String filter, CollectionSchema schema) {
     return Objects.requireNonNull(SegmentFilter.compile(filter, schema));
   }
 
-  private static long nanos(SealedSegment segment, SegmentFilter filter) {
+  private static long timeSelect(SealedSegment segment, SegmentFilter filter) {
     long start = System.nanoTime();
     segment.select(new HybridTs(5), filter);
     return System.nanoTime() - start;

@@ -38,12 +38,12 @@ record NpyFile(int rows, int dim, MemorySegment file, MemorySegment data) {
   }
 
   /// Returns a view of the first `count` rows, backed by the mapping.
-  Column mapped(int count) {
+  Column mappedColumn(int count) {
     return Column.fixed(DataType.FLOAT_VECTOR, dim, count, data.asSlice(0, 4L * count * dim), null);
   }
 
   /// Copies the first `count` rows to anonymous memory, which is where the peers keep theirs.
-  Column column(int count) {
+  Column copyColumn(int count) {
     MemorySegment copy = Arena.global().allocate(4L * count * dim, 64);
     copy.copyFrom(data.asSlice(0, 4L * count * dim));
     return Column.fixed(DataType.FLOAT_VECTOR, dim, count, copy, null);

@@ -14,22 +14,22 @@ import java.util.List;
 /// Not thread-safe.
 final class PeerProcess implements AutoCloseable {
   private final Process process;
-  private final BufferedReader answers;
-  private final PrintWriter questions;
+  private final BufferedReader responses;
+  private final PrintWriter requests;
 
   PeerProcess(String command) throws IOException {
     process =
         new ProcessBuilder(List.of(command.split(" ", -1)))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    answers = process.inputReader(StandardCharsets.UTF_8);
-    questions = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
-    System.out.println("peer: " + answers.readLine());
+    responses = process.inputReader(StandardCharsets.UTF_8);
+    requests = new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true);
+    System.out.println("peer: " + responses.readLine());
   }
 
   VectorIndexBench.Point measure(int param) throws IOException {
-    questions.println(param);
-    String line = answers.readLine();
+    requests.println(param);
+    String line = responses.readLine();
     if (line == null) {
       throw new IOException("the peer process exited");
     }
@@ -39,7 +39,7 @@ final class PeerProcess implements AutoCloseable {
 
   @Override
   public void close() {
-    questions.close();
+    requests.close();
     process.destroy();
   }
 }

@@ -63,27 +63,27 @@ public final class VectorIndexBench {
   private final int dim;
   private final Column queries;
   private final Column base;
-  private final @Nullable PageReads cold;
+  private final @Nullable PageCacheEvictor evictor;
 
   private VectorIndexBench(Path directory, Map<String, String> args) throws IOException {
     this.args = args;
-    metric = MetricType.ofName(text("metric", "COSINE"));
-    k = number("k", 10);
+    metric = MetricType.ofName(option("metric", "COSINE"));
+    k = intOption("k", 10);
     NpyFile baseFile = NpyFile.read(directory.resolve("base.npy"));
     NpyFile queryFile = NpyFile.read(directory.resolve("queries.npy"));
     dim = baseFile.dim();
-    queryCount = Math.min(number("queries", 1000), queryFile.rows());
-    DataType type = DataType.valueOf(text("type", "FLOAT_VECTOR"));
-    queries = typed(queryFile.column(queryCount), type);
-    int rows = Math.min(number("rows", 100_000), baseFile.rows());
-    cold = Boolean.parseBoolean(text("cold", "")) ? new PageReads() : null;
-    if (cold != null) {
-      cold.add(directory.resolve("base.npy"), baseFile.file());
+    queryCount = Math.min(intOption("queries", 1000), queryFile.rows());
+    DataType type = DataType.valueOf(option("type", "FLOAT_VECTOR"));
+    queries = convert(queryFile.copyColumn(queryCount), type);
+    int rows = Math.min(intOption("rows", 100_000), baseFile.rows());
+    evictor = Boolean.parseBoolean(option("cold", "")) ? new PageCacheEvictor() : null;
+    if (evictor != null) {
+      evictor.add(directory.resolve("base.npy"), baseFile.file());
     }
-    base = cold == null ? typed(baseFile.column(rows), type) : baseFile.mapped(rows);
+    base = evictor == null ? convert(baseFile.copyColumn(rows), type) : baseFile.mappedColumn(rows);
   }
 
-  private static Column typed(Column floats, DataType type) {
+  private static Column convert(Column floats, DataType type) {
     if (type == DataType.FLOAT_VECTOR) {
       return floats;
     }
@@ -94,16 +94,16 @@ public final class VectorIndexBench {
     return out.build();
   }
 
-  private String text(String key, String defaultValue) {
+  private String option(String key, String defaultValue) {
     return args.getOrDefault(key, defaultValue);
   }
 
-  private int number(String key, int defaultValue) {
-    return Integer.parseInt(text(key, Integer.toString(defaultValue)));
+  private int intOption(String key, int defaultValue) {
+    return Integer.parseInt(option(key, Integer.toString(defaultValue)));
   }
 
-  private int[] numbers(String key, String defaultValue) {
-    return Arrays.stream(text(key, defaultValue).split(",", -1))
+  private int[] intListOption(String key, String defaultValue) {
+    return Arrays.stream(option(key, defaultValue).split(",", -1))
         .mapToInt(Integer::parseInt)
         .toArray();
   }
@@ -112,65 +112,68 @@ public final class VectorIndexBench {
   public static void main(String[] argv) throws Exception {
     Map<String, String> args = new TreeMap<>();
     for (int i = 1; i < argv.length; i++) {
-      int at = argv[i].indexOf('=');
-      args.put(argv[i].substring(0, at), argv[i].substring(at + 1));
+      int separator = argv[i].indexOf('=');
+      args.put(argv[i].substring(0, separator), argv[i].substring(separator + 1));
     }
     new VectorIndexBench(Path.of(argv[0]), args).run();
   }
 
   private void run() throws Exception {
-    for (String name : text("index", "HNSW").split(",", -1)) {
+    for (String name : option("index", "HNSW").split(",", -1)) {
       args.put("index", name);
       System.out.println(name);
-      runOne();
+      runIndex();
     }
   }
 
-  private void runOne() throws Exception {
-    VectorIndex index = load();
-    long[][] truth = truth(null);
-    int[] params = numbers("params", "16,24,32,48,64,96,128,192,256,384,512,640");
-    if (cold != null) {
+  private void runIndex() throws Exception {
+    VectorIndex index = openOrBuild();
+    long[][] truth = groundTruth(null);
+    int[] params = intListOption("params", "16,24,32,48,64,96,128,192,256,384,512,640");
+    if (evictor != null) {
       for (int param : params) {
-        measureCold(cold, index, param, truth);
+        measureCold(evictor, index, param, truth);
       }
       return;
     }
     for (int warm = 0; warm < 3; warm++) {
       measure(index, params[params.length / 2], null, truth);
     }
-    String peer = text("peer", "");
+    String peer = option("peer", "");
     if (peer.isEmpty()) {
       for (int param : params) {
-        print(param, "all", best(index, param, null, truth));
+        print(param, "all", measureBest(index, param, null, truth));
       }
     } else {
-      inTurns(index, params, truth, peer);
+      compareWithPeer(index, params, truth, peer);
     }
-    for (String share : text("filters", "").split(",", -1)) {
-      if (!share.isEmpty()) {
-        filtered(index, params, share);
+    for (String selectivity : option("filters", "").split(",", -1)) {
+      if (!selectivity.isEmpty()) {
+        measureFiltered(index, params, selectivity);
       }
     }
   }
 
   /// Measures filtered search, with an exact scan of the matching rows as the baseline.
-  private void filtered(VectorIndex index, int[] params, String which) {
-    double share = Double.parseDouble(which.replace("near", ""));
-    RowSet filter = which.endsWith("near") ? nearSet(share) : randomSet(base.rows(), share);
-    long[][] truth = truth(filter);
-    print(0, "scan of filter " + which, best(FlatIndex.of(base, metric), 1, filter, truth));
+  private void measureFiltered(VectorIndex index, int[] params, String spec) {
+    double selectivity = Double.parseDouble(spec.replace("near", ""));
+    RowSet filter =
+        spec.endsWith("near")
+            ? clusteredFilter(selectivity)
+            : randomFilter(base.rows(), selectivity);
+    long[][] truth = groundTruth(filter);
+    print(0, "scan of filter " + spec, measureBest(FlatIndex.of(base, metric), 1, filter, truth));
     measure(index, params[0], filter, truth);
     for (int param : params) {
-      print(param, "filter " + which, best(index, param, filter, truth));
+      print(param, "filter " + spec, measureBest(index, param, filter, truth));
     }
   }
 
-  private static RowSet randomSet(int rows, double share) {
+  private static RowSet randomFilter(int rows, double selectivity) {
     SplittableRandom random = new SplittableRandom(3);
     long[] words = new long[(rows + 63) / 64];
     for (int row = 0; row < rows; row++) {
-      if (random.nextDouble() < share) {
+      if (random.nextDouble() < selectivity) {
         words[row >> 6] |= 1L << row;
       }
     }
@@ -178,8 +181,8 @@ public final class VectorIndexBench {
   }
 
   /// Returns the rows nearest to one row, which models a filter correlated with the vectors.
-  private RowSet nearSet(double share) {
-    int count = (int) (base.rows() * share);
+  private RowSet clusteredFilter(double selectivity) {
+    int count = (int) (base.rows() * selectivity);
     TopK near = new TopK();
     FlatIndex.of(base, metric)
         .search(base, base.rows() / 2, count, SearchParams.DEFAULT, null, near);
@@ -192,8 +195,8 @@ public final class VectorIndexBench {
 
   /// Builds the index in memory or, with the `saved` option, maps that file, writing it first if it
   /// does not exist.
-  private VectorIndex load() throws IOException {
-    String saved = text("saved", "");
+  private VectorIndex openOrBuild() throws IOException {
+    String saved = option("saved", "");
     Path file = Path.of(saved);
     if (saved.isEmpty()) {
       return build();
@@ -208,8 +211,8 @@ public final class VectorIndexBench {
       long start = System.nanoTime();
       MemorySegment bytes =
           channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), Arena.global());
-      if (cold != null) {
-        cold.add(file, bytes);
+      if (evictor != null) {
+        evictor.add(file, bytes);
       }
       VectorIndex opened = VectorIndexFormat.open("bench", bytes, base);
       System.out.printf(
@@ -223,9 +226,9 @@ public final class VectorIndexBench {
   }
 
   private VectorIndex build() {
-    IndexType type = IndexType.valueOf(text("index", "HNSW"));
+    IndexType type = IndexType.valueOf(option("index", "HNSW"));
     BuildParams params = buildParams(type);
-    int threads = number("threads", 1);
+    int threads = intOption("threads", 1);
     long wall = System.nanoTime();
     long cpu = processCpuNs();
     VectorIndex index;
@@ -248,15 +251,16 @@ public final class VectorIndexBench {
 
   private BuildParams buildParams(IndexType type) {
     if (IndexParams.parseBuild(type, Map.of()).quantization() == null) {
-      return new BuildParams(type, number("m", 16), number("efc", 200), number("nlist", 512));
+      return new BuildParams(
+          type, intOption("m", 16), intOption("efc", 200), intOption("nlist", 512));
     }
     Map<String, String> params = new TreeMap<>();
-    params.put("M", text("m", "16"));
-    params.put("efConstruction", text("efc", "200"));
-    params.put("nlist", text("nlist", "512"));
-    params.put("sq_type", text("sq", "SQ8"));
-    params.put("m", text("parts", "25"));
-    params.put("nbits", text("bits", "8"));
+    params.put("M", option("m", "16"));
+    params.put("efConstruction", option("efc", "200"));
+    params.put("nlist", option("nlist", "512"));
+    params.put("sq_type", option("sq", "SQ8"));
+    params.put("m", option("parts", "25"));
+    params.put("nbits", option("bits", "8"));
     params.put("refine", "true");
     return IndexParams.parseBuild(type, params);
   }
@@ -266,48 +270,48 @@ public final class VectorIndexBench {
         .getProcessCpuTime();
   }
 
-  private long[][] truth(@Nullable RowSet filter) {
+  private long[][] groundTruth(@Nullable RowSet filter) {
     FlatIndex exact = FlatIndex.of(base, metric);
-    TopK[] outs = new TopK[queryCount];
-    Arrays.setAll(outs, i -> new TopK());
-    exact.searchAll(queries, 0, queryCount, k, SearchParams.DEFAULT, filter, outs);
+    TopK[] results = new TopK[queryCount];
+    Arrays.setAll(results, i -> new TopK());
+    exact.searchAll(queries, 0, queryCount, k, SearchParams.DEFAULT, filter, results);
     long[][] truth = new long[queryCount][];
     for (int q = 0; q < queryCount; q++) {
-      truth[q] = new long[outs[q].size()];
+      truth[q] = new long[results[q].size()];
       for (int i = 0; i < truth[q].length; i++) {
-        truth[q][i] = outs[q].rowAt(i);
+        truth[q][i] = results[q].rowAt(i);
       }
       Arrays.sort(truth[q]);
     }
     return truth;
   }
 
-  private void measureCold(PageReads cold, VectorIndex index, int param, long[][] truth)
+  private void measureCold(PageCacheEvictor evictor, VectorIndex index, int param, long[][] truth)
       throws IOException {
     SearchParams params = new SearchParams(param, param, Float.NaN, Float.NaN);
     TopK out = new TopK();
     long hits = 0;
-    long waits = 0;
+    long faults = 0;
     long bytes = 0;
     for (int q = 0; q < queryCount; q++) {
-      cold.forget();
-      long waitsBefore = PageReads.waits();
-      long bytesBefore = PageReads.bytesRead();
+      evictor.evict();
+      long faultsBefore = PageCacheEvictor.majorFaults();
+      long bytesBefore = PageCacheEvictor.bytesRead();
       index.search(queries, q, k, params, null, out);
-      bytes += PageReads.bytesRead() - bytesBefore;
-      waits += PageReads.waits() - waitsBefore;
-      hits += found(out, truth[q]);
+      bytes += PageCacheEvictor.bytesRead() - bytesBefore;
+      faults += PageCacheEvictor.majorFaults() - faultsBefore;
+      hits += countTrueHits(out, truth[q]);
     }
     System.out.printf(
         Locale.ROOT,
         "cold, param %d: recall %.4f, %.0f major faults and %.0f KB read per query%n",
         param,
         (double) hits / (k * queryCount),
-        (double) waits / queryCount,
+        (double) faults / queryCount,
         bytes / 1024.0 / queryCount);
   }
 
-  private static int found(TopK out, long[] truth) {
+  private static int countTrueHits(TopK out, long[] truth) {
     int hits = 0;
     for (int i = 0; i < out.size(); i++) {
       hits += Arrays.binarySearch(truth, out.rowAt(i)) >= 0 ? 1 : 0;
@@ -320,73 +324,73 @@ public final class VectorIndexBench {
 
   private Point measure(VectorIndex index, int param, @Nullable RowSet filter, long[][] truth) {
     SearchParams params =
-        new SearchParams(param, param, Float.NaN, Float.NaN).withRefineK(number("refine", 3));
+        new SearchParams(param, param, Float.NaN, Float.NaN).withRefineK(intOption("refine", 3));
     TopK out = new TopK();
     long hits = 0;
-    long wanted = 0;
-    long spent = 0;
+    long expected = 0;
+    long cpuNanos = 0;
     for (int q = 0; q < queryCount; q++) {
       long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
       index.search(queries, q, k, params, filter, out);
-      spent += ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
-      hits += found(out, truth[q]);
-      wanted += truth[q].length;
+      cpuNanos += ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
+      hits += countTrueHits(out, truth[q]);
+      expected += truth[q].length;
     }
-    return new Point((double) hits / Math.max(1, wanted), queryCount / (spent / 1e9));
+    return new Point((double) hits / Math.max(1, expected), queryCount / (cpuNanos / 1e9));
   }
 
-  private Point best(VectorIndex index, int param, @Nullable RowSet filter, long[][] truth) {
+  private Point measureBest(VectorIndex index, int param, @Nullable RowSet filter, long[][] truth) {
     Point best = measure(index, param, filter, truth);
-    for (int round = 1; round < number("rounds", 3); round++) {
+    for (int round = 1; round < intOption("rounds", 3); round++) {
       Point next = measure(index, param, filter, truth);
       best = next.qps > best.qps ? next : best;
     }
     return best;
   }
 
-  private void print(int param, String what, Point point) {
+  private void print(int param, String label, Point point) {
     System.out.printf(
         Locale.ROOT,
         "%s param %d: recall %.4f at %.0f QPS%n",
-        what,
+        label,
         param,
         point.recall,
         point.qps);
   }
 
-  private void inTurns(VectorIndex index, int[] params, long[][] truth, String peer)
+  private void compareWithPeer(VectorIndex index, int[] params, long[][] truth, String peer)
       throws IOException {
-    double[] levels = {0.90, 0.95, 0.99};
-    int rounds = number("rounds", 3);
-    double[][] ratios = new double[levels.length][rounds];
+    double[] recalls = {0.90, 0.95, 0.99};
+    int rounds = intOption("rounds", 3);
+    double[][] ratios = new double[recalls.length][rounds];
     try (PeerProcess process = new PeerProcess(peer)) {
       for (int round = 0; round < rounds; round++) {
-        Point[] own = new Point[params.length];
-        Point[] other = new Point[params.length];
+        Point[] elanusCurve = new Point[params.length];
+        Point[] peerCurve = new Point[params.length];
         for (int i = 0; i < params.length; i++) {
-          own[i] = measure(index, params[i], null, truth);
-          other[i] = process.measure(params[i]);
+          elanusCurve[i] = measure(index, params[i], null, truth);
+          peerCurve[i] = process.measure(params[i]);
           System.out.printf(
               Locale.ROOT,
               "round %d param %d: Elanus %.4f at %.0f, peer %.4f at %.0f QPS%n",
               round,
               params[i],
-              own[i].recall,
-              own[i].qps,
-              other[i].recall,
-              other[i].qps);
+              elanusCurve[i].recall,
+              elanusCurve[i].qps,
+              peerCurve[i].recall,
+              peerCurve[i].qps);
         }
-        for (int l = 0; l < levels.length; l++) {
-          ratios[l][round] = qpsAt(own, levels[l]) / qpsAt(other, levels[l]);
+        for (int l = 0; l < recalls.length; l++) {
+          ratios[l][round] = qpsAt(elanusCurve, recalls[l]) / qpsAt(peerCurve, recalls[l]);
         }
       }
     }
-    for (int l = 0; l < levels.length; l++) {
+    for (int l = 0; l < recalls.length; l++) {
       Arrays.sort(ratios[l]);
       System.out.printf(
           Locale.ROOT,
           "recall %.2f: %.2f x peer, %s%n",
-          levels[l],
+          recalls[l],
           ratios[l][rounds / 2],
           Arrays.toString(ratios[l]));
     }

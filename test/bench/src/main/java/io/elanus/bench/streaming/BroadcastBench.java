@@ -23,41 +23,48 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// Usage: `BroadcastBench [collections] [broadcasts]`; the defaults are 512 and 40,000.
 public final class BroadcastBench {
-  private static final int SINGLE = 500;
+  private static final int SEQUENTIAL_BROADCASTS = 500;
 
   /// Unmeasured passes that let JIT compilation finish.
-  private static final int WARM_UP = 3;
+  private static final int WARM_UP_PASSES = 3;
 
   private BroadcastBench() {}
 
   public static void main(String[] args) throws Exception {
     int collections = args.length > 0 ? Integer.parseInt(args[0]) : 512;
     int broadcasts = args.length > 1 ? Integer.parseInt(args[1]) : 40_000;
-    try (OneProcess one = OneProcess.start()) {
+    try (BenchCluster cluster = BenchCluster.start()) {
       List<CompletableFuture<?>> created = new ArrayList<>();
       for (int i = 0; i < collections; i++) {
         created.add(
-            one.coordinator().catalog().ddl(one.context(), SmallCollection.create("c" + i)));
+            cluster
+                .coordinator()
+                .catalog()
+                .ddl(cluster.context(), BenchCollection.createRequest("c" + i)));
       }
       CompletableFuture.allOf(created.toArray(CompletableFuture[]::new)).join();
-      for (int round = 0; round < WARM_UP; round++) {
-        many(one, collections, broadcasts);
+      for (int round = 0; round < WARM_UP_PASSES; round++) {
+        measureThroughput(cluster, collections, broadcasts);
       }
-      Cost before = Cost.now();
-      double rate = many(one, collections, broadcasts);
-      before.report("per broadcast", broadcasts);
-      double[] ms = new double[SINGLE];
-      double[] bare = new double[SINGLE];
+      UsageSnapshot before = UsageSnapshot.now();
+      double rate = measureThroughput(cluster, collections, broadcasts);
+      before.printPerOperation("per broadcast", broadcasts);
+      double[] broadcastMs = new double[SEQUENTIAL_BROADCASTS];
+      double[] fsyncMs = new double[SEQUENTIAL_BROADCASTS];
       Path file = Files.createTempFile(Path.of("."), "bench-", ".sync");
       try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
         for (int round = 0; round < 2; round++) {
-          for (int i = 0; i < SINGLE; i++) {
+          for (int i = 0; i < SEQUENTIAL_BROADCASTS; i++) {
             int value = i;
-            ms[i] =
-                timed(() ->
-                    one.coordinator().catalog().ddl(one.context(), alter("c0", value)).join());
-            bare[i] =
-                timed(() -> {
+            broadcastMs[i] =
+                timeMillis(() ->
+                    cluster
+                        .coordinator()
+                        .catalog()
+                        .ddl(cluster.context(), alterRequest("c0", value))
+                        .join());
+            fsyncMs[i] =
+                timeMillis(() -> {
                   out.write(ByteBuffer.allocate(1024));
                   out.force(false);
                 });
@@ -66,10 +73,11 @@ public final class BroadcastBench {
       } finally {
         Files.delete(file);
       }
-      Report.printAtLeast("broadcasts, " + collections + " in flight", rate, "/s", 5000);
-      Report.line("sequential broadcast, p50", Report.quantile(ms, 0.5), "ms");
-      Report.printAtMost("sequential broadcast, p99", Report.quantile(ms, 0.99), "ms", 10);
-      Report.line("raw write and fsync, p99", Report.quantile(bare, 0.99), "ms");
+      BenchReport.printAtLeast("broadcasts, " + collections + " in flight", rate, "/s", 5000);
+      BenchReport.print("sequential broadcast, p50", BenchReport.quantile(broadcastMs, 0.5), "ms");
+      BenchReport.printAtMost(
+          "sequential broadcast, p99", BenchReport.quantile(broadcastMs, 0.99), "ms", 10);
+      BenchReport.print("raw write and fsync, p99", BenchReport.quantile(fsyncMs, 0.99), "ms");
     }
   }
 
@@ -77,47 +85,48 @@ public final class BroadcastBench {
     void run() throws IOException;
   }
 
-  private static double timed(Step step) throws IOException {
+  private static double timeMillis(Step step) throws IOException {
     long start = System.nanoTime();
     step.run();
     return (System.nanoTime() - start) / 1e6;
   }
 
   /// Returns broadcasts per second, with one broadcast in flight per collection.
-  private static double many(OneProcess one, int collections, int broadcasts) {
-    AtomicInteger left = new AtomicInteger(broadcasts);
+  private static double measureThroughput(BenchCluster cluster, int collections, int broadcasts) {
+    AtomicInteger remaining = new AtomicInteger(broadcasts);
     List<CompletableFuture<Void>> chains = new ArrayList<>();
     long start = System.nanoTime();
     for (int i = 0; i < collections; i++) {
       CompletableFuture<Void> chain = new CompletableFuture<>();
       chains.add(chain);
-      next(one, "c" + i, left, chain);
+      broadcastNext(cluster, "c" + i, remaining, chain);
     }
     CompletableFuture.allOf(chains.toArray(CompletableFuture[]::new)).join();
     return broadcasts / ((System.nanoTime() - start) / 1e9);
   }
 
-  private static void next(
-      OneProcess one, String name, AtomicInteger left, CompletableFuture<Void> chain) {
-    int number = left.getAndDecrement();
+  private static void broadcastNext(
+      BenchCluster cluster, String name, AtomicInteger remaining, CompletableFuture<Void> chain) {
+    int number = remaining.getAndDecrement();
     if (number <= 0) {
       chain.complete(null);
       return;
     }
-    one.coordinator()
+    cluster
+        .coordinator()
         .catalog()
-        .ddl(one.context(), alter(name, number))
+        .ddl(cluster.context(), alterRequest(name, number))
         .whenComplete((_, failure) -> {
           if (failure != null) {
             chain.completeExceptionally(failure);
           } else {
-            next(one, name, left, chain);
+            broadcastNext(cluster, name, remaining, chain);
           }
         });
   }
 
-  private static DdlRequest alter(String name, int value) {
+  private static DdlRequest alterRequest(String name, int value) {
     return new DdlRequest.AlterCollection(
-        SmallCollection.DB, name, Map.of("bench", Integer.toString(value)), List.of());
+        BenchCollection.DB, name, Map.of("bench", Integer.toString(value)), List.of());
   }
 }

@@ -21,65 +21,65 @@ import java.util.stream.DoubleStream;
 public final class SearchBench {
   private static final int DIM = 100;
   private static final int BATCH = 1000;
-  private static final int ROWS_A_WRITE = 10;
-  private static final long PAUSE_NANOS = 20_000_000;
+  private static final int ROWS_PER_WRITE = 10;
+  private static final long WRITE_INTERVAL_NANOS = 20_000_000;
   private static final Map<String, String> INDEX =
       Map.of("index_type", "HNSW", "metric_type", "L2", "M", "16", "efConstruction", "100");
   private static final Map<String, String> PARAMS =
       Map.of("anns_field", "v", "topk", "10", "params", "{\"ef\": 64}");
 
-  private static final ExecutorService COMPUTING = Executors.newFixedThreadPool(2);
+  private static final ExecutorService CONTROL_POOL = Executors.newFixedThreadPool(2);
 
-  private static volatile long computed;
+  private static volatile long sink;
 
   private SearchBench() {}
 
   public static void main(String[] args) throws Exception {
     int rows = args.length > 0 ? Integer.parseInt(args[0]) : 50_000;
     int searches = args.length > 1 ? Integer.parseInt(args[1]) : 20_000;
-    try (OneProcess one = OneProcess.start(Stores.Kind.EMBEDDED, Settings.EMPTY)) {
-      SmallCollection vectors = SmallCollection.load(one, "vectors", DIM, INDEX);
+    try (BenchCluster cluster = BenchCluster.start(BenchStorage.Kind.EMBEDDED, Settings.EMPTY)) {
+      BenchCollection collection = BenchCollection.createAndLoad(cluster, "vectors", DIM, INDEX);
       for (int first = 0; first < rows; first += BATCH) {
-        vectors.insert(first, BATCH).join();
+        collection.insert(first, BATCH).join();
       }
-      vectors.flush();
-      search(vectors, searches, 0);
-      Cost before = Cost.now();
-      search(vectors, searches, 0);
-      double allocated = before.bytesSince() / 1024.0 / searches;
-      Report.printAtMost("one search: allocated", allocated, "KB", 64);
-      besideWriter(vectors, rows, searches);
+      collection.flush();
+      timeSearches(collection, searches, 0);
+      UsageSnapshot before = UsageSnapshot.now();
+      timeSearches(collection, searches, 0);
+      double allocated = before.allocatedBytesSince() / 1024.0 / searches;
+      BenchReport.printAtMost("one search: allocated", allocated, "KB", 64);
+      measureWithWriter(collection, rows, searches);
     } finally {
-      COMPUTING.shutdown();
+      CONTROL_POOL.shutdown();
     }
   }
 
   /// Returns the latency of each search in milliseconds.
-  private static double[] search(SmallCollection vectors, int searches, long firstKey) {
+  private static double[] timeSearches(BenchCollection collection, int searches, long firstKey) {
     double[] ms = new double[searches];
     for (int i = 0; i < searches; i++) {
       long start = System.nanoTime();
-      vectors.search(firstKey + i, ConsistencyLevel.BOUNDED, PARAMS);
+      collection.search(firstKey + i, ConsistencyLevel.BOUNDED, PARAMS);
       ms[i] = (System.nanoTime() - start) / 1e6;
     }
     return ms;
   }
 
   /// The latencies of alternating searches and control tasks, in milliseconds.
-  private record Turns(double[] searches, double[] computations) {
-    static Turns take(SmallCollection vectors, int count, long firstKey, int steps) {
-      Turns turns = new Turns(new double[count], new double[count]);
+  private record Latencies(double[] searches, double[] computations) {
+    static Latencies measure(BenchCollection collection, int count, long firstKey, int steps) {
+      Latencies latencies = new Latencies(new double[count], new double[count]);
       for (int i = 0; i < count; i++) {
-        turns.searches[i] = search(vectors, 1, firstKey + i)[0];
+        latencies.searches[i] = timeSearches(collection, 1, firstKey + i)[0];
         long start = System.nanoTime();
-        CompletableFuture.runAsync(() -> compute(steps), COMPUTING).join();
-        turns.computations[i] = (System.nanoTime() - start) / 1e6;
+        CompletableFuture.runAsync(() -> compute(steps), CONTROL_POOL).join();
+        latencies.computations[i] = (System.nanoTime() - start) / 1e6;
       }
-      return turns;
+      return latencies;
     }
 
-    Turns with(Turns other) {
-      return new Turns(
+    Latencies concat(Latencies other) {
+      return new Latencies(
           DoubleStream.concat(Arrays.stream(searches), Arrays.stream(other.searches)).toArray(),
           DoubleStream.concat(Arrays.stream(computations), Arrays.stream(other.computations))
               .toArray());
@@ -87,15 +87,15 @@ public final class SearchBench {
   }
 
   private static void compute(int steps) {
-    long hash = computed | 1; // The volatile field keeps the JIT from removing the loop.
+    long value = sink | 1; // The volatile field keeps the JIT from removing the loop.
     for (int i = 0; i < steps; i++) {
-      hash = (hash ^ i) * 1_000_003;
+      value = (value ^ i) * 1_000_003;
     }
-    computed = hash;
+    sink = value;
   }
 
   /// Returns the number of [#compute] steps that take `ms` milliseconds.
-  private static int stepsIn(double ms) {
+  private static int calibrateSteps(double ms) {
     int steps = 10_000_000;
     compute(steps);
     long start = System.nanoTime();
@@ -103,34 +103,40 @@ public final class SearchBench {
     return (int) (steps * ms * 1e6 / (System.nanoTime() - start));
   }
 
-  private static void besideWriter(SmallCollection vectors, int rows, int searches)
+  private static void measureWithWriter(BenchCollection collection, int rows, int searches)
       throws InterruptedException {
-    int steps = stepsIn(Report.quantile(search(vectors, searches / 10, 0), 0.5));
-    AtomicBoolean ended = new AtomicBoolean();
-    Thread writer = Thread.ofPlatform().daemon().start(() -> write(vectors, rows, ended));
-    inTurns(vectors, searches, steps); // Warms up the growing segment search path.
-    Turns turns = inTurns(vectors, searches, steps);
-    ended.set(true);
+    int steps =
+        calibrateSteps(BenchReport.quantile(timeSearches(collection, searches / 10, 0), 0.5));
+    AtomicBoolean stopped = new AtomicBoolean();
+    Thread writer =
+        Thread.ofPlatform().daemon().start(() -> writeUntilStopped(collection, rows, stopped));
+    measureOnTwoThreads(collection, searches, steps); // Warms up the growing segment search path.
+    Latencies latencies = measureOnTwoThreads(collection, searches, steps);
+    stopped.set(true);
     writer.join();
-    double median = Report.quantile(turns.searches, 0.5);
-    Report.line("2 threads with a concurrent writer, p50", median, "ms");
-    double late = Report.quantile(turns.searches, 0.99);
-    Report.printAtMost("2 threads with a concurrent writer, p99", late, "ms", 4 * median);
-    Report.line("control task, p50", Report.quantile(turns.computations, 0.5), "ms");
-    Report.line("control task, p99", Report.quantile(turns.computations, 0.99), "ms");
+    double median = BenchReport.quantile(latencies.searches, 0.5);
+    BenchReport.print("2 threads with a concurrent writer, p50", median, "ms");
+    double p99 = BenchReport.quantile(latencies.searches, 0.99);
+    BenchReport.printAtMost("2 threads with a concurrent writer, p99", p99, "ms", 4 * median);
+    BenchReport.print("control task, p50", BenchReport.quantile(latencies.computations, 0.5), "ms");
+    BenchReport.print(
+        "control task, p99", BenchReport.quantile(latencies.computations, 0.99), "ms");
   }
 
-  private static Turns inTurns(SmallCollection vectors, int searches, int steps) {
-    CompletableFuture<Turns> other =
-        CompletableFuture.supplyAsync(() -> Turns.take(vectors, searches, searches, steps));
-    return Turns.take(vectors, searches, 0, steps).with(other.join());
+  private static Latencies measureOnTwoThreads(
+      BenchCollection collection, int searches, int steps) {
+    CompletableFuture<Latencies> other =
+        CompletableFuture.supplyAsync(
+            () -> Latencies.measure(collection, searches, searches, steps));
+    return Latencies.measure(collection, searches, 0, steps).concat(other.join());
   }
 
-  private static void write(SmallCollection vectors, long first, AtomicBoolean ended) {
+  private static void writeUntilStopped(
+      BenchCollection collection, long first, AtomicBoolean stopped) {
     long due = System.nanoTime();
-    for (long next = first; !ended.get(); next += ROWS_A_WRITE) {
-      vectors.insert(next, ROWS_A_WRITE).join();
-      due += PAUSE_NANOS;
+    for (long next = first; !stopped.get(); next += ROWS_PER_WRITE) {
+      collection.insert(next, ROWS_PER_WRITE).join();
+      due += WRITE_INTERVAL_NANOS;
       LockSupport.parkNanos(due - System.nanoTime());
     }
   }

@@ -39,7 +39,7 @@ public final class TailBench {
   private TailBench() {}
 
   /// Records the arrival time of each insert message.
-  private record Seen(LinkedBlockingQueue<Long> times) implements WalTail.Listener {
+  private record ArrivalRecorder(LinkedBlockingQueue<Long> times) implements WalTail.Listener {
     @Override
     public void onBatch(WalTail.TailBatch batch) {
       long now = System.nanoTime();
@@ -55,66 +55,76 @@ public final class TailBench {
   public static void main(String[] args) throws Exception {
     int appends = args.length > 0 ? Integer.parseInt(args[0]) : 5000;
     Path directory = Files.createTempDirectory(Path.of("."), "bench-");
-    try (OneProcess one = OneProcess.start();
-        SystemThreads threads = new SystemThreads("tail", OneProcess::report);
-        Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads);
-        StreamingNode node = node(one, stores, threads)) {
-      node.open(one.context(), new OpenChannel(CHANNEL, 1)).join();
-      CollectionMeta collection = collection(one);
+    try (BenchCluster cluster = BenchCluster.start();
+        SystemThreads threads = new SystemThreads("tail", BenchCluster::logError);
+        BenchStorage stores = BenchStorage.open(BenchStorage.Kind.EMBEDDED, directory, threads);
+        StreamingNode node = newNode(cluster, stores, threads)) {
+      node.open(cluster.context(), new OpenChannel(CHANNEL, 1)).join();
+      CollectionMeta collection = createCollection(cluster);
       VChannel vchannel = VChannel.of(CHANNEL, collection.id(), 0);
-      append(one, node, vchannel, new Message.CreateCollection(collection));
-      Seen seen = new Seen(new LinkedBlockingQueue<>());
-      node.subscribe(vchannel, MessageId.NONE, threads.loop("reader", 1 << 16), seen);
+      append(cluster, node, vchannel, new Message.CreateCollection(collection));
+      ArrivalRecorder arrivals = new ArrivalRecorder(new LinkedBlockingQueue<>());
+      node.subscribe(vchannel, MessageId.NONE, threads.loop("reader", 1 << 16), arrivals);
       double[] ms = new double[appends];
       for (int i = -appends; i < appends; i++) {
-        append(one, node, vchannel, insert(collection, i));
-        long returned = System.nanoTime();
-        long had = seen.times().take();
+        append(cluster, node, vchannel, insertMessage(collection, i));
+        long appendedAt = System.nanoTime();
+        long deliveredAt = arrivals.times().take();
         if (i >= 0) {
-          ms[i] = Math.max(0, (had - returned) / 1e6);
+          ms[i] = Math.max(0, (deliveredAt - appendedAt) / 1e6);
         }
       }
-      Report.printAtMost("append to delivery, p50", Report.quantile(ms, 0.5), "ms", 0.5);
-      Report.line("append to delivery, p99", Report.quantile(ms, 0.99), "ms");
+      BenchReport.printAtMost("append to delivery, p50", BenchReport.quantile(ms, 0.5), "ms", 0.5);
+      BenchReport.print("append to delivery, p99", BenchReport.quantile(ms, 0.99), "ms");
     } finally {
-      OneProcess.delete(directory);
+      BenchCluster.deleteRecursively(directory);
     }
   }
 
-  private static StreamingNode node(OneProcess one, Stores stores, SystemThreads threads) {
+  private static StreamingNode newNode(
+      BenchCluster cluster, BenchStorage stores, SystemThreads threads) {
     return new StreamingNode(
         new StreamingDeps(
             new StreamingDeps.Engines(
                 stores.engines().wal(), stores.engines().meta(), stores.engines().objects()),
             new StreamingDeps.Coordinator(
-                one.coordinator().tso(), one.coordinator().dataCoord(), one.coordinator().acks()),
+                cluster.coordinator().tso(),
+                cluster.coordinator().dataCoord(),
+                cluster.coordinator().acks()),
             new StreamingDeps.Process(
                 threads,
                 new Rng(1),
-                OneProcess::report,
+                BenchCluster::logError,
                 new SimpleMeterRegistry(),
                 MemoryBudget.unlimited()),
             StreamingConfig.bind(Settings.EMPTY)));
   }
 
-  private static CollectionMeta collection(OneProcess one) {
-    one.coordinator().catalog().ddl(one.context(), SmallCollection.create("tail")).join();
-    return one.coordinator()
+  private static CollectionMeta createCollection(BenchCluster cluster) {
+    cluster
+        .coordinator()
         .catalog()
-        .collection(one.context(), FindCollection.byName(SmallCollection.DB, "tail"))
+        .ddl(cluster.context(), BenchCollection.createRequest("tail"))
+        .join();
+    return cluster
+        .coordinator()
+        .catalog()
+        .collection(cluster.context(), FindCollection.byName(BenchCollection.DB, "tail"))
         .join()
         .meta();
   }
 
-  private static void append(OneProcess one, StreamingNode node, VChannel to, Message body) {
-    AppendRequest request = new AppendRequest(to, List.of(WalMessage.of(to, body)), false);
-    node.append(one.context(), request).join();
+  private static void append(
+      BenchCluster cluster, StreamingNode node, VChannel vchannel, Message body) {
+    AppendRequest request =
+        new AppendRequest(vchannel, List.of(WalMessage.of(vchannel, body)), false);
+    node.append(cluster.context(), request).join();
   }
 
-  private static Message insert(CollectionMeta collection, long key) {
+  private static Message insertMessage(CollectionMeta collection, long key) {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 1);
     keys.addInteger(key);
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, SmallCollection.DIM, 1);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, BenchCollection.DIM, 1);
     vectors.addFloatVector(new float[] {key, 1, 2, 3}, 0);
     CollectionId id = collection.id();
     PartitionId partition = collection.partitions().getFirst().id();

@@ -36,63 +36,69 @@ import java.util.concurrent.CompletableFuture;
 public final class TombstoneBench {
   private static final String PREFIX = "broadcast/";
   private static final int ID_DIGITS = 20;
-  private static final String FIRST = "key-000000000";
-  private static final int LOOK_UPS = 1_000_000;
-  private static final int PUTS = 1000;
+  private static final String TEMPLATE_KEY = "key-000000000";
+  private static final int LOOKUPS = 1_000_000;
+  private static final int TOMBSTONES_PER_TXN = 1000;
 
   private TombstoneBench() {}
 
   public static void main(String[] args) throws Exception {
     int count = args.length > 0 ? Integer.parseInt(args[0]) : 1_000_000;
     Path directory = Files.createTempDirectory(Path.of("."), "bench-");
-    try (OneProcess one = OneProcess.start();
-        SystemThreads threads = new SystemThreads("tombstones", OneProcess::report)) {
-      List<KeyValue> real = tombstone(one);
-      try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
-        fill(stores.engines().meta(), real, count);
+    try (BenchCluster cluster = BenchCluster.start();
+        SystemThreads threads = new SystemThreads("tombstones", BenchCluster::logError)) {
+      List<KeyValue> template = createTemplate(cluster);
+      try (BenchStorage stores =
+          BenchStorage.open(BenchStorage.Kind.EMBEDDED, directory, threads)) {
+        writeCopies(stores.engines().meta(), template, count);
       }
       // Reopen the store, so that recovery reads from files as it would after a restart.
-      try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
+      try (BenchStorage stores =
+          BenchStorage.open(BenchStorage.Kind.EMBEDDED, directory, threads)) {
         FencedStore store = new FencedStore(stores.engines().meta());
         store.acquireTerm().join();
-        long before = heap();
-        Cost cost = Cost.now();
+        long before = usedHeapAfterGc();
+        UsageSnapshot usage = UsageSnapshot.now();
         long start = System.nanoTime();
-        try (Broadcaster broadcaster = broadcaster(one, threads, store)) {
+        try (Broadcaster broadcaster = newBroadcaster(cluster, threads, store)) {
           broadcaster.recover().join();
           double seconds = (System.nanoTime() - start) / 1e9;
-          cost.report("recovery, per tombstone", count);
-          double bytes = (double) (heap() - before) / count;
-          Report.printAtMost("recovery with " + count + " tombstones", seconds, "s", 5);
-          Report.line("heap per tombstone", bytes, "B");
-          lookUp(one, broadcaster, count);
+          usage.printPerOperation("recovery, per tombstone", count);
+          double bytes = (double) (usedHeapAfterGc() - before) / count;
+          BenchReport.printAtMost("recovery with " + count + " tombstones", seconds, "s", 5);
+          BenchReport.print("heap per tombstone", bytes, "B");
+          measureLookups(cluster, broadcaster, count);
         }
       }
     } finally {
-      OneProcess.delete(directory);
+      BenchCluster.deleteRecursively(directory);
     }
   }
 
   /// Runs one broadcast and returns the metadata entries of its tombstone.
-  private static List<KeyValue> tombstone(OneProcess one) {
-    one.coordinator().catalog().ddl(one.context(FIRST), SmallCollection.create("c")).join();
-    return one.meta().range(KeyRange.prefix(PREFIX)).join().entries();
+  private static List<KeyValue> createTemplate(BenchCluster cluster) {
+    cluster
+        .coordinator()
+        .catalog()
+        .ddl(cluster.context(TEMPLATE_KEY), BenchCollection.createRequest("c"))
+        .join();
+    return cluster.meta().range(KeyRange.prefix(PREFIX)).join().entries();
   }
 
-  private static void fill(MetaStore meta, List<KeyValue> real, int count) {
+  private static void writeCopies(MetaStore meta, List<KeyValue> template, int count) {
     List<CompletableFuture<?>> written = new ArrayList<>();
     Txn.Builder txn = Txn.builder();
     for (int i = 0; i < count; i++) {
-      for (KeyValue entry : real) {
+      for (KeyValue entry : template) {
         int digits = entry.key().length() - ID_DIGITS;
         long first = Long.parseLong(entry.key().substring(digits));
         String id = Long.toString(first + i);
         byte[] value = entry.value().clone();
         replace(value, Long.toString(first), id);
-        replace(value, FIRST, key(i));
+        replace(value, TEMPLATE_KEY, key(i));
         txn.put(entry.key().substring(0, digits) + "0".repeat(ID_DIGITS - id.length()) + id, value);
       }
-      if (i % PUTS == PUTS - 1 || i == count - 1) {
+      if (i % TOMBSTONES_PER_TXN == TOMBSTONES_PER_TXN - 1 || i == count - 1) {
         written.add(meta.txn(txn.build()));
         txn = Txn.builder();
       }
@@ -111,16 +117,17 @@ public final class TombstoneBench {
 
   /// Replaces the first occurrence of `from`, if any, with a string of the same length.
   private static void replace(byte[] bytes, String from, String to) {
-    int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(from);
+    int offset = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(from);
     if (from.length() != to.length()) {
       throw new IllegalStateException(from + " differs in length from " + to);
     }
-    if (at >= 0) {
-      System.arraycopy(to.getBytes(StandardCharsets.US_ASCII), 0, bytes, at, to.length());
+    if (offset >= 0) {
+      System.arraycopy(to.getBytes(StandardCharsets.US_ASCII), 0, bytes, offset, to.length());
     }
   }
 
-  private static Broadcaster broadcaster(OneProcess one, SystemThreads threads, FencedStore store) {
+  private static Broadcaster newBroadcaster(
+      BenchCluster cluster, SystemThreads threads, FencedStore store) {
     Settings settings =
         Settings.of(Map.of("streaming.walBroadcaster.tombstone.maxCount", "10000000"));
     return new Broadcaster(
@@ -129,8 +136,8 @@ public final class TombstoneBench {
             new Rng(1),
             store,
             new BroadcasterDeps.Services(
-                one.streaming(),
-                one.coordinator().tso(),
+                cluster.streaming(),
+                cluster.coordinator().tso(),
                 () -> CompletableFuture.completedFuture(null)),
             () -> BroadcasterDeps.ClusterRole.PRIMARY,
             new BroadcasterDeps.Telemetry(
@@ -141,33 +148,37 @@ public final class TombstoneBench {
 
   /// Measures lookup misses, which every new idempotency key incurs, and then hits, which read the
   /// metadata store.
-  private static void lookUp(OneProcess one, Broadcaster broadcaster, int count) {
-    try (BroadcastHandle handle = handle(one, broadcaster)) {
+  private static void measureLookups(BenchCluster cluster, Broadcaster broadcaster, int count) {
+    try (BroadcastHandle handle = acquireHandle(cluster, broadcaster)) {
       double nanos = 0;
       for (int round = 0; round < 5; round++) {
-        nanos = CompletableFuture.supplyAsync(() -> unknown(handle), broadcaster.executor()).join();
+        nanos =
+            CompletableFuture.supplyAsync(() -> measureMisses(handle), broadcaster.executor())
+                .join();
       }
-      Report.printAtMost("idempotency key miss", nanos / 1e3, "us", 1);
+      BenchReport.printAtMost("idempotency key miss", nanos / 1e3, "us", 1);
     }
     Rng rng = new Rng(2);
     double[] us = new double[2000];
     for (int i = 0; i < us.length; i++) {
-      BroadcastHandle handle = handle(one, broadcaster);
+      BroadcastHandle handle = acquireHandle(cluster, broadcaster);
       Map<String, String> properties = properties(key(rng.nextInt(count)));
       long start = System.nanoTime();
       CompletableFuture.supplyAsync(
               () -> handle.findOriginal(MessageType.CREATE_COLLECTION, properties),
               broadcaster.executor())
-          .thenCompose(answer -> answer)
+          .thenCompose(result -> result)
           .exceptionally(_ -> null) // The digest mismatch is expected and follows the read.
           .join();
       us[i] = (System.nanoTime() - start) / 1e3;
     }
-    Report.line("idempotency key hit, p50", Report.quantile(us, 0.5), "us");
+    BenchReport.print("idempotency key hit, p50", BenchReport.quantile(us, 0.5), "us");
   }
 
-  private static BroadcastHandle handle(OneProcess one, Broadcaster broadcaster) {
-    return broadcaster.withResourceKeys(one.context(), List.of(ResourceKey.sharedCluster())).join();
+  private static BroadcastHandle acquireHandle(BenchCluster cluster, Broadcaster broadcaster) {
+    return broadcaster
+        .withResourceKeys(cluster.context(), List.of(ResourceKey.sharedCluster()))
+        .join();
   }
 
   private static Map<String, String> properties(String clientKey) {
@@ -175,21 +186,21 @@ public final class TombstoneBench {
   }
 
   /// Returns the mean time to look up an unknown key, in nanoseconds.
-  private static double unknown(BroadcastHandle handle) {
-    List<Map<String, String>> asked = new ArrayList<>();
+  private static double measureMisses(BroadcastHandle handle) {
+    List<Map<String, String>> requests = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
-      asked.add(properties("unknown-" + i));
+      requests.add(properties("unknown-" + i));
     }
     long start = System.nanoTime();
-    for (int i = 0; i < LOOK_UPS; i++) {
-      if (handle.findOriginal(MessageType.CREATE_COLLECTION, asked.get(i % 1000)) != null) {
+    for (int i = 0; i < LOOKUPS; i++) {
+      if (handle.findOriginal(MessageType.CREATE_COLLECTION, requests.get(i % 1000)) != null) {
         throw new IllegalStateException("an unknown key was found");
       }
     }
-    return (double) (System.nanoTime() - start) / LOOK_UPS;
+    return (double) (System.nanoTime() - start) / LOOKUPS;
   }
 
-  private static long heap() {
+  private static long usedHeapAfterGc() {
     for (int i = 0; i < 3; i++) {
       System.gc();
     }

@@ -2,7 +2,7 @@
 /// prints its measurements next to their targets and uses real fsyncs in a temporary directory
 /// under the working directory.
 ///
-/// The entry points are [LogBench], [TsoBench], [BroadcastBench], [TombstoneBench], [TailBench],
+/// The entry points are [WalBench], [TsoBench], [BroadcastBench], [TombstoneBench], [TailBench],
 /// [ConsistencyBench] and [SearchBench].
 @NullMarked
 package io.elanus.bench.streaming;

@@ -18,49 +18,48 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// one hour, so a read that waited would time out.
 @Timeout(value = 600, unit = TimeUnit.SECONDS)
 class StrongReadTest {
-  private static final Settings HOURLY =
+  private static final Settings HOURLY_TICKS =
       Settings.of(Map.of("proxy.timeTickInterval", "3600000", "rootCoord.dmlChannelNum", "2"));
 
-  @TempDir Path folder;
+  @TempDir Path tempDir;
 
   @ParameterizedTest
-  @EnumSource(Stores.Kind.class)
-  void strongReadSeesTheWriteBeforeItWithoutWaitingForAnInterval(Stores.Kind kind)
-      throws Exception {
-    try (OneProcess one =
-        OneProcess.start(kind, HOURLY, Files.createDirectory(folder.resolve("one")))) {
-      SmallCollection rows = SmallCollection.load(one, "rows");
+  @EnumSource(BenchStorage.Kind.class)
+  void seesPrecedingWriteWithoutPeriodicTick(BenchStorage.Kind kind) throws Exception {
+    try (BenchCluster cluster =
+        BenchCluster.start(kind, HOURLY_TICKS, Files.createDirectory(tempDir.resolve("one")))) {
+      BenchCollection collection = BenchCollection.createAndLoad(cluster, "rows");
 
       for (long key = 0; key < 20; key++) {
-        rows.insert(key, 1).join();
+        collection.insert(key, 1).join();
 
-        assertThat(rows.holds(key, ConsistencyLevel.STRONG)).as("row %d", key).isTrue();
-        assertThat(rows.holds(key + 1, ConsistencyLevel.STRONG)).as("next row").isFalse();
+        assertThat(collection.contains(key, ConsistencyLevel.STRONG)).as("row %d", key).isTrue();
+        assertThat(collection.contains(key + 1, ConsistencyLevel.STRONG)).as("next row").isFalse();
       }
     }
   }
 
   /// An on-demand time tick may race with any stage of an append batch.
   @ParameterizedTest
-  @EnumSource(Stores.Kind.class)
-  void strongReadsBesideAWriterNeverWaitForAnInterval(Stores.Kind kind) throws Exception {
-    AtomicBoolean ended = new AtomicBoolean();
-    Path own = Files.createDirectory(folder.resolve("one"));
-    try (OneProcess one = OneProcess.start(kind, HOURLY, own)) {
-      SmallCollection rows = SmallCollection.load(one, "rows");
+  @EnumSource(BenchStorage.Kind.class)
+  void completesDuringConcurrentWritesWithoutPeriodicTick(BenchStorage.Kind kind) throws Exception {
+    AtomicBoolean stopped = new AtomicBoolean();
+    Path directory = Files.createDirectory(tempDir.resolve("one"));
+    try (BenchCluster cluster = BenchCluster.start(kind, HOURLY_TICKS, directory)) {
+      BenchCollection collection = BenchCollection.createAndLoad(cluster, "rows");
       Thread writer =
           Thread.ofVirtual()
               .start(() -> {
-                for (long key = 0; !ended.get(); key++) {
-                  rows.insert(key, 1).join();
+                for (long key = 0; !stopped.get(); key++) {
+                  collection.insert(key, 1).join();
                 }
               });
       try {
         for (int i = 0; i < 2000; i++) {
-          assertThat(rows.holds(-1, ConsistencyLevel.STRONG)).isFalse();
+          assertThat(collection.contains(-1, ConsistencyLevel.STRONG)).isFalse();
         }
       } finally {
-        ended.set(true);
+        stopped.set(true);
         writer.join();
       }
     }

@@ -7,25 +7,26 @@ import java.lang.management.ManagementFactory;
 /// GC threads. Both are less sensitive to other load than elapsed time.
 ///
 /// Immutable.
-record Cost(long cpuNanos, long bytes) {
-  static Cost now() {
+record UsageSnapshot(long cpuNanos, long allocatedBytes) {
+  static UsageSnapshot now() {
     ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     long cpu = 0;
     for (long id : threads.getAllThreadIds()) {
       cpu += Math.max(0, threads.getThreadCpuTime(id));
     }
-    return new Cost(cpu, threads.getTotalThreadAllocatedBytes());
+    return new UsageSnapshot(cpu, threads.getTotalThreadAllocatedBytes());
   }
 
   /// Returns the bytes allocated since this snapshot.
-  long bytesSince() {
-    return now().bytes - bytes;
+  long allocatedBytesSince() {
+    return now().allocatedBytes - allocatedBytes;
   }
 
   /// Prints the CPU time and allocation since this snapshot, divided by `count` operations.
-  void report(String what, long count) {
-    Cost now = now();
-    Report.line(what + ": CPU", (now.cpuNanos - cpuNanos) / 1e3 / count, "us");
-    Report.line(what + ": allocated", (now.bytes - bytes) / 1024.0 / count, "KB");
+  void printPerOperation(String label, long count) {
+    UsageSnapshot now = now();
+    BenchReport.print(label + ": CPU", (now.cpuNanos - cpuNanos) / 1e3 / count, "us");
+    BenchReport.print(
+        label + ": allocated", (now.allocatedBytes - allocatedBytes) / 1024.0 / count, "KB");
   }
 }

@@ -28,40 +28,40 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /// A cluster that runs every role in this JVM, on real storage engines in a temporary directory.
-final class OneProcess implements AutoCloseable {
-  private static final Duration TTL = Duration.ofSeconds(60);
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+final class BenchCluster implements AutoCloseable {
+  private static final Duration SESSION_TTL = Duration.ofSeconds(60);
+  private static final Duration CALL_TIMEOUT = Duration.ofMinutes(5);
 
-  private final Path folder;
+  private final Path directory;
   private final SystemThreads threads;
-  private final Stores stores;
+  private final BenchStorage stores;
   private final ClusterProcess process;
 
-  private OneProcess(
-      Path directory, SystemThreads threads, Stores stores, NodeId id, Settings settings) {
-    this.folder = directory;
+  private BenchCluster(
+      Path directory, SystemThreads threads, BenchStorage stores, NodeId id, Settings settings) {
+    this.directory = directory;
     this.threads = threads;
     this.stores = stores;
-    Self self = new Self();
+    InProcessConnector connector = new InProcessConnector();
     this.process =
         new ClusterProcess(
             new ClusterProcess.Host(
-                threads, new Rng(1), OneProcess::report, new SimpleMeterRegistry()),
+                threads, new Rng(1), BenchCluster::logError, new SimpleMeterRegistry()),
             stores.engines(),
             NodeSettings.bind(settings),
             id,
             List.of(Role.values()),
-            self,
-            TTL);
-    self.services = process.services();
+            connector,
+            SESSION_TTL);
+    connector.services = process.services();
   }
 
-  static void report(String where, Throwable fault) {
-    System.err.println(where + ": " + fault);
+  static void logError(String source, Throwable error) {
+    System.err.println(source + ": " + error);
   }
 
   /// Resolves every service to its in-process instance.
-  private static final class Self implements Connector {
+  private static final class InProcessConnector implements Connector {
     private volatile Map<Class<?>, Object> services = Map.of();
 
     @Override
@@ -73,27 +73,28 @@ final class OneProcess implements AutoCloseable {
     public void disconnect(Member member) {}
   }
 
-  static OneProcess start() throws Exception {
-    return start(Stores.Kind.EMBEDDED, Settings.EMPTY);
+  static BenchCluster start() throws Exception {
+    return start(BenchStorage.Kind.EMBEDDED, Settings.EMPTY);
   }
 
-  static OneProcess start(Stores.Kind kind, Settings settings) throws Exception {
+  static BenchCluster start(BenchStorage.Kind kind, Settings settings) throws Exception {
     return start(kind, settings, Files.createTempDirectory(Path.of("."), "bench-"));
   }
 
   /// Starts a cluster in an existing, empty directory, which is deleted on close.
-  static OneProcess start(Stores.Kind kind, Settings settings, Path directory) throws Exception {
-    SystemThreads threads = new SystemThreads("bench", OneProcess::report);
-    Stores stores = Stores.open(kind, directory, threads);
+  static BenchCluster start(BenchStorage.Kind kind, Settings settings, Path directory)
+      throws Exception {
+    SystemThreads threads = new SystemThreads("bench", BenchCluster::logError);
+    BenchStorage stores = BenchStorage.open(kind, directory, threads);
     try {
       NodeId id = Session.newNodeId(stores.engines().meta()).get();
-      OneProcess one = new OneProcess(directory, threads, stores, id, settings);
-      one.process.start("here:1").get();
-      while (!one.process.isLeader()) {
+      BenchCluster cluster = new BenchCluster(directory, threads, stores, id, settings);
+      cluster.process.start("here:1").get();
+      while (!cluster.process.isLeader()) {
         Thread.sleep(5);
       }
-      one.coordinator().whenChannelsReady().get();
-      return one;
+      cluster.coordinator().whenChannelsReady().get();
+      return cluster;
     } catch (Exception e) {
       stores.close(); // Otherwise etcd and Kafka would outlive this process.
       throw e;
@@ -113,7 +114,7 @@ final class OneProcess implements AutoCloseable {
   }
 
   CallContext context(String idempotencyKey) {
-    return new CallContext(Deadline.after(threads.clock(), PATIENCE), "bench", idempotencyKey);
+    return new CallContext(Deadline.after(threads.clock(), CALL_TIMEOUT), "bench", idempotencyKey);
   }
 
   MetaStore meta() {
@@ -125,7 +126,7 @@ final class OneProcess implements AutoCloseable {
         Objects.requireNonNull(process.services().get(StreamingService.class));
   }
 
-  static void delete(Path directory) throws IOException {
+  static void deleteRecursively(Path directory) throws IOException {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
@@ -138,6 +139,6 @@ final class OneProcess implements AutoCloseable {
     process.close();
     stores.close();
     threads.close();
-    delete(folder);
+    deleteRecursively(directory);
   }
 }

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 /// vector is generated deterministically from its key.
 ///
 /// Thread-safe.
-final class SmallCollection {
+final class BenchCollection {
   static final String DB = "default";
 
   /// The default vector dimension.
@@ -38,21 +38,21 @@ final class SmallCollection {
 
   private static final Map<String, String> FLAT = Map.of("index_type", "FLAT", "metric_type", "L2");
 
-  private final OneProcess one;
+  private final BenchCluster cluster;
   private final String name;
   private final int dim;
 
-  private SmallCollection(OneProcess one, String name, int dim) {
-    this.one = one;
+  private BenchCollection(BenchCluster cluster, String name, int dim) {
+    this.cluster = cluster;
     this.name = name;
     this.dim = dim;
   }
 
-  static DdlRequest create(String name) {
-    return create(name, DIM);
+  static DdlRequest createRequest(String name) {
+    return createRequest(name, DIM);
   }
 
-  private static DdlRequest create(String name, int dim) {
+  private static DdlRequest createRequest(String name, int dim) {
     FieldSchema key =
         FieldSchema.of(0, "id", DataType.INT64)
             .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
@@ -67,23 +67,30 @@ final class SmallCollection {
   }
 
   /// Creates and loads a collection with the default dimension and a FLAT index.
-  static SmallCollection load(OneProcess one, String name) throws InterruptedException {
-    return load(one, name, DIM, FLAT);
+  static BenchCollection createAndLoad(BenchCluster cluster, String name)
+      throws InterruptedException {
+    return createAndLoad(cluster, name, DIM, FLAT);
   }
 
   /// Creates and loads a collection with the given dimension and index parameters.
-  static SmallCollection load(OneProcess one, String name, int dim, Map<String, String> params)
+  static BenchCollection createAndLoad(
+      BenchCluster cluster, String name, int dim, Map<String, String> params)
       throws InterruptedException {
-    one.proxy().ddl(one.context(), create(name, dim)).join();
-    one.proxy()
-        .ddl(one.context(), new DdlRequest.CreateIndex(DB, name, "v", "i", params, params))
+    cluster.proxy().ddl(cluster.context(), createRequest(name, dim)).join();
+    cluster
+        .proxy()
+        .ddl(cluster.context(), new DdlRequest.CreateIndex(DB, name, "v", "i", params, params))
         .join();
-    one.proxy().ddl(one.context(), new DdlRequest.Load(DB, name, List.of(), 0, List.of())).join();
+    cluster
+        .proxy()
+        .ddl(cluster.context(), new DdlRequest.Load(DB, name, List.of(), 0, List.of()))
+        .join();
     CollectionTarget target = new CollectionTarget(DB, name, List.of());
-    while (one.proxy().loadStatus(one.context(), target).join().state() != LoadState.LOADED) {
+    while (cluster.proxy().loadStatus(cluster.context(), target).join().state()
+        != LoadState.LOADED) {
       Thread.sleep(5);
     }
-    return new SmallCollection(one, name, dim);
+    return new BenchCollection(cluster, name, dim);
   }
 
   /// Inserts rows with the keys `[first, first + count)`.
@@ -98,8 +105,9 @@ final class SmallCollection {
         List.of(
             new NamedColumn("id", false, keys.build()),
             new NamedColumn("v", false, vectors.build()));
-    return one.proxy()
-        .insert(one.context(), new WriteRequest.Insert(DB, name, "", columns, count, 0));
+    return cluster
+        .proxy()
+        .insert(cluster.context(), new WriteRequest.Insert(DB, name, "", columns, count, 0));
   }
 
   private float[] vector(long key) {
@@ -113,7 +121,7 @@ final class SmallCollection {
 
   /// Flushes the collection and waits until every row is indexed and loaded.
   void flush() throws InterruptedException {
-    one.proxy().flush(one.context(), DB, name).join();
+    cluster.proxy().flush(cluster.context(), DB, name).join();
     while (!isIndexed()) {
       Thread.sleep(50);
     }
@@ -121,9 +129,14 @@ final class SmallCollection {
 
   private boolean isIndexed() {
     IndexStatus index =
-        one.proxy().describeIndexes(one.context(), DB, name, "").join().indexes().getFirst();
+        cluster
+            .proxy()
+            .describeIndexes(cluster.context(), DB, name, "")
+            .join()
+            .indexes()
+            .getFirst();
     long loaded =
-        one.proxy().listLoadedSegments(one.context(), DB, name).join().segments().stream()
+        cluster.proxy().listLoadedSegments(cluster.context(), DB, name).join().segments().stream()
             .mapToLong(LoadedSegment::rows)
             .sum();
     return index.pendingRows() == 0 && loaded == index.totalRows();
@@ -140,17 +153,19 @@ final class SmallCollection {
             new SearchRequest.Queries(DataType.FLOAT_VECTOR, List.of(query.array()), 1),
             params,
             new Consistency(false, level, 0));
-    return one.proxy().search(one.context(), request).join();
+    return cluster.proxy().search(cluster.context(), request).join();
   }
 
   /// Returns whether a query at `level` finds the row with this key.
-  boolean holds(long key, ConsistencyLevel level) {
+  boolean contains(long key, ConsistencyLevel level) {
     ReadTarget target =
         new ReadTarget(DB, name, List.of(), "id in [" + key + "]", Map.of(), List.of("id"));
     QueryReply reply =
-        one.proxy()
+        cluster
+            .proxy()
             .query(
-                one.context(), new QueryRequest(target, Map.of(), new Consistency(false, level, 0)))
+                cluster.context(),
+                new QueryRequest(target, Map.of(), new Consistency(false, level, 0)))
             .join();
     return reply.columns().stream().anyMatch(column -> column.column().rows() == 1);
   }

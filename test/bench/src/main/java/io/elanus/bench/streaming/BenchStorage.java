@@ -23,7 +23,7 @@ import java.util.List;
 
 /// The storage engines of a benchmark run and the external servers started for them. Closing it
 /// also stops the servers.
-record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable {
+record BenchStorage(Engines engines, List<Closeable> servers) implements AutoCloseable {
   /// The choice of metadata store and WAL.
   enum Kind {
     /// RocksDB and the embedded WAL.
@@ -32,16 +32,16 @@ record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable
     KAFKA
   }
 
-  static Stores open(Kind kind, Path directory, Threads threads)
+  static BenchStorage open(Kind kind, Path directory, Threads threads)
       throws IOException, InterruptedException {
     return switch (kind) {
-      case EMBEDDED -> embedded(directory, threads);
-      case KAFKA -> kafka(directory, threads);
+      case EMBEDDED -> openEmbedded(directory, threads);
+      case KAFKA -> openKafka(directory, threads);
     };
   }
 
-  private static Stores embedded(Path directory, Threads threads) {
-    return new Stores(
+  private static BenchStorage openEmbedded(Path directory, Threads threads) {
+    return new BenchStorage(
         new Engines(
             RocksMetaStore.open(directory.resolve("meta"), threads),
             new EmbeddedWal(directory.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT),
@@ -49,7 +49,7 @@ record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable
         List.of());
   }
 
-  private static Stores kafka(Path directory, Threads threads)
+  private static BenchStorage openKafka(Path directory, Threads threads)
       throws IOException, InterruptedException {
     EtcdServer etcd = EtcdServer.start(directory);
     KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
@@ -57,7 +57,7 @@ record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable
         ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY).withLocation(etcd.endpoint(), "bench");
     KafkaConfig log =
         ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(kafka.address());
-    return new Stores(
+    return new BenchStorage(
         new Engines(
             EtcdMetaStore.open(meta, threads, new Rng(1)),
             new KafkaWal(log, threads),

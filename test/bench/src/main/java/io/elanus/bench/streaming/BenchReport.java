@@ -6,25 +6,25 @@ import java.util.Locale;
 /// Prints benchmark results as aligned table rows.
 ///
 /// Thread-safe.
-final class Report {
-  private Report() {}
+final class BenchReport {
+  private BenchReport() {}
 
   /// Prints a measurement and whether it reaches the target minimum.
-  static void printAtLeast(String what, double measured, String unit, double minimum) {
-    printWithTarget(what, measured, unit, ">=", minimum, measured >= minimum);
+  static void printAtLeast(String label, double measured, String unit, double minimum) {
+    printWithTarget(label, measured, unit, ">=", minimum, measured >= minimum);
   }
 
   /// Prints a measurement and whether it stays within the target maximum.
-  static void printAtMost(String what, double measured, String unit, double maximum) {
-    printWithTarget(what, measured, unit, "<=", maximum, measured <= maximum);
+  static void printAtMost(String label, double measured, String unit, double maximum) {
+    printWithTarget(label, measured, unit, "<=", maximum, measured <= maximum);
   }
 
   private static void printWithTarget(
-      String what, double measured, String unit, String operator, double target, boolean met) {
+      String label, double measured, String unit, String operator, double target, boolean met) {
     System.out.printf(
         Locale.ROOT,
         "%-58s %14.2f %-14s %s %12.2f  %s%n",
-        what,
+        label,
         measured,
         unit,
         operator,
@@ -32,8 +32,8 @@ final class Report {
         met ? "met" : "MISSED");
   }
 
-  static void line(String what, double measured, String unit) {
-    System.out.printf(Locale.ROOT, "%-58s %14.2f %-14s%n", what, measured, unit);
+  static void print(String label, double measured, String unit) {
+    System.out.printf(Locale.ROOT, "%-58s %14.2f %-14s%n", label, measured, unit);
   }
 
   static double quantile(double[] values, double q) {

@@ -23,34 +23,35 @@ import org.apache.lucene.store.ByteBuffersDirectory;
 /// The Lucene baseline: an in-memory, single-segment index of already analyzed documents.
 ///
 /// Not thread-safe.
-final class LuceneTexts {
+final class LuceneBaseline {
   private static final String FIELD = "t";
 
   private final IndexSearcher searcher;
   private final List<Query> queries;
 
-  LuceneTexts(List<List<String>> texts, List<List<String>> queries) throws IOException {
+  LuceneBaseline(List<List<String>> documents, List<List<String>> queries) throws IOException {
     ByteBuffersDirectory directory = new ByteBuffersDirectory();
     try (IndexWriter writer = new IndexWriter(directory, new IndexWriterConfig())) {
-      for (List<String> text : texts) {
+      for (List<String> terms : documents) {
         Document document = new Document();
-        document.add(new TextField(FIELD, new Terms(text)));
+        document.add(new TextField(FIELD, new ListTokenStream(terms)));
         writer.addDocument(document);
       }
       writer.forceMerge(1);
     }
     this.searcher = new IndexSearcher(DirectoryReader.open(directory));
     this.searcher.setQueryCache(null);
-    this.queries = queries.stream().map(LuceneTexts::query).toList();
+    this.queries = queries.stream().map(LuceneBaseline::toQuery).toList();
   }
 
-  private static Query query(List<String> terms) {
+  private static Query toQuery(List<String> terms) {
     TreeMap<String, Integer> counts = new TreeMap<>();
     terms.forEach(term -> counts.merge(term, 1, Integer::sum));
     BooleanQuery.Builder out = new BooleanQuery.Builder();
     counts.forEach((term, count) -> {
-      Query one = new TermQuery(new Term(FIELD, term));
-      out.add(count == 1 ? one : new BoostQuery(one, count), BooleanClause.Occur.SHOULD);
+      Query termQuery = new TermQuery(new Term(FIELD, term));
+      out.add(
+          count == 1 ? termQuery : new BoostQuery(termQuery, count), BooleanClause.Occur.SHOULD);
     });
     return out.build();
   }
@@ -61,23 +62,24 @@ final class LuceneTexts {
   }
 
   /// Scores every matching document, without pruning, and returns the number of top hits.
-  int exhaustive(int query, int k) throws IOException {
+  int searchExhaustively(int query, int k) throws IOException {
     return search(query, k, Integer.MAX_VALUE);
   }
 
-  private int search(int query, int k, int counted) throws IOException {
-    return searcher.search(queries.get(query), new TopScoreDocCollectorManager(k, counted))
+  private int search(int query, int k, int totalHitsThreshold) throws IOException {
+    return searcher.search(
+            queries.get(query), new TopScoreDocCollectorManager(k, totalHitsThreshold))
         .scoreDocs
         .length;
   }
 
   /// A token stream over a list of terms.
-  private static final class Terms extends TokenStream {
+  private static final class ListTokenStream extends TokenStream {
     private final CharTermAttribute term = addAttribute(CharTermAttribute.class);
     private final List<String> terms;
     private int next;
 
-    Terms(List<String> terms) {
+    ListTokenStream(List<String> terms) {
       this.terms = terms;
     }
 

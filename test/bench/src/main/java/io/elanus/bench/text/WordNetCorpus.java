@@ -15,40 +15,43 @@ import java.util.regex.Pattern;
 /// quoted usage examples, which are removed from their documents.
 ///
 /// Immutable.
-record Glosses(List<String> texts, List<String> queries) {
+record WordNetCorpus(List<String> documents, List<String> queries) {
   private static final Pattern EXAMPLE = Pattern.compile("\"([^\"]+)\"");
 
   /// Reads the four `data.*` files in WordNet's `dict` directory.
-  static Glosses read(Path directory, int queryCount) throws IOException {
-    List<String> texts = new ArrayList<>();
-    for (String part : List.of("noun", "verb", "adj", "adv")) {
-      Path file = directory.resolve("data." + part);
+  static WordNetCorpus read(Path directory, int queryCount) throws IOException {
+    List<String> documents = new ArrayList<>();
+    for (String partOfSpeech : List.of("noun", "verb", "adj", "adv")) {
+      Path file = directory.resolve("data." + partOfSpeech);
       for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
-        int bar = line.indexOf(" | ");
-        if (!line.startsWith("  ") && bar > 0) {
-          texts.add(words(line.substring(0, bar).split(" ", -1)) + ": " + line.substring(bar + 3));
+        int separator = line.indexOf(" | ");
+        if (!line.startsWith("  ") && separator > 0) {
+          documents.add(
+              parseWords(line.substring(0, separator).split(" ", -1))
+                  + ": "
+                  + line.substring(separator + 3));
         }
       }
     }
-    Collections.shuffle(texts, new Random(7));
+    Collections.shuffle(documents, new Random(7));
     List<String> queries = new ArrayList<>();
-    for (int i = 0; i < texts.size() && queries.size() < queryCount; i++) {
-      Matcher example = EXAMPLE.matcher(texts.get(i));
+    for (int i = 0; i < documents.size() && queries.size() < queryCount; i++) {
+      Matcher example = EXAMPLE.matcher(documents.get(i));
       if (example.find()) {
         queries.add(example.group(1));
-        texts.set(i, texts.get(i).replace(example.group(), ""));
+        documents.set(i, documents.get(i).replace(example.group(), ""));
       }
     }
-    return new Glosses(List.copyOf(texts), List.copyOf(queries));
+    return new WordNetCorpus(List.copyOf(documents), List.copyOf(queries));
   }
 
   /// Returns a synset's words. The fourth field is the word count in hexadecimal, followed by pairs
   /// of a word and its lexical ID.
-  private static String words(String[] head) {
+  private static String parseWords(String[] fields) {
     StringBuilder words = new StringBuilder();
-    int count = Integer.parseInt(head[3], 16);
+    int count = Integer.parseInt(fields[3], 16);
     for (int i = 0; i < count; i++) {
-      words.append(head[4 + 2 * i].replace('_', ' ')).append(' ');
+      words.append(fields[4 + 2 * i].replace('_', ' ')).append(' ');
     }
     return words.toString().strip();
   }

@@ -9,33 +9,33 @@ import java.util.List;
 
 /// A [FileDirectory] wrapper that records the number of bytes written before each fsync.
 ///
-/// Confined to the WAL's writer thread, except for [#take], which requires that no append is in
-/// flight.
-final class GroupSizes implements FileDirectory {
-  private final FileDirectory disk;
+/// Confined to the WAL's writer thread, except for [#drainSizes], which requires that no append is
+/// in flight.
+final class SyncRecordingDirectory implements FileDirectory {
+  private final FileDirectory delegate;
   private final List<Integer> sizes;
 
-  GroupSizes(FileDirectory disk) {
-    this(disk, new ArrayList<>());
+  SyncRecordingDirectory(FileDirectory delegate) {
+    this(delegate, new ArrayList<>());
   }
 
-  private GroupSizes(FileDirectory disk, List<Integer> sizes) {
-    this.disk = disk;
+  private SyncRecordingDirectory(FileDirectory delegate, List<Integer> sizes) {
+    this.delegate = delegate;
     this.sizes = sizes;
   }
 
   /// Returns the sizes recorded since the last call, in order.
-  List<Integer> take() {
-    List<Integer> taken = List.copyOf(sizes);
+  List<Integer> drainSizes() {
+    List<Integer> drained = List.copyOf(sizes);
     sizes.clear();
-    return taken;
+    return drained;
   }
 
-  private final class Noting implements FileHandle {
+  private final class RecordingHandle implements FileHandle {
     private final FileHandle file;
     private int written;
 
-    Noting(FileHandle file) {
+    RecordingHandle(FileHandle file) {
       this.file = file;
     }
 
@@ -75,36 +75,36 @@ final class GroupSizes implements FileDirectory {
 
   @Override
   public FileDirectory subdirectory(String name) throws IOException {
-    return new GroupSizes(disk.subdirectory(name), sizes);
+    return new SyncRecordingDirectory(delegate.subdirectory(name), sizes);
   }
 
   @Override
   public String pathOf(String name) {
-    return disk.pathOf(name);
+    return delegate.pathOf(name);
   }
 
   @Override
   public List<String> listFiles() throws IOException {
-    return disk.listFiles();
+    return delegate.listFiles();
   }
 
   @Override
   public FileHandle create(String name) throws IOException {
-    return new Noting(disk.create(name));
+    return new RecordingHandle(delegate.create(name));
   }
 
   @Override
   public FileHandle open(String name) throws IOException {
-    return new Noting(disk.open(name));
+    return new RecordingHandle(delegate.open(name));
   }
 
   @Override
   public void delete(String name) throws IOException {
-    disk.delete(name);
+    delegate.delete(name);
   }
 
   @Override
   public void sync() throws IOException {
-    disk.sync();
+    delegate.sync();
   }
 }

@@ -26,7 +26,7 @@ import java.util.Objects;
 /// float32 value) pairs.
 ///
 /// Not thread-safe.
-final class SparseProducts {
+final class InnerProductComparison {
   /// The postings of a term.
   private record Postings(int[] rows, float[] values) {}
 
@@ -37,31 +37,32 @@ final class SparseProducts {
   private final float[] sums;
 
   /// Builds both variants from the term frequency vectors of the documents and the queries.
-  SparseProducts(Column counted, Column asked, int k) {
+  InnerProductComparison(Column documentTerms, Column queryTerms, int k) {
     this.k = k;
-    TermStatistics statistics = new TermStatistics(TermStatistics.termsOf(asked));
-    statistics.add(counted, 0, null);
-    queries = statistics.applyIdf(asked);
-    double average = statistics.averageLength();
-    ColumnBuilder weighed = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, counted.rows());
-    Map<Integer, Integer> frequencies = new HashMap<>();
-    for (int row = 0; row < counted.rows(); row++) {
-      byte[] bytes = counted.bytesAt(row);
+    TermStatistics statistics = new TermStatistics(TermStatistics.termsOf(queryTerms));
+    statistics.add(documentTerms, 0, null);
+    queries = statistics.applyIdf(queryTerms);
+    double averageLength = statistics.averageLength();
+    ColumnBuilder weighted =
+        new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, documentTerms.rows());
+    Map<Integer, Integer> documentFrequencies = new HashMap<>();
+    for (int row = 0; row < documentTerms.rows(); row++) {
+      byte[] bytes = documentTerms.bytesAt(row);
       ByteBuffer entries = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
       float length = 0;
-      for (int at = 0; at < entries.limit(); at += 8) {
-        length += entries.getFloat(at + 4);
+      for (int offset = 0; offset < entries.limit(); offset += 8) {
+        length += entries.getFloat(offset + 4);
       }
-      for (int at = 0; at < entries.limit(); at += 8) {
-        float times = entries.getFloat(at + 4);
-        double saturated = times + 1.2 * (0.25 + 0.75 * length / average);
-        entries.putFloat(at + 4, (float) (times * 2.2 / saturated));
-        frequencies.merge(entries.getInt(at), 1, Integer::sum);
+      for (int offset = 0; offset < entries.limit(); offset += 8) {
+        float frequency = entries.getFloat(offset + 4);
+        double denominator = frequency + 1.2 * (0.25 + 0.75 * length / averageLength);
+        entries.putFloat(offset + 4, (float) (frequency * 2.2 / denominator));
+        documentFrequencies.merge(entries.getInt(offset), 1, Integer::sum);
       }
-      weighed.addBytes(bytes);
+      weighted.addBytes(bytes);
     }
-    Column vectors = weighed.build();
-    fill(vectors, frequencies);
+    Column vectors = weighted.build();
+    buildPostings(vectors, documentFrequencies);
     sums = new float[vectors.rows()];
     index =
         VectorIndexBuilder.build(
@@ -72,17 +73,18 @@ final class SparseProducts {
     return ByteBuffer.wrap(column.bytesAt(row)).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  private void fill(Column vectors, Map<Integer, Integer> frequencies) {
-    frequencies.forEach((term, n) -> postings.put(term, new Postings(new int[n], new float[n])));
+  private void buildPostings(Column vectors, Map<Integer, Integer> documentFrequencies) {
+    documentFrequencies.forEach(
+        (term, n) -> postings.put(term, new Postings(new int[n], new float[n])));
     Map<Integer, Integer> next = new HashMap<>();
     for (int row = 0; row < vectors.rows(); row++) {
       ByteBuffer entries = entries(vectors, row);
-      for (int at = 0; at < entries.limit(); at += 8) {
-        int term = entries.getInt(at);
-        int place = next.merge(term, 1, Integer::sum) - 1;
-        Postings of = Objects.requireNonNull(postings.get(term));
-        of.rows[place] = row;
-        of.values[place] = entries.getFloat(at + 4);
+      for (int offset = 0; offset < entries.limit(); offset += 8) {
+        int term = entries.getInt(offset);
+        int position = next.merge(term, 1, Integer::sum) - 1;
+        Postings termPostings = Objects.requireNonNull(postings.get(term));
+        termPostings.rows[position] = row;
+        termPostings.values[position] = entries.getFloat(offset + 4);
       }
     }
   }
@@ -95,47 +97,47 @@ final class SparseProducts {
   }
 
   /// Returns the top `k` after accumulating every posting of the query's terms.
-  TopK exhaustive(int query) {
+  TopK searchExhaustively(int query) {
     Arrays.fill(sums, 0);
     ByteBuffer entries = entries(queries, query);
-    for (int at = 0; at < entries.limit(); at += 8) {
-      Postings of = postings.get(entries.getInt(at));
-      float weight = entries.getFloat(at + 4);
-      if (of != null) {
-        for (int i = 0; i < of.rows.length; i++) {
-          sums[of.rows[i]] += weight * of.values[i];
+    for (int offset = 0; offset < entries.limit(); offset += 8) {
+      Postings termPostings = postings.get(entries.getInt(offset));
+      float weight = entries.getFloat(offset + 4);
+      if (termPostings != null) {
+        for (int i = 0; i < termPostings.rows.length; i++) {
+          sums[termPostings.rows[i]] += weight * termPostings.values[i];
         }
       }
     }
     TopK out = new TopK();
     out.reset(k, MetricType.IP);
-    float floor = 0;
+    float threshold = 0;
     for (int row = 0; row < sums.length; row++) {
-      if (sums[row] > floor) {
+      if (sums[row] > threshold) {
         out.offer(row, sums[row]);
-        floor = out.size() == k ? worst(out) : 0;
+        threshold = out.size() == k ? minScore(out) : 0;
       }
     }
     out.finish();
     return out;
   }
 
-  private static float worst(TopK heap) {
+  private static float minScore(TopK heap) {
     return heap.scoreAt(0);
   }
 
   /// Returns the number of queries for which the two variants return different scores.
-  int differing() {
-    int differing = 0;
+  int countMismatches() {
+    int mismatches = 0;
     for (int query = 0; query < queries.rows(); query++) {
-      TopK a = search(query);
-      TopK b = exhaustive(query);
-      boolean same = a.size() == b.size();
-      for (int i = 0; same && i < a.size(); i++) {
-        same = Math.abs(a.scoreAt(i) - b.scoreAt(i)) <= 1e-5 * b.scoreAt(i);
+      TopK actual = search(query);
+      TopK expected = searchExhaustively(query);
+      boolean same = actual.size() == expected.size();
+      for (int i = 0; same && i < actual.size(); i++) {
+        same = Math.abs(actual.scoreAt(i) - expected.scoreAt(i)) <= 1e-5 * expected.scoreAt(i);
       }
-      differing += same ? 0 : 1;
+      mismatches += same ? 0 : 1;
     }
-    return differing;
+    return mismatches;
   }
 }

@@ -34,13 +34,13 @@ import java.util.function.Consumer;
 /// Usage: `DdlBench HOST:PORT [cycles] [threads] [creates]`; the defaults are 50, 8 and 4,000. Each
 /// measurement follows a warm-up pass. Prints one line of JSON and drops the collections it
 /// created.
-public final class DdlProbe {
+public final class DdlBench {
   private static final int DIM = 100;
 
   private final MilvusServiceBlockingStub milvus;
   private final AtomicInteger names = new AtomicInteger();
 
-  private DdlProbe(ManagedChannel channel) {
+  private DdlBench(ManagedChannel channel) {
     milvus = MilvusServiceGrpc.newBlockingStub(channel);
   }
 
@@ -54,18 +54,18 @@ public final class DdlProbe {
             .usePlaintext()
             .build();
     try {
-      DdlProbe probe = new DdlProbe(channel);
-      probe.cycles(cycles);
-      double[] cycle = probe.cycles(cycles);
-      probe.createMany(threads, creates / 2);
-      double rate = probe.createMany(threads, creates);
+      DdlBench bench = new DdlBench(channel);
+      bench.measureCycles(cycles);
+      double[] cycleMs = bench.measureCycles(cycles);
+      bench.measureCreateRate(threads, creates / 2);
+      double rate = bench.measureCreateRate(threads, creates);
       System.out.printf(
           Locale.ROOT,
           "{\"create_index_load_ms\": {\"n\": %d, \"p50\": %.1f, \"p99\": %.1f},"
               + " \"created_per_s\": {\"threads\": %d, \"n\": %d, \"rate\": %.0f}}%n",
           cycles,
-          quantile(cycle, 0.5),
-          quantile(cycle, 0.99),
+          quantile(cycleMs, 0.5),
+          quantile(cycleMs, 0.99),
           threads,
           creates,
           rate);
@@ -79,11 +79,11 @@ public final class DdlProbe {
   }
 
   /// Returns the sorted latencies of `count` create, index and load cycles, in milliseconds.
-  private double[] cycles(int count) throws InterruptedException {
+  private double[] measureCycles(int count) throws InterruptedException {
     double[] ms = new double[count];
     for (int i = 0; i < count; i++) {
       String name = nextName();
-      long began = System.nanoTime();
+      long start = System.nanoTime();
       create(name);
       check(
           milvus.createIndex(
@@ -102,7 +102,7 @@ public final class DdlProbe {
                   .setReplicaNumber(1)
                   .build()));
       awaitLoaded(name);
-      ms[i] = (System.nanoTime() - began) / 1e6;
+      ms[i] = (System.nanoTime() - start) / 1e6;
       drop(name);
     }
     Arrays.sort(ms);
@@ -123,19 +123,19 @@ public final class DdlProbe {
   }
 
   /// Returns the number of collections created per second.
-  private double createMany(int threads, int count) throws Exception {
+  private double measureCreateRate(int threads, int count) throws Exception {
     List<String> created = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       created.add(nextName());
     }
-    long began = System.nanoTime();
-    each(threads, created, this::create);
-    double rate = count / ((System.nanoTime() - began) / 1e9);
-    each(threads, created, this::drop);
+    long start = System.nanoTime();
+    forEachInParallel(threads, created, this::create);
+    double rate = count / ((System.nanoTime() - start) / 1e9);
+    forEachInParallel(threads, created, this::drop);
     return rate;
   }
 
-  private static void each(int threads, List<String> names, Consumer<String> action)
+  private static void forEachInParallel(int threads, List<String> names, Consumer<String> action)
       throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Integer> worker =
@@ -152,8 +152,8 @@ public final class DdlProbe {
       for (int i = 0; i < threads; i++) {
         running.add(pool.submit(worker));
       }
-      for (Future<Integer> one : running) {
-        one.get();
+      for (Future<Integer> future : running) {
+        future.get();
       }
     }
   }

@@ -15,22 +15,22 @@ import java.util.List;
 /// Evicts mapped files from the page cache and counts the disk reads that follow. Linux only.
 ///
 /// Not thread-safe.
-final class PageReads {
+final class PageCacheEvictor {
   /// The value of both `MADV_DONTNEED` and `POSIX_FADV_DONTNEED`.
   private static final int DONT_NEED = 4;
 
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
-  private static final MethodHandle OPEN = function("open", ValueLayout.ADDRESS, INT);
-  private static final MethodHandle MADVISE = function("madvise", LONG, LONG, INT);
-  private static final MethodHandle FADVISE = function("posix_fadvise", INT, LONG, LONG, INT);
+  private static final MethodHandle OPEN = downcall("open", ValueLayout.ADDRESS, INT);
+  private static final MethodHandle MADVISE = downcall("madvise", LONG, LONG, INT);
+  private static final MethodHandle FADVISE = downcall("posix_fadvise", INT, LONG, LONG, INT);
 
-  private record Mapped(MemorySegment memory, int descriptor) {}
+  private record MappedFile(MemorySegment memory, int descriptor) {}
 
-  private final List<Mapped> files = new ArrayList<>();
+  private final List<MappedFile> files = new ArrayList<>();
 
   @SuppressWarnings("restricted")
-  private static MethodHandle function(String name, ValueLayout... arguments) {
+  private static MethodHandle downcall(String name, ValueLayout... arguments) {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
         linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(INT, arguments));
@@ -40,20 +40,20 @@ final class PageReads {
   void add(Path file, MemorySegment memory) {
     try (Arena arena = Arena.ofConfined()) {
       int descriptor = (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), 0);
-      files.add(new Mapped(memory, descriptor));
+      files.add(new MappedFile(memory, descriptor));
     } catch (Throwable e) {
       throw new IllegalStateException("cannot open " + file, e);
     }
   }
 
   /// Evicts every page of the registered files that no other process has mapped.
-  void forget() {
+  void evict() {
     try {
-      for (Mapped file : files) {
+      for (MappedFile file : files) {
         long size = file.memory.byteSize();
-        int dropped = (int) MADVISE.invokeExact(file.memory.address(), size, DONT_NEED);
-        int forgotten = (int) FADVISE.invokeExact(file.descriptor, 0L, 0L, DONT_NEED);
-        if (dropped != 0 || forgotten != 0) {
+        int madviseResult = (int) MADVISE.invokeExact(file.memory.address(), size, DONT_NEED);
+        int fadviseResult = (int) FADVISE.invokeExact(file.descriptor, 0L, 0L, DONT_NEED);
+        if (madviseResult != 0 || fadviseResult != 0) {
           throw new IllegalStateException("madvise or posix_fadvise failed");
         }
       }
@@ -73,7 +73,7 @@ final class PageReads {
   }
 
   /// Returns the number of major page faults of the current thread.
-  static long waits() throws IOException {
+  static long majorFaults() throws IOException {
     String stat = Files.readString(Path.of("/proc/thread-self/stat"));
     return Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[9]);
   }

@@ -38,72 +38,77 @@ import org.rocksdb.WriteOptions;
 /// blocks in native code.
 ///
 /// Usage: `WalBench [writers] [seconds] [rounds]`; the defaults are 64, 3 and 5.
-public final class LogBench {
-  private static final int RECORD = 1024;
+public final class WalBench {
+  private static final int RECORD_BYTES = 1024;
   private static final int REPLAYS = 20;
 
   /// The WAL's framing overhead per record.
-  private static final int FRAME = 24;
+  private static final int FRAME_BYTES = 24;
 
   private static final PChannel CHANNEL = new PChannel("bench_0");
 
-  private LogBench() {}
+  private WalBench() {}
 
   public static void main(String[] args) throws Exception {
     int writers = args.length > 0 ? Integer.parseInt(args[0]) : 64;
     int seconds = args.length > 1 ? Integer.parseInt(args[1]) : 3;
     int rounds = args.length > 2 ? Integer.parseInt(args[2]) : 5;
     Path directory = Files.createTempDirectory(Path.of("."), "bench-");
-    GroupSizes groups = new GroupSizes(LocalDirectory.openOrCreate(directory.resolve("wal")));
+    SyncRecordingDirectory recorder =
+        new SyncRecordingDirectory(LocalDirectory.openOrCreate(directory.resolve("wal")));
     RocksDB.loadLibrary();
     try (SystemThreads threads =
-            new SystemThreads("bench", (where, fault) -> System.err.println(where + fault));
-        EmbeddedWal wal = new EmbeddedWal(groups, threads, EmbeddedWalOptions.DEFAULT);
+            new SystemThreads("bench", (source, error) -> System.err.println(source + error));
+        EmbeddedWal wal = new EmbeddedWal(recorder, threads, EmbeddedWalOptions.DEFAULT);
         Options options = new Options().setCreateIfMissing(true);
         RocksDB rocks = RocksDB.open(options, directory.resolve("rocks").toString())) {
       WalLog log = wal.open(CHANNEL, 1, WalOpenOptions.DEFAULT).get();
-      double[] own = new double[rounds];
-      double[] group = new double[rounds];
-      double[] toBare = new double[rounds];
-      double[] toRocks = new double[rounds];
-      log(log, Writers.VIRTUAL, writers, 2);
+      double[] walRates = new double[rounds];
+      double[] recordsPerSync = new double[rounds];
+      double[] ratioToRaw = new double[rounds];
+      double[] ratioToRocksDb = new double[rounds];
+      measureWal(log, ThreadKind.VIRTUAL, writers, 2);
       for (int round = 0; round < rounds; round++) {
-        groups.take();
-        own[round] = log(log, Writers.VIRTUAL, writers, seconds);
-        List<Integer> sizes = groups.take();
-        group[round] = own[round] * seconds / sizes.size();
-        toBare[round] = own[round] / bare(directory.resolve("bare"), sizes, seconds);
-        toRocks[round] =
-            log(log, Writers.PLATFORM, writers, seconds) / rocks(rocks, writers, seconds);
+        recorder.drainSizes();
+        walRates[round] = measureWal(log, ThreadKind.VIRTUAL, writers, seconds);
+        List<Integer> sizes = recorder.drainSizes();
+        recordsPerSync[round] = walRates[round] * seconds / sizes.size();
+        ratioToRaw[round] =
+            walRates[round] / measureRawFsync(directory.resolve("bare"), sizes, seconds);
+        ratioToRocksDb[round] =
+            measureWal(log, ThreadKind.PLATFORM, writers, seconds)
+                / measureRocksDb(rocks, writers, seconds);
       }
-      Report.line("WAL, " + writers + " writers of 1 KB", Report.quantile(own, 0.5), "records/s");
-      Report.line("records per fsync", Report.quantile(group, 0.5), "");
-      Report.printAtLeast("WAL / raw write and fsync loop", Report.quantile(toBare, 0.5), "x", 0.8);
-      Report.printAtLeast(
-          "WAL / synchronous RocksDB puts", Report.quantile(toRocks, 0.5), "x", 1.5);
+      BenchReport.print(
+          "WAL, " + writers + " writers of 1 KB", BenchReport.quantile(walRates, 0.5), "records/s");
+      BenchReport.print("records per fsync", BenchReport.quantile(recordsPerSync, 0.5), "");
+      BenchReport.printAtLeast(
+          "WAL / raw write and fsync loop", BenchReport.quantile(ratioToRaw, 0.5), "x", 0.8);
+      BenchReport.printAtLeast(
+          "WAL / synchronous RocksDB puts", BenchReport.quantile(ratioToRocksDb, 0.5), "x", 1.5);
       double[] replays = new double[REPLAYS];
       for (int i = 0; i < REPLAYS; i++) {
-        replays[i] = replay(log);
+        replays[i] = measureReplay(log);
       }
-      double warm = Report.quantile(Arrays.copyOfRange(replays, REPLAYS / 2, REPLAYS), 0.5);
-      Report.printAtLeast("replay from a warm cache", warm, "GB/s", 1);
+      double warm = BenchReport.quantile(Arrays.copyOfRange(replays, REPLAYS / 2, REPLAYS), 0.5);
+      BenchReport.printAtLeast("replay from a warm cache", warm, "GB/s", 1);
     } finally {
-      OneProcess.delete(directory);
+      BenchCluster.deleteRecursively(directory);
     }
   }
 
-  private enum Writers {
+  private enum ThreadKind {
     VIRTUAL,
     PLATFORM
   }
 
   /// Returns the writes per second of threads that each call the blocking `write` in a loop.
-  private static double each(Writers kind, int writers, int seconds, Callable<?> write)
+  private static double measureWriters(ThreadKind kind, int writers, int seconds, Callable<?> write)
       throws Exception {
-    long until = System.nanoTime() + seconds * 1_000_000_000L;
+    long deadline = System.nanoTime() + seconds * 1_000_000_000L;
     long written = 0;
     try (ExecutorService pool =
-        kind == Writers.VIRTUAL
+        kind == ThreadKind.VIRTUAL
             ? Executors.newVirtualThreadPerTaskExecutor()
             : Executors.newFixedThreadPool(writers)) {
       List<Future<Long>> counts = new ArrayList<>();
@@ -111,7 +116,7 @@ public final class LogBench {
         counts.add(
             pool.submit(() -> {
               long count = 0;
-              while (System.nanoTime() < until) {
+              while (System.nanoTime() < deadline) {
                 write.call();
                 count++;
               }
@@ -125,17 +130,19 @@ public final class LogBench {
     return (double) written / seconds;
   }
 
-  private static double log(WalLog log, Writers kind, int writers, int seconds) throws Exception {
-    byte[] record = new byte[RECORD];
-    return each(kind, writers, seconds, () -> log.append(List.of(ByteBuffer.wrap(record))).join());
+  private static double measureWal(WalLog log, ThreadKind kind, int writers, int seconds)
+      throws Exception {
+    byte[] record = new byte[RECORD_BYTES];
+    return measureWriters(
+        kind, writers, seconds, () -> log.append(List.of(ByteBuffer.wrap(record))).join());
   }
 
-  private static double rocks(RocksDB rocks, int writers, int seconds) throws Exception {
-    byte[] value = new byte[RECORD];
+  private static double measureRocksDb(RocksDB rocks, int writers, int seconds) throws Exception {
+    byte[] value = new byte[RECORD_BYTES];
     AtomicLong keys = new AtomicLong();
     try (WriteOptions sync = new WriteOptions().setSync(true)) {
-      return each(
-          Writers.PLATFORM,
+      return measureWriters(
+          ThreadKind.PLATFORM,
           writers,
           seconds,
           () -> {
@@ -148,9 +155,10 @@ public final class LogBench {
 
   /// Writes and syncs batches of the given sizes on one thread, and returns the equivalent number
   /// of records per second.
-  private static double bare(Path file, List<Integer> sizes, int seconds) throws IOException {
+  private static double measureRawFsync(Path file, List<Integer> sizes, int seconds)
+      throws IOException {
     ByteBuffer bytes = ByteBuffer.allocateDirect(Collections.max(sizes));
-    long until = System.nanoTime() + seconds * 1_000_000_000L;
+    long deadline = System.nanoTime() + seconds * 1_000_000_000L;
     long written = 0;
     try (FileChannel out =
         FileChannel.open(
@@ -158,18 +166,18 @@ public final class LogBench {
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
-      for (int i = 0; System.nanoTime() < until; i++) {
+      for (int i = 0; System.nanoTime() < deadline; i++) {
         int size = sizes.get(i % sizes.size());
         out.write(bytes.clear().limit(size));
         out.force(false);
         written += size;
       }
     }
-    return (double) written / (RECORD + FRAME) / seconds;
+    return (double) written / (RECORD_BYTES + FRAME_BYTES) / seconds;
   }
 
   /// Reads the whole log and returns the throughput in GB/s.
-  private static double replay(WalLog log) {
+  private static double measureReplay(WalLog log) {
     long bytes = 0;
     long start = System.nanoTime();
     try (WalReader reader = log.read(MessageId.NONE)) {
