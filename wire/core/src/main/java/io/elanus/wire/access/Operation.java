@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// methods, REST routes, metrics and quotas refer to an entry instead of repeating these facts.
 ///
 /// Where a Milvus request message declares a privilege in its `privilege_ext_obj` option, the entry
-/// normally uses it; `OperationTest` lists the exceptions. A gRPC method without an entry maps to
-/// [#UNKNOWN].
+/// includes it, which `OperationTest` verifies. A gRPC method without an entry maps to [#UNKNOWN].
 ///
 /// Immutable.
 public enum Operation {

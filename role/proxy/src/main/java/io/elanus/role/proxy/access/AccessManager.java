@@ -27,7 +27,6 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 public final class AccessManager implements Authenticator, AutoCloseable {
-
   private final AccessConfig config;
   private final AccessCache users;
 

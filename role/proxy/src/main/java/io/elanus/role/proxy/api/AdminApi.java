@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe. No method blocks the calling thread.
 public interface AdminApi {
-
   /// Creates a user. Only the bcrypt hash of the password leaves the proxy. Fails with
   /// PARAMETER_INVALID if the user exists.
   ///

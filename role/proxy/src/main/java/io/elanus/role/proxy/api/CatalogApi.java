@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe. No method blocks the calling thread.
 public interface CatalogApi {
-
   /// Validates a DDL request, fills in its defaults and runs it on the coordinator. If the context
   /// has an idempotency key of at most 256 characters, repeating the request returns the original
   /// response.

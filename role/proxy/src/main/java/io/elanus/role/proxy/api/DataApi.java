@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe. No method blocks the calling thread.
 public interface DataApi {
-
   /// Validates the rows and appends them to the WAL. Auto ids, default values and function outputs
   /// are filled in first. Primary keys are not checked for uniqueness.
   ///

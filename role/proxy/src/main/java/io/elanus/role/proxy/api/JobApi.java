@@ -13,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe. No method blocks the calling thread.
 public interface JobApi {
-
   /// Returns the load state and the progress in percent. An unloaded target is reported as a state,
   /// not as an error. Fails with PARTITION_NOT_FOUND for an unknown partition.
   CompletableFuture<QueryCoordService.LoadStatus> loadStatus(

@@ -51,8 +51,7 @@ public final class GuaranteeTs {
       Consistency requested, ConsistencyLevel collectionLevel, boolean iterator) {
     long clientTs = requested.guaranteeTimestamp();
     if (iterator) {
-      boolean isTimestamp = Long.compareUnsigned(clientTs, MARKER_BOUNDED) > 0;
-      return isTimestamp ? Mode.AT_CLIENT_TS : Mode.NOW;
+      return isFirstPage(requested) ? Mode.NOW : Mode.AT_CLIENT_TS;
     }
     if (requested.useDefault()) {
       return modeOf(collectionLevel, requested);
@@ -118,5 +117,10 @@ public final class GuaranteeTs {
 
   private static ReadRequest.Guarantee atLeast(HybridTs guarantee, HybridTs floor) {
     return new ReadRequest.Guarantee(HybridTs.max(guarantee, floor), null);
+  }
+
+  /// Returns whether an iterator request is its first page, which carries no snapshot timestamp.
+  public static boolean isFirstPage(Consistency requested) {
+    return Long.compareUnsigned(requested.guaranteeTimestamp(), MARKER_BOUNDED) <= 0;
   }
 }

@@ -11,6 +11,7 @@ import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
@@ -90,11 +91,11 @@ public final class QueryTask {
         .thenCompose(guarantee -> {
           AggregationPlan aggregation = plan.aggregation();
           if (aggregation != null) {
-            return aggregation(context, collection, plan, aggregation, guarantee, request);
+            return aggregate(context, collection, plan, aggregation, guarantee, request);
           }
           return plan.countOnly()
               ? count(context, collection, plan, guarantee)
-              : rows(context, collection, plan, guarantee, request);
+              : retrieve(context, collection, plan, guarantee, request);
         });
   }
 
@@ -152,7 +153,7 @@ public final class QueryTask {
     }
   }
 
-  private CompletableFuture<QueryReply> aggregation(
+  private CompletableFuture<QueryReply> aggregate(
       CallContext context,
       CachedCollection collection,
       Plan plan,
@@ -188,7 +189,7 @@ public final class QueryTask {
   }
 
   private Page page(CachedCollection collection, Map<String, String> params) {
-    RequestParams.getBoolean(params, "reduce_stop_for_best");
+    RequestParams.getBoolean(params, "reduce_stop_for_best"); // Validated, but has no effect.
     boolean iterating = RequestParams.getBoolean(params, "iterator");
     boolean ignoreGrowing = RequestParams.isTrue(params, "ignore_growing");
     Long limit = RequestParams.getLong(params, "limit");
@@ -239,16 +240,14 @@ public final class QueryTask {
         });
   }
 
-  private CompletableFuture<QueryReply> rows(
+  private CompletableFuture<QueryReply> retrieve(
       CallContext context,
       CachedCollection collection,
       Plan plan,
       ReadRequest.Guarantee guarantee,
       QueryRequest request) {
     Page page = plan.page();
-    boolean firstPage =
-        page.iterating()
-            && Long.compareUnsigned(request.consistency().guaranteeTimestamp(), 2) <= 0;
+    boolean firstPage = page.iterating() && GuaranteeTs.isFirstPage(request.consistency());
     // Without a limit every candidate is returned.
     var counts =
         page.limit() < 0

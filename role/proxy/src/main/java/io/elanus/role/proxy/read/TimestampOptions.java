@@ -28,7 +28,6 @@ import java.util.Map;
 /// @param zone the zone of literals without an offset, and of output values
 /// @param timeFields the date-time components to return instead of a string; empty for a string
 public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
-
   /// Parses `timezone`, which defaults to that of the collection, and `time_fields`. Throws
   /// PARAMETER_INVALID for an unknown zone or component.
   public static TimestampOptions of(CachedCollection collection, Map<String, String> params) {

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 /// @param counts the number of rows of each query; the rows of all queries are concatenated
 /// @param scores one score per row; empty for the result of a scalar query
 public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source source) {
-
   /// Locates the field values of the rows.
   public static final class Source {
     private final RowReferences references;

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param size the maximum number of hits per group
 record GroupPlan(GroupKey key, int size) {
-
   /// Returns the plan, or null if the search is not grouped. `group_by_field` takes precedence over
   /// `group_by_fields`.
   static @Nullable GroupPlan parse(

@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class SearchPlanner {
-
   private static final Set<String> HINTS = Set.of("iterative_filter", "disable");
 
   private final ProxyConfig config;

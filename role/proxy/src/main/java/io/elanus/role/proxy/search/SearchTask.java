@@ -13,6 +13,7 @@ import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.read.OutputColumns;
@@ -38,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class SearchTask {
-
   private final ProxyDeps deps;
   private final ShardReader shardReader;
   private final SearchPlanner planner;
@@ -259,8 +259,7 @@ public final class SearchTask {
     float bound = iterator == null ? 0 : iterator.boundAfter(hits.scores(), merged.metric());
     SearchReduce.round(hits.scores(), plan.window().roundDigits());
     boolean firstPage =
-        plan.options().iterating()
-            && Long.compareUnsigned(request.consistency().guaranteeTimestamp(), 2) <= 0;
+        plan.options().iterating() && GuaranteeTs.isFirstPage(request.consistency());
     return new SearchReply(
         collection.meta().name(),
         hits.counts(),

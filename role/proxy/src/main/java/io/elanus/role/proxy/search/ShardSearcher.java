@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class ShardSearcher {
-
   /// Index parameters that affect scores, and that unindexed segments therefore need too.
   private static final Map<MetricType, List<String>> SCORING_PARAMS =
       Map.of(
@@ -156,7 +155,7 @@ final class ShardSearcher {
     return metric;
   }
 
-  /// Milvus does not support grouping on IVF_PQ, so it is rejected for compatibility.
+  /// Rejects grouping on the index types for which Milvus rejects it, such as IVF_PQ.
   private static void checkGroupingSupported(Map<String, String> index) {
     IndexType type = IndexType.ofName(IndexParamKeys.indexType(index));
     if (type != null && !IndexFamilies.of(type).supportsGroupBy(type)) {

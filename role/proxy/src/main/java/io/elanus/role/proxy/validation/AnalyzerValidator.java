@@ -28,6 +28,6 @@ final class AnalyzerValidator {
               + field.name()
               + " enable match");
     }
-    FieldAnalyzer.of(field);
+    FieldAnalyzer.of(field); // Throws if the parameters are invalid.
   }
 }

@@ -133,7 +133,8 @@ public final class FunctionValidator {
       return;
     }
     if (function.type() == FunctionType.MIN_HASH) {
-      FieldAnalyzer.of(input);
+      FieldAnalyzer.of(input); // Throws if the analyzer parameters are invalid.
+
       return;
     }
     if (!FieldAnalyzer.isEnabled(input)) {

@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class IndexParamsResolver {
-
   private static final String AUTOINDEX = "AUTOINDEX";
   private static final String PARAMS = "params";
 

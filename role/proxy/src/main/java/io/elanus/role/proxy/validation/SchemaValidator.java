@@ -22,7 +22,6 @@ import java.util.Set;
 ///
 /// Immutable.
 public final class SchemaValidator {
-
   private static final int MAX_DESCRIPTION_BYTES = 1024;
   private static final Set<String> SYSTEM_NAMES =
       Set.of("RowID", "Timestamp", "$meta", "$namespace_id", "__virtual_pk__");

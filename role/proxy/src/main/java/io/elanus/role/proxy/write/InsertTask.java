@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public final class InsertTask {
-
   private final ProxyDeps deps;
   private final WriteSteps steps;
   private final WalWriter writer;

@@ -40,7 +40,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests partial upserts and deletes by filter under write conflicts (rule W-13).
 final class ReadModifyWriteTest {
-
   private static final long[] KEYS = LongStream.range(0, 20).toArray();
 
   private final CallContext context =
