@@ -93,7 +93,7 @@ public final class SearchSpec {
         elementFilter);
   }
 
-  /// Returns this search with exact results and reproducible scores, whatever index a segment has.
+  /// Returns a copy that bypasses approximate indexes and computes reproducible scores.
   public SearchSpec exhaustive() {
     Limits exact = new Limits(limits.k, limits.requestedK, limits.minEf, true);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);

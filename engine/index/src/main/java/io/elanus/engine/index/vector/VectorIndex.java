@@ -42,7 +42,8 @@ public interface VectorIndex {
   void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out);
 
-  /// Returns an index over the same vectors, with the same scores, that misses no row.
+  /// Returns an exact index over the same vectors. A MinHash index returns itself, because its
+  /// bands define which rows match.
   VectorIndex exhaustive();
 
   /// Runs [#search] for each query `q` in `[from, to)` and stores its hits in `outs[q]`.

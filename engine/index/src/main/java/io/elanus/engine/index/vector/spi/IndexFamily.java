@@ -11,8 +11,8 @@ import io.elanus.engine.index.vector.VectorMetrics;
 import java.util.Map;
 
 /// The service provider interface of vector indexes, comparable to Lucene's `KnnVectorsFormat`. A
-/// family serves the [io.elanus.engine.index.vector.IndexType]s that share one data structure, and
-/// supplies their parameters, their builder and their codec.
+/// family serves the [IndexType]s that share one data structure, and supplies their parameters,
+/// their builder and their codec.
 ///
 /// Every `type` argument is a type that the registry maps to this family. Unknown parameters are
 /// ignored.
@@ -57,8 +57,7 @@ public interface IndexFamily {
     return Map.of();
   }
 
-  /// Parses the search parameter for [io.elanus.engine.index.vector.SearchParams#ef]; returns 0 if
-  /// the family has none.
+  /// Parses the search parameter for `SearchParams.ef`; returns 0 if the family has none.
   ///
   /// @param k the requested number of hits
   /// @param minEf the smallest accepted candidate list size, usually `k`
@@ -67,14 +66,13 @@ public interface IndexFamily {
     return 0;
   }
 
-  /// Parses the search parameter for [io.elanus.engine.index.vector.SearchParams#nprobe]; returns 0
-  /// if the family has none.
+  /// Parses the search parameter for `SearchParams.nprobe`; returns 0 if the family has none.
   default int parseNprobe(Map<String, String> params) throws InvalidParamException {
     return 0;
   }
 
-  /// Parses the search parameter for [io.elanus.engine.index.vector.SearchParams#refineK]; returns
-  /// 1 if `type` has none. The arguments are those of [#parseEf].
+  /// Parses the search parameter for `SearchParams.refineK`; returns 1 if `type` has none. The
+  /// arguments are those of [#parseEf].
   default float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
       throws InvalidParamException {
     return 1;
@@ -87,7 +85,6 @@ public interface IndexFamily {
   /// @return an index whose memory belongs to the context's workspace
   VectorIndex build(BuildParams params, MetricType metric, Column vectors, BuildContext context);
 
-  /// Returns the codec for the indexes whose [io.elanus.engine.index.vector.VectorIndex#type]
-  /// belongs to this family.
+  /// Returns the codec for the indexes whose [VectorIndex#type] belongs to this family.
   IndexCodec codec();
 }
