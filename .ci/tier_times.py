@@ -1,7 +1,9 @@
-"""Prints the time of each test tier from the timestamped Maven log of .ci/run. Fails if a test was skipped or a tier ran none.
+"""Prints the time of each test tier from the timestamped Maven log of .ci/run.
+
+Exits with status 1 if a test failed or was skipped, or if a tier ran no tests.
 
 Modules are built in parallel, so each interval is divided evenly among the goals that ran in it. The last total is
-measured; the others estimate what their command takes alone.
+measured; the others estimate how long their command would take on its own.
 """
 import re
 import sys

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Semantic search over dictionary glosses with curl (REST v2).   quickstart.sh [URI]   (default http://127.0.0.1:19530)
+# Semantic search over dictionary glosses with curl (REST v2).
+# Usage: quickstart.sh [URI]   (default http://127.0.0.1:19530)
 set -euo pipefail
 uri=${1:-http://127.0.0.1:19530}
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# Reshape the sample into request bodies: batches of rows, and one body a question.
+# Convert the sample into request bodies: batched inserts, and one search per question.
 python3 - "$here/../data/glosses.jsonl" "$work" <<'PY'
 import base64, json, struct, sys
 rows = [json.loads(line) for line in open(sys.argv[1], encoding="utf-8")]

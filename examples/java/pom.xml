@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A project of its own, as a user of Elanus would write it: not a module of the build. -->
+<!-- A standalone project that embeds Elanus. It is not a module of the Elanus build. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -15,7 +15,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- Before any other that manages protobuf or gRPC: the first one wins. -->
+      <!-- Import this BOM before any other that manages protobuf or gRPC: the first import wins. -->
       <dependency>
         <groupId>io.elanus</groupId>
         <artifactId>elanus-bom</artifactId>
@@ -36,7 +36,7 @@
       <artifactId>milvus-sdk-java</artifactId>
       <version>2.6.22</version>
     </dependency>
-    <!-- Elanus and the client log through SLF4J; a real program chooses a logger here. -->
+    <!-- Elanus and the client log through SLF4J; replace this with your logging backend. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
@@ -71,7 +71,7 @@
         <configuration>
           <executable>java</executable>
           <arguments>
-            <!-- None is needed: the first two keep the JVM from warning, the third doubles the speed of searches. -->
+            <!-- Optional flags: the first two suppress JVM warnings, and the third enables SIMD search. -->
             <argument>--enable-native-access=ALL-UNNAMED</argument>
             <argument>--sun-misc-unsafe-memory-access=allow</argument>
             <argument>--add-modules=jdk.incubator.vector</argument>

@@ -36,11 +36,11 @@ def main():
     client.create_collection(NAME, schema=schema, index_params=index)
     client.insert(NAME, glosses)
 
-    hits = client.search(NAME, data=[q["vector"] for q in questions], limit=3,
+    results = client.search(NAME, data=[q["vector"] for q in questions], limit=3,
                          output_fields=["word", "gloss"], consistency_level="Strong")
-    for question, found in zip(questions, hits):
+    for question, hits in zip(questions, results):
         print(question["gloss"])
-        for hit in found:
+        for hit in hits:
             print(f"  {hit['distance']:.3f}  {hit['entity']['word']}: {hit['entity']['gloss']}")
     client.drop_collection(NAME)
 

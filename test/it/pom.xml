@@ -20,7 +20,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-etcd</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-adapter-kafka</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
-    <!-- Newer than the one that goes with our Jackson 3: the broker needs it. -->
+    <!-- The Kafka broker needs a newer version than Jackson 3 depends on. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>${jackson.annotations.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.milvus</groupId><artifactId>milvus-sdk-java</artifactId><scope>test</scope></dependency>
@@ -29,7 +29,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The example is a project of its own; QuickstartIT runs its very source. -->
+        <!-- The example is a separate project; compile its source here for QuickstartIT. -->
         <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.1</version>
         <executions>
           <execution>

@@ -15,6 +15,7 @@
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId></dependency>
+    <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
   </dependencies>
 </project>

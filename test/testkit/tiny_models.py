@@ -1,6 +1,7 @@
-"""Writes the models of io.elanus.testkit.TinyModels, a few hundred bytes each: `pip install onnx` and run it.
+"""Generates the ONNX models of io.elanus.testkit.TinyModels, a few hundred bytes each. Requires `pip install onnx`.
 
-Both know four words. The embedding of a token is a row of a table; a score is the query's "a"s times the text's.
+Both have a vocabulary of four tokens. The embedder looks up each token in a table. The reranker's score is the number
+of "a" tokens in the query multiplied by their number in the document.
 """
 
 import json
@@ -14,25 +15,25 @@ WORDS = ["[UNK]", "a", "b", "c"]
 OUT = pathlib.Path(__file__).parent / "src/main/resources/io/elanus/testkit/models"
 
 
-def ids(name):
+def int64_input(name):
     return helper.make_tensor_value_info(name, TensorProto.INT64, ["texts", "tokens"])
 
 
 def save(name, nodes, inputs, output, constants):
     graph = helper.make_graph(
-        nodes, name, [ids(each) for each in inputs], [output], [numpy_helper.from_array(v, k) for k, v in constants.items()]
+        nodes, name, [int64_input(input_name) for input_name in inputs], [output], [numpy_helper.from_array(v, k) for k, v in constants.items()]
     )
     model = helper.make_model(graph, opset_imports=[helper.make_opsetid("", 13)], ir_version=8)
     onnx.checker.check_model(model)
-    folder = OUT / name
-    folder.mkdir(parents=True, exist_ok=True)
-    onnx.save(model, folder / "model.onnx")
+    directory = OUT / name
+    directory.mkdir(parents=True, exist_ok=True)
+    onnx.save(model, directory / "model.onnx")
     tokenizer = {
         "version": "1.0",
         "pre_tokenizer": {"type": "Whitespace"},
         "model": {"type": "WordLevel", "vocab": {word: i for i, word in enumerate(WORDS)}, "unk_token": "[UNK]"},
     }
-    (folder / "tokenizer.json").write_text(json.dumps(tokenizer, indent=1) + "\n")
+    (directory / "tokenizer.json").write_text(json.dumps(tokenizer, indent=1) + "\n")
 
 
 save(

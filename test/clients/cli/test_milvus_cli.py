@@ -1,4 +1,4 @@
-"""Milvus's command line, typed into as a person would."""
+"""Drives an interactive milvus-cli session against the server at $URI."""
 
 import json
 import os
@@ -20,10 +20,10 @@ SCHEMA = {
 }
 
 
-def test_a_collection_from_its_schema_to_its_end(tmp_path):
+def test_collection_lifecycle(tmp_path):
     schema = tmp_path / "schema.json"
     schema.write_text(json.dumps(SCHEMA))
-    books = tmp_path / "books.csv"  # Its values are JSON.
+    books = tmp_path / "books.csv"  # milvus-cli parses each CSV value as JSON.
     books.write_text('id,title,vector\n1,"""the sea""","[1.0,0.0]"\n2,"""the land""","[0.0,1.0]"\n')
     cli = pexpect.spawn("milvus_cli", encoding="utf-8", timeout=30, dimensions=(50, 250))
 

@@ -1,4 +1,4 @@
-// The server under the unmodified Node client:   node smoke.mjs HOST:PORT
+// Smoke test with the official Node.js SDK. Usage: node smoke.mjs HOST:PORT
 import assert from 'node:assert/strict';
 import { DataType, MilvusClient } from '@zilliz/milvus2-sdk-node';
 
@@ -29,8 +29,8 @@ const found = ok(await client.search({
 assert.equal(String(found.results[0].id), '42');
 assert.equal(found.results[0].word, 'w2');
 ok(await client.delete({ collection_name: name, filter: 'id in [42]' }));
-const left = ok(await client.query({ collection_name: name, filter: "word == 'w2'", output_fields: ['id'], consistency_level: 'Strong' }));
-assert.equal(left.data.length, 19);
+const remaining = ok(await client.query({ collection_name: name, filter: "word == 'w2'", output_fields: ['id'], consistency_level: 'Strong' }));
+assert.equal(remaining.data.length, 19);
 ok(await client.dropCollection({ collection_name: name }));
 await client.closeConnection();
 console.log('node client: ok');

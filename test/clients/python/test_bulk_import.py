@@ -1,4 +1,4 @@
-"""Files of the clients' bulk writers, loaded unchanged. IMPORT_FOLDER is the server's `elanus.import.folder`."""
+"""Imports files from the pymilvus bulk writer. $IMPORT_FOLDER must be the server's `elanus.import.folder`."""
 import os
 import time
 import uuid
@@ -7,13 +7,13 @@ import numpy as np
 import pytest
 from pymilvus import DataType, MilvusClient
 
-bulk = pytest.importorskip("pymilvus.bulk_writer", reason="needs the packages of the bulk writer")
+bulk = pytest.importorskip("pymilvus.bulk_writer", reason="requires the bulk writer's dependencies")
 
 URI = os.environ.get("URI", "http://127.0.0.1:19530")
-FOLDER = os.environ.get("IMPORT_FOLDER")
+IMPORT_DIR = os.environ.get("IMPORT_FOLDER")
 ROWS = 500
 
-pytestmark = pytest.mark.skipif(not FOLDER, reason="needs IMPORT_FOLDER")
+pytestmark = pytest.mark.skipif(not IMPORT_DIR, reason="needs IMPORT_FOLDER")
 
 
 def schema(numpy):
@@ -43,13 +43,13 @@ def row(i, numpy):
 
 
 @pytest.mark.parametrize("kind", ["PARQUET", "CSV", "NUMPY", "JSON", "JSONL"])
-def test_files_of_the_bulk_writer_load_unchanged(kind):
+def test_imports_bulk_writer_files(kind):
     numpy = kind == "NUMPY"
-    writer = bulk.LocalBulkWriter(schema(numpy), FOLDER, file_type=bulk.BulkFileType[kind])
+    writer = bulk.LocalBulkWriter(schema(numpy), IMPORT_DIR, file_type=bulk.BulkFileType[kind])
     for i in range(ROWS):
         writer.append_row(row(i, numpy))
     writer.commit()
-    files = [[os.path.relpath(file, FOLDER) for file in unit] for unit in writer.batch_files]
+    files = [[os.path.relpath(file, IMPORT_DIR) for file in batch] for batch in writer.batch_files]
     client = MilvusClient(URI)
     name = "bulk" + uuid.uuid4().hex[:12]
     index = client.prepare_index_params()

@@ -1,4 +1,4 @@
-"""Fields that come and go under the unmodified Python client; drops came with pymilvus 3. URI names the server."""
+"""Tests adding and dropping fields against the server at $URI. Requires pymilvus 3."""
 import os
 import time
 import uuid
@@ -8,7 +8,7 @@ from pymilvus import DataType, Function, FunctionType, MilvusClient, MilvusExcep
 
 URI = os.environ.get("URI", "http://127.0.0.1:19530")
 
-pytestmark = pytest.mark.skipif(not hasattr(MilvusClient, "drop_collection_field"), reason="came with pymilvus 3")
+pytestmark = pytest.mark.skipif(not hasattr(MilvusClient, "drop_collection_field"), reason="requires pymilvus 3")
 
 
 @pytest.fixture
@@ -35,11 +35,11 @@ def name(client):
     client.drop_collection(n)
 
 
-def names(client, name):
+def field_names(client, name):
     return [f["name"] for f in client.describe_collection(name)["fields"]]
 
 
-def test_function_leaves_with_its_field(client, name):
+def test_drop_function_field(client, name):
     client.insert(name, [{"id": 1, "text": "red fox", "v": [1, 0]}])
     assert [h["id"] for h in client.search(name, ["fox"], anns_field="terms", limit=1)[0]] == [1]
     with pytest.raises(MilvusException, match="field is referenced by function f as input, drop function first"):
@@ -47,7 +47,7 @@ def test_function_leaves_with_its_field(client, name):
 
     client.drop_function_field(name, "f")
 
-    assert names(client, name) == ["id", "text", "v"]
+    assert field_names(client, name) == ["id", "text", "v"]
     assert client.describe_collection(name)["functions"] == []
     assert client.list_indexes(name) == ["v"]
     with pytest.raises(MilvusException):
@@ -56,7 +56,7 @@ def test_function_leaves_with_its_field(client, name):
     assert [h["id"] for h in client.search(name, [[0, 0]], anns_field="v", limit=9)[0]] == [1, 2]
 
 
-def test_field_leaves_and_its_name_becomes_a_dynamic_key(client, name):
+def test_dropped_field_name_becomes_dynamic_key(client, name):
     client.add_collection_field(name, "extra", DataType.INT64, nullable=True)
     client.insert(name, [{"id": 1, "text": "a", "v": [1, 0], "extra": 7}])
     assert client.query(name, "extra == 7", output_fields=["extra"]) == [{"id": 1, "extra": 7}]
@@ -64,7 +64,7 @@ def test_field_leaves_and_its_name_becomes_a_dynamic_key(client, name):
 
     client.drop_collection_field(name, field_id=added["field_id"])
 
-    assert names(client, name) == ["id", "text", "terms", "v"]
+    assert field_names(client, name) == ["id", "text", "terms", "v"]
     assert client.query(name, "extra == 7") == []
     client.insert(name, [{"id": 2, "text": "b", "v": [2, 0], "extra": 7}])
     assert [r["id"] for r in client.query(name, "extra == 7")] == [2]
@@ -72,7 +72,7 @@ def test_field_leaves_and_its_name_becomes_a_dynamic_key(client, name):
     assert [r["extra"] for r in client.query(name, "id > 0", output_fields=["extra"])] == [None, None]
 
 
-def test_snapshot_keeps_the_field(client, name):
+def test_snapshot_retains_dropped_field(client, name):
     client.add_collection_field(name, "extra", DataType.INT64, nullable=True)
     client.insert(name, [{"id": 1, "text": "a", "v": [1, 0], "extra": 7}])
     client.create_snapshot("before", collection_name=name)
@@ -90,7 +90,7 @@ def test_snapshot_keeps_the_field(client, name):
         client.drop_snapshot("before", collection_name=name)
 
 
-def test_function_comes_with_its_field_to_old_rows(client, name):
+def test_added_function_applies_to_existing_rows(client, name):
     client.insert(name, [{"id": 1, "text": "red fox", "v": [1, 0]}])
     client.drop_function_field(name, "f")
     index = client.prepare_index_params()

@@ -1,4 +1,4 @@
-"""The server under the unmodified Python client: MilvusClient and ORM. URI names the server."""
+"""Tests the MilvusClient and ORM APIs of pymilvus against the server at $URI."""
 import asyncio
 import json
 import math
@@ -34,7 +34,7 @@ def name(client):
         client.drop_collection(n)
 
 
-def build(client, name, index_type="HNSW", metric="L2", params=None):
+def create_collection(client, name, index_type="HNSW", metric="L2", params=None):
     schema = client.create_schema(enable_dynamic_field=True)
     schema.add_field("id", DataType.INT64, is_primary=True)
     schema.add_field("flag", DataType.BOOL, nullable=True)
@@ -62,28 +62,28 @@ def l2(a, b):
 @pytest.mark.parametrize("index", [("FLAT", {}), ("HNSW", {"M": 8, "efConstruction": 64}), ("IVF_FLAT", {"nlist": 8}),
                                    ("AUTOINDEX", {})], ids=lambda i: i[0])
 def test_search_agrees_with_brute_force(client, name, index):
-    build(client, name, index_type=index[0], params=index[1])
+    create_collection(client, name, index_type=index[0], params=index[1])
     data = rows(2000)
     client.insert(name, data)
     client.flush(name)
     query = [0.5] * 8
-    want = [r["id"] for r in sorted(data, key=lambda r: l2(r["v"], query))[:10]]
+    expected = [r["id"] for r in sorted(data, key=lambda r: l2(r["v"], query))[:10]]
     hits = client.search(name, data=[query], limit=10, output_fields=["text", "extra"],
                          search_params={"params": {"ef": 200, "nprobe": 8}})[0]
-    assert len(set(h["id"] for h in hits) & set(want)) >= 9
+    assert len(set(h["id"] for h in hits) & set(expected)) >= 9
     assert hits[0]["entity"]["extra"] == hits[0]["id"] * 2
-    few = client.search(name, data=[query, query], limit=5, filter="text == 't3' and extra >= 100",
+    filtered = client.search(name, data=[query, query], limit=5, filter="text == 't3' and extra >= 100",
                         search_params={"params": {"ef": 64}})
     allowed = {r["id"] for r in data if r["text"] == "t3" and r["extra"] >= 100}
-    assert len(few) == 2 and all(h["id"] in allowed for h in few[0])
+    assert len(filtered) == 2 and all(h["id"] in allowed for h in filtered[0])
 
 
 @pytest.mark.parametrize("index", [
     ("IVF_SQ8", {"refine": True}), ("IVF_PQ", {"m": 8}), ("IVF_RABITQ", {"refine": True, "refine_type": "SQ8"}), ("SCANN", {}),
     ("HNSW_SQ", {"sq_type": "SQ6", "refine": True}), ("HNSW_PQ", {"m": 4, "refine": True}),
     ("HNSW_PRQ", {"m": 4, "nrq": 2, "refine": True}), ("DISKANN", {"max_degree": 32})], ids=lambda i: i[0])
-def test_indexes_of_codes(client, name, index):
-    build(client, name, index_type=index[0], params=index[1])
+def test_quantized_indexes(client, name, index):
+    create_collection(client, name, index_type=index[0], params=index[1])
     data = rows(3000)
     client.insert(name, data)
     client.flush(name)
@@ -92,20 +92,20 @@ def test_indexes_of_codes(client, name, index):
     client.release_collection(name)
     client.load_collection(name)
     query = [0.5] * 8
-    want = [r["id"] for r in sorted(data, key=lambda r: l2(r["v"], query))]
+    expected = [r["id"] for r in sorted(data, key=lambda r: l2(r["v"], query))]
     params = {"ef": 200, "nprobe": 76, "refine_k": 20, "reorder_k": 200, "search_list": 200}
     hits = client.search(name, data=[query], limit=10, search_params={"params": params})[0]
-    assert len({h["id"] for h in hits} & set(want[:10])) >= 8
+    assert len({h["id"] for h in hits} & set(expected[:10])) >= 8
     assert all(abs(h["distance"] - l2(data[h["id"]]["v"], query)) < 1e-4 for h in hits)
     near = client.search(name, data=[query], limit=50, search_params={"params": {**params, "radius": 0.3, "range_filter": 0.1}})[0]
     assert near and all(0.1 <= h["distance"] < 0.3 for h in near)
     if index[0] != "IVF_PQ":
-        wrong = {"refine_k": 0.5, "reorder_k": 1, "search_list": 1}
+        invalid = {"refine_k": 0.5, "reorder_k": 1, "search_list": 1}
         with pytest.raises(MilvusException, match="refine_k|reorder_k|search_list"):
-            client.search(name, data=[query], limit=10, search_params={"params": wrong})
+            client.search(name, data=[query], limit=10, search_params={"params": invalid})
 
 
-@pytest.mark.parametrize("expr,want", [
+@pytest.mark.parametrize("expr,expected", [
     ("id in [1, 3, 5000]", lambda r: r["id"] in (1, 3)),
     ("flag == true", lambda r: r["flag"] is True),
     ("flag is null", lambda r: r["flag"] is None),
@@ -118,16 +118,16 @@ def test_indexes_of_codes(client, name, index):
     ("extra == 10", lambda r: r["extra"] == 10),
     ("small == 7", lambda r: True),
 ])
-def test_filters(client, name, expr, want):
-    build(client, name)
+def test_filters(client, name, expr, expected):
+    create_collection(client, name)
     data = rows(200)
     client.insert(name, data)
-    got = client.query(name, filter=expr, output_fields=["id"], limit=1000)
-    assert sorted(r["id"] for r in got) == sorted(r["id"] for r in data if want(r))
+    actual = client.query(name, filter=expr, output_fields=["id"], limit=1000)
+    assert sorted(r["id"] for r in actual) == sorted(r["id"] for r in data if expected(r))
 
 
 def test_writes_and_counts(client, name):
-    build(client, name)
+    create_collection(client, name)
     assert client.insert(name, rows(50))["insert_count"] == 50
     changed = rows(10)
     for r in changed:
@@ -137,20 +137,20 @@ def test_writes_and_counts(client, name):
     client.delete(name, ids=[0, 1])
     client.delete(name, filter="id > 39")
     assert client.query(name, filter="", output_fields=["count(*)"])[0]["count(*)"] == 38
-    got = client.get(name, ids=[2, 1], output_fields=["*"])
-    assert [r["id"] for r in got] == [2] and got[0]["small"] == 7 and got[0]["extra"] == 4
+    actual = client.get(name, ids=[2, 1], output_fields=["*"])
+    assert [r["id"] for r in actual] == [2] and actual[0]["small"] == 7 and actual[0]["extra"] == 4
 
 
 def test_range_search_offset_and_iterators(client, name):
-    build(client, name)
+    create_collection(client, name)
     data = rows(600)
     client.insert(name, data)
     query = data[0]["v"]
     near = client.search(name, data=[query], limit=100, search_params={"params": {"radius": 0.5, "range_filter": 0.0}})[0]
     assert near and all(0 <= h["distance"] < 0.5 for h in near)
-    whole = [h["id"] for h in client.search(name, data=[query], limit=20, search_params={"params": {"ef": 200}})[0]]
+    top20 = [h["id"] for h in client.search(name, data=[query], limit=20, search_params={"params": {"ef": 200}})[0]]
     page = [h["id"] for h in client.search(name, data=[query], limit=10, search_params={"offset": 10, "params": {"ef": 200}})[0]]
-    assert page == whole[10:]
+    assert page == top20[10:]
     seen, it = [], client.query_iterator(name, batch_size=77, filter="id >= 0", output_fields=["id"])
     while batch := it.next():
         seen += [r["id"] for r in batch]
@@ -164,14 +164,14 @@ def test_range_search_offset_and_iterators(client, name):
 
 
 def raw_search(name, vector, **params):
-    """The keys that a search finds, with parameters that the client can't send."""
+    """Searches over raw gRPC, for parameters that pymilvus cannot send, and returns the primary keys."""
     stub = milvus_pb2_grpc.MilvusServiceStub(grpc.insecure_channel(URI.split("//")[-1]))
-    holder = common_pb2.PlaceholderValue(
+    placeholder = common_pb2.PlaceholderValue(
         tag="$0", type=common_pb2.PlaceholderType.FloatVector, values=[np.array(vector, np.float32).tobytes()] * 2)
     params = {"anns_field": "v", "topk": 50, "params": "{}", **params}
     reply = stub.Search(milvus_pb2.SearchRequest(
         collection_name=name, output_fields=["text"], nq=2, dsl_type=common_pb2.DslType.BoolExprV1,
-        placeholder_group=common_pb2.PlaceholderGroup(placeholders=[holder]).SerializeToString(),
+        placeholder_group=common_pb2.PlaceholderGroup(placeholders=[placeholder]).SerializeToString(),
         search_params=[common_pb2.KeyValuePair(key=k, value=str(v)) for k, v in params.items()]))
     assert reply.status.code == 0, reply.status.reason
     ids = list(reply.results.ids.int_id.data)
@@ -180,7 +180,7 @@ def raw_search(name, vector, **params):
 
 
 def test_grouping_search(client, name):
-    build(client, name, index_type="FLAT")
+    create_collection(client, name, index_type="FLAT")
     data = rows(600)
     client.insert(name, data[:400])
     client.flush(name)
@@ -193,8 +193,8 @@ def test_grouping_search(client, name):
             found.setdefault(key(row), []).append(row["id"])
         return [i for ids in list(found.values())[:4] for i in ids[:size]]
 
-    def search(field, size, **more):
-        return [hit["id"] for hit in client.search(name, [query], limit=4, group_by_field=field, group_size=size, **more)[0]]
+    def search(field, size, **kwargs):
+        return [hit["id"] for hit in client.search(name, [query], limit=4, group_by_field=field, group_size=size, **kwargs)[0]]
 
     assert search("text", 3) == groups(lambda r: r["text"], 3)
     assert search("flag", 1) == groups(lambda r: r["flag"], 1)
@@ -204,20 +204,20 @@ def test_grouping_search(client, name):
     assert found == groups(lambda r: (r["text"], r["flag"]), 3)
 
 
-def test_search_in_buckets(client, name):
-    aggregation = pytest.importorskip("pymilvus.client.search_aggregation", reason="came with pymilvus 3")
-    build(client, name, index_type="FLAT")
+def test_search_aggregation(client, name):
+    aggregation = pytest.importorskip("pymilvus.client.search_aggregation", reason="requires pymilvus 3")
+    create_collection(client, name, index_type="FLAT")
     data = rows(600)
     client.insert(name, data[:400])
     client.flush(name)
     client.insert(name, data[400:])
     query = [0.5] * 8
-    wanted = aggregation.SearchAggregation(
+    spec = aggregation.SearchAggregation(
         fields=["flag"], size=3, metrics={"rows": {"count": "*"}}, order=[{"_key": "asc"}],
         sub_aggregation=aggregation.SearchAggregation(
             fields=["text"], size=10, metrics={"mean": {"avg": "real"}}, order=[{"mean": "desc"}],
             top_hits=aggregation.TopHits(size=4, sort=[{"real": "asc"}])))
-    found = client.search(name, [query], output_fields=["text", "extra"], search_aggregation=wanted).agg_buckets[0]
+    found = client.search(name, [query], output_fields=["text", "extra"], search_aggregation=spec).agg_buckets[0]
 
     assert [b.key[0]["value"] for b in found] == [None, False, True]
     groups = {}
@@ -236,18 +236,18 @@ def test_search_in_buckets(client, name):
         client.search(name, [query], search_aggregation=aggregation.SearchAggregation(fields=["real"], size=1))
 
 
-def test_grouping_search_may_have_an_ef_below_its_limit(client, name):
-    build(client, name, index_type="HNSW")
+def test_grouping_search_allows_ef_below_limit(client, name):
+    create_collection(client, name, index_type="HNSW")
     client.insert(name, rows(600))
-    ask = {"limit": 50, "search_params": {"params": {"ef": 30}}}
-    assert len(client.search(name, [[0.5] * 8], group_by_field="extra", **ask)[0]) == 50
-    with pytest.raises(MilvusException) as wrong:
-        client.search(name, [[0.5] * 8], **ask)
-    assert "ef(30) should be larger than k(50)" in str(wrong.value)
+    options = {"limit": 50, "search_params": {"params": {"ef": 30}}}
+    assert len(client.search(name, [[0.5] * 8], group_by_field="extra", **options)[0]) == 50
+    with pytest.raises(MilvusException) as error:
+        client.search(name, [[0.5] * 8], **options)
+    assert "ef(30) should be larger than k(50)" in str(error.value)
 
 
 def test_rerank_functions_and_search_by_keys(client, name):
-    build(client, name, index_type="FLAT")
+    create_collection(client, name, index_type="FLAT")
     data = rows(300)
     client.insert(name, data)
     by_real = Function(name="f", function_type=FunctionType.RERANK, input_field_names=["real"],
@@ -267,7 +267,7 @@ def test_rerank_functions_and_search_by_keys(client, name):
 
 
 def test_query_orders_and_groups_rows(client, name):
-    build(client, name)
+    create_collection(client, name)
     data = rows(200)
     client.insert(name, data[:120])
     client.flush(name)
@@ -282,16 +282,16 @@ def test_query_orders_and_groups_rows(client, name):
         return {f.field_name: list(getattr(f.scalars, f.scalars.WhichOneof("data")).data) for f in reply.fields_data}
 
     found = query(["text"], order_by_fields="text:desc,real:asc", limit=30, offset=5)
-    want = sorted(data, key=lambda r: (-int(r["text"][1:]), r["real"]))[5:35]
-    assert found == {"id": [r["id"] for r in want], "text": [r["text"] for r in want]}
+    expected = sorted(data, key=lambda r: (-int(r["text"][1:]), r["real"]))[5:35]
+    assert found == {"id": [r["id"] for r in expected], "text": [r["text"] for r in expected]}
 
     found = query(["text", "count(*)", "max(real)"], group_by_fields="text", order_by_fields="text", limit=100)
     assert found == {"text": [f"t{i}" for i in range(10)], "count(*)": [20] * 10,
                      "max(real)": [(190 + i) / 3 for i in range(10)]}
 
 
-def test_search_in_the_order_of_fields(client, name):
-    build(client, name)
+def test_search_order_by(client, name):
+    create_collection(client, name)
     data = rows(200)
     client.insert(name, data[:120])
     client.flush(name)
@@ -301,9 +301,9 @@ def test_search_in_the_order_of_fields(client, name):
         return raw_search(name, data[7]["v"], **params)
 
     nearest = [data[i] for i in search()]
-    want = [r["id"] for r in sorted(nearest, key=lambda r: (-int(r["text"][1:]), r["real"]))]
-    assert search(order_by_fields="text:desc,real") == want
-    assert search(order_by_fields="text:desc,real", topk=40, offset=10) == want[10:]
+    expected = [r["id"] for r in sorted(nearest, key=lambda r: (-int(r["text"][1:]), r["real"]))]
+    assert search(order_by_fields="text:desc,real") == expected
+    assert search(order_by_fields="text:desc,real", topk=40, offset=10) == expected[10:]
     assert search(order_by_fields='doc["b"]["c"]:desc,extra') == [
         r["id"] for r in sorted(nearest, key=lambda r: (-int(r["doc"]["b"]["c"]), r["extra"]))]
 
@@ -325,23 +325,23 @@ def test_arrays(client, name):
     for flushed in (False, True):
         if flushed:
             client.flush(name)
-        got = client.query(name, filter="id >= 0", output_fields=["flags", "small", "longs", "reals", "texts"])
-        assert [dict(r) for r in sorted(got, key=lambda r: r["id"])] == [{k: r[k] for k in r if k != "v"} for r in data]
-        for expr, want in [("array_contains(texts, 'a')", [1, 2]), ("array_length(small) > 1", [2, 3]),
+        actual = client.query(name, filter="id >= 0", output_fields=["flags", "small", "longs", "reals", "texts"])
+        assert [dict(r) for r in sorted(actual, key=lambda r: r["id"])] == [{k: r[k] for k in r if k != "v"} for r in data]
+        for expr, expected in [("array_contains(texts, 'a')", [1, 2]), ("array_length(small) > 1", [2, 3]),
                            ("longs[0] == 2", [2]), ("texts is null", [3]), ("ARRAY_CONTAINS_ANY(longs, [0, 3])", [0, 3])]:
-            assert sorted(r["id"] for r in client.query(name, filter=expr, output_fields=["id"])) == want, expr
+            assert sorted(r["id"] for r in client.query(name, filter=expr, output_fields=["id"])) == expected, expr
     hit = client.search(name, data=[[2, 0]], limit=1, output_fields=["texts"])[0][0]
     assert hit["entity"]["texts"] == ["a", "t2"]
-    with pytest.raises(MilvusException) as wrong:
+    with pytest.raises(MilvusException) as error:
         client.insert(name, [dict(data[0], longs=[1] * 5)])
-    assert "the length (5) of 0th array exceeds max capacity (4)" in str(wrong.value)
+    assert "the length (5) of 0th array exceeds max capacity (4)" in str(error.value)
 
 
-def half(v):
+def float16(v):
     return np.array(v, dtype=np.float16)
 
 
-def whole(v):
+def int8(v):
     return np.array(v, dtype=np.int8)
 
 
@@ -349,21 +349,21 @@ def dot(a, b):
     return sum(x * y for x, y in zip(a, b))
 
 
-def bits(a, b):
+def hamming(a, b):
     return sum(bin(x ^ y).count("1") for x, y in zip(a, b))
 
 
-def sparse(a, b):
+def sparse_dot(a, b):
     return sum(x * b.get(i, 0) for i, x in a.items())
 
 
-# Numbers are small integers, so that every type holds them exactly. `list` sends them as float32.
+# Components are small integers, so that every type represents them exactly. `list` sends them as float32.
 @pytest.mark.parametrize("kind,metric,index,encode,score", [
-    (DataType.FLOAT16_VECTOR, "L2", "HNSW", half, l2), (DataType.FLOAT16_VECTOR, "IP", "AUTOINDEX", list, dot),
+    (DataType.FLOAT16_VECTOR, "L2", "HNSW", float16, l2), (DataType.FLOAT16_VECTOR, "IP", "AUTOINDEX", list, dot),
     (DataType.BFLOAT16_VECTOR, "IP", "IVF_FLAT", list, dot), (DataType.BFLOAT16_VECTOR, "L2", "FLAT", list, l2),
-    (DataType.INT8_VECTOR, "L2", "HNSW", whole, l2),
-    (DataType.BINARY_VECTOR, "HAMMING", "BIN_IVF_FLAT", bytes, bits), (DataType.BINARY_VECTOR, "HAMMING", "AUTOINDEX", bytes, bits),
-    (DataType.SPARSE_FLOAT_VECTOR, "IP", "SPARSE_INVERTED_INDEX", dict, sparse)],
+    (DataType.INT8_VECTOR, "L2", "HNSW", int8, l2),
+    (DataType.BINARY_VECTOR, "HAMMING", "BIN_IVF_FLAT", bytes, hamming), (DataType.BINARY_VECTOR, "HAMMING", "AUTOINDEX", bytes, hamming),
+    (DataType.SPARSE_FLOAT_VECTOR, "IP", "SPARSE_INVERTED_INDEX", dict, sparse_dot)],
     ids=lambda v: getattr(v, "name", v if isinstance(v, str) else ""))
 def test_vector_types(client, name, kind, metric, index, encode, score):
     rnd, dim = random.Random(5), 16
@@ -371,17 +371,17 @@ def test_vector_types(client, name, kind, metric, index, encode, score):
     schema.add_field("id", DataType.INT64, is_primary=True)
     if kind == DataType.SPARSE_FLOAT_VECTOR:
         schema.add_field("v", kind)
-        one = lambda: {rnd.randrange(10 ** 9) % 50 * 10 ** 7: float(rnd.randrange(1, 9)) for _ in range(8)}
+        random_vector = lambda: {rnd.randrange(10 ** 9) % 50 * 10 ** 7: float(rnd.randrange(1, 9)) for _ in range(8)}
     elif kind == DataType.BINARY_VECTOR:
         schema.add_field("v", kind, dim=8 * dim)
-        one = lambda: [rnd.randrange(256) for _ in range(dim)]
+        random_vector = lambda: [rnd.randrange(256) for _ in range(dim)]
     else:
         schema.add_field("v", kind, dim=dim)
-        one = lambda: [float(rnd.randrange(-90, 90)) for _ in range(dim)]
+        random_vector = lambda: [float(rnd.randrange(-90, 90)) for _ in range(dim)]
     params = client.prepare_index_params()
     params.add_index("v", index_type=index, metric_type=metric)
     client.create_collection(name, schema=schema, index_params=params, consistency_level="Strong")
-    vectors, query = [one() for _ in range(1500)], one()
+    vectors, query = [random_vector() for _ in range(1500)], random_vector()
     client.insert(name, [{"id": i, "v": encode(v)} for i, v in enumerate(vectors)])
     best = sorted((score(query, v) for v in vectors), reverse=metric == "IP")[:10]
     for flushed in (False, True):
@@ -393,21 +393,21 @@ def test_vector_types(client, name, kind, metric, index, encode, score):
                              search_params={"params": {"ef": 400, "nprobe": 64}})[0]
         assert [h["distance"] for h in hits] == best
         assert all(h["distance"] == score(query, vectors[h["id"]]) for h in hits)
-        got, want = hits[0]["entity"]["v"], vectors[hits[0]["id"]]
+        actual, expected = hits[0]["entity"]["v"], vectors[hits[0]["id"]]
         if kind == DataType.SPARSE_FLOAT_VECTOR:
-            assert got == want
+            assert actual == expected
         elif kind != DataType.BFLOAT16_VECTOR:
-            numbers = {DataType.FLOAT16_VECTOR: "<f2", DataType.INT8_VECTOR: "i1", DataType.BINARY_VECTOR: "u1"}[kind]
-            assert np.frombuffer(got[0] if isinstance(got, list) else got, dtype=numbers).tolist() == want
+            dtype = {DataType.FLOAT16_VECTOR: "<f2", DataType.INT8_VECTOR: "i1", DataType.BINARY_VECTOR: "u1"}[kind]
+            assert np.frombuffer(actual[0] if isinstance(actual, list) else actual, dtype=dtype).tolist() == expected
 
 
 @pytest.mark.parametrize("kind,metric,index,encode,score", [
-    (DataType.FLOAT_VECTOR, "L2", "HNSW", list, l2), (DataType.FLOAT16_VECTOR, "IP", "AUTOINDEX", half, dot),
-    (DataType.BFLOAT16_VECTOR, "L2", "IVF_FLAT", list, l2), (DataType.INT8_VECTOR, "L2", "HNSW", whole, l2),
-    (DataType.BINARY_VECTOR, "HAMMING", "BIN_IVF_FLAT", bytes, bits),
-    (DataType.SPARSE_FLOAT_VECTOR, "IP", "SPARSE_INVERTED_INDEX", dict, sparse)],
+    (DataType.FLOAT_VECTOR, "L2", "HNSW", list, l2), (DataType.FLOAT16_VECTOR, "IP", "AUTOINDEX", float16, dot),
+    (DataType.BFLOAT16_VECTOR, "L2", "IVF_FLAT", list, l2), (DataType.INT8_VECTOR, "L2", "HNSW", int8, l2),
+    (DataType.BINARY_VECTOR, "HAMMING", "BIN_IVF_FLAT", bytes, hamming),
+    (DataType.SPARSE_FLOAT_VECTOR, "IP", "SPARSE_INVERTED_INDEX", dict, sparse_dot)],
     ids=lambda v: getattr(v, "name", v if isinstance(v, str) else ""))
-def test_vectors_may_be_null_and_be_added(client, name, kind, metric, index, encode, score):
+def test_added_nullable_vector_field(client, name, kind, metric, index, encode, score):
     rnd, dim = random.Random(9), 16
     schema = client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
@@ -421,17 +421,17 @@ def test_vectors_may_be_null_and_be_added(client, name, kind, metric, index, enc
 
     if kind == DataType.SPARSE_FLOAT_VECTOR:
         client.add_collection_field(name, "v", kind, nullable=True)
-        one = lambda: {rnd.randrange(10 ** 9) % 50 * 10 ** 7: float(rnd.randrange(1, 9)) for _ in range(8)}
+        random_vector = lambda: {rnd.randrange(10 ** 9) % 50 * 10 ** 7: float(rnd.randrange(1, 9)) for _ in range(8)}
     elif kind == DataType.BINARY_VECTOR:
         client.add_collection_field(name, "v", kind, nullable=True, dim=8 * dim)
-        one = lambda: [rnd.randrange(256) for _ in range(dim)]
+        random_vector = lambda: [rnd.randrange(256) for _ in range(dim)]
     else:
         client.add_collection_field(name, "v", kind, nullable=True, dim=dim)
-        one = lambda: [float(rnd.randrange(-90, 90)) for _ in range(dim)]
+        random_vector = lambda: [float(rnd.randrange(-90, 90)) for _ in range(dim)]
     params = client.prepare_index_params()
     params.add_index("v", index_type=index, metric_type=metric)
     client.create_index(name, params)
-    vectors, query = [one() if i % 3 else None for i in range(1500)], one()
+    vectors, query = [random_vector() if i % 3 else None for i in range(1500)], random_vector()
     client.insert(name, [{"id": i, "first": [i, 0], **({} if i % 2 and v is None else {"v": v and encode(v)})}
                          for i, v in enumerate(vectors)])
     client.upsert(name, [{"id": 1, "v": None}, {"id": 3, "v": encode(vectors[2])}], partial_update=True)
@@ -452,13 +452,13 @@ def test_vectors_may_be_null_and_be_added(client, name, kind, metric, index, enc
                              search_params={"params": {"ef": 400, "nprobe": 64}})[0]
         assert [h["distance"] for h in hits] == best
         assert all(h["distance"] == score(query, vectors[h["id"]]) for h in hits)
-        every = client.search(name, data=[encode(query)], limit=3000, anns_field="v", filter="id < 60",
+        all_hits = client.search(name, data=[encode(query)], limit=3000, anns_field="v", filter="id < 60",
                               search_params={"params": {"ef": 4000, "nprobe": 64}})[0]
-        assert {h["id"] for h in every} <= {i for i in range(60) if vectors[i]}
-        got = client.query(name, filter="id >= -2 and id < 9", output_fields=["v", "first"])
-        assert [r["id"] for r in got if r["v"] is None] == [-2, -1, 0, 1]
-        assert [r["id"] for r in got if r["v"] is not None] == [2, 3, 7, 8]
-        assert got[4]["first"] == [7, 7] and got[4]["v"] == got[5]["v"]
+        assert {h["id"] for h in all_hits} <= {i for i in range(60) if vectors[i]}
+        actual = client.query(name, filter="id >= -2 and id < 9", output_fields=["v", "first"])
+        assert [r["id"] for r in actual if r["v"] is None] == [-2, -1, 0, 1]
+        assert [r["id"] for r in actual if r["v"] is not None] == [2, 3, 7, 8]
+        assert actual[4]["first"] == [7, 7] and actual[4]["v"] == actual[5]["v"]
         by_key = [client.search(name, ids=keys, limit=3, anns_field="v") for keys in ([0, 7, 1], [0, -1])]
         assert [[len(hits) for hits in found] for found in by_key] == [[0, 3, 0], [0, 0]]
 
@@ -472,28 +472,28 @@ def test_clustering_compaction(client, name):
     index.add_index("v", index_type="HNSW", metric_type="L2")
     client.create_collection(name, schema=schema, index_params=index, consistency_level="Strong")
     customers = [f"customer-{i * 7919 % 500:04}" for i in range(6000)]
-    for at in range(0, 6000, 2000):
-        client.insert(name, [{"id": i, "customer": customers[i], "v": [i, 0, 0, 0]} for i in range(at, at + 2000)])
+    for start in range(0, 6000, 2000):
+        client.insert(name, [{"id": i, "customer": customers[i], "v": [i, 0, 0, 0]} for i in range(start, start + 2000)])
         client.flush(name)
     client.delete(name, ids=list(range(0, 6000, 10)))
     job = client.compact(name, is_clustering=True)
     assert job > 0
     while client.get_compaction_state(job, is_clustering=True) != "Completed":
         time.sleep(0.05)
-    left = [i for i in range(6000) if i % 10]
-    some = {i for i in left if "customer-0100" <= customers[i] < "customer-0120"}
-    narrow = "customer >= 'customer-0100' and customer < 'customer-0120'"
-    assert {r["id"] for r in client.query(name, filter=narrow)} == some
-    assert client.query(name, filter="", output_fields=["count(*)"])[0]["count(*)"] == len(left)
-    assert {h["id"] for h in client.search(name, data=[[0] * 4], limit=len(some), filter=narrow)[0]} == some
+    remaining = [i for i in range(6000) if i % 10]
+    matching = {i for i in remaining if "customer-0100" <= customers[i] < "customer-0120"}
+    range_filter = "customer >= 'customer-0100' and customer < 'customer-0120'"
+    assert {r["id"] for r in client.query(name, filter=range_filter)} == matching
+    assert client.query(name, filter="", output_fields=["count(*)"])[0]["count(*)"] == len(remaining)
+    assert {h["id"] for h in client.search(name, data=[[0] * 4], limit=len(matching), filter=range_filter)[0]} == matching
     assert client.query(name, filter="customer > 'customer-0499'") == []
 
 
 def test_clustering_compaction_needs_a_key(client, name):
-    build(client, name)
-    with pytest.raises(MilvusException, match="has no clustering key") as refused:
+    create_collection(client, name)
+    with pytest.raises(MilvusException, match="has no clustering key") as error:
         client.compact(name, is_clustering=True)
-    assert refused.value.code == 2304
+    assert error.value.code == 2304
 
 
 def test_text_match(client, name):
@@ -507,18 +507,18 @@ def test_text_match(client, name):
     client.create_collection(name, schema=schema, index_params=index, consistency_level="Strong")
     texts = ["The quick brown fox", "Foxes are quick", "a brown dog", "nothing here"]
 
-    def found(expr):
+    def query_ids(expr):
         return [r["id"] for r in client.query(name, filter=expr)]
 
-    for base in (0, 10):  # Growing rows, then sealed ones beside them.
+    for base in (0, 10):  # First a growing segment only, then growing and sealed segments.
         client.insert(name, [{"id": base + i, "text": t, "v": [i, 0]} for i, t in enumerate(texts)])
-        kept = [0] if base == 0 else [0, 10]
-        assert found("text_match(text, 'fox')") == sorted(k + i for k in kept for i in (0, 1))
-        assert found("text_match(text, 'brown fox', minimum_should_match=2)") == kept
-        assert found("phrase_match(text, 'quick foxes')") == []
-        assert found("phrase_match(text, 'quick fox', 1)") == kept
+        bases = [0] if base == 0 else [0, 10]
+        assert query_ids("text_match(text, 'fox')") == sorted(k + i for k in bases for i in (0, 1))
+        assert query_ids("text_match(text, 'brown fox', minimum_should_match=2)") == bases
+        assert query_ids("phrase_match(text, 'quick foxes')") == []
+        assert query_ids("phrase_match(text, 'quick fox', 1)") == bases
         client.flush(name)
-        assert found("text_match(text, 'dogs')") == [k + 2 for k in kept]
+        assert query_ids("text_match(text, 'dogs')") == [k + 2 for k in bases]
     hits = client.search(name, data=[[0, 0]], limit=10, filter="text_match(text, 'dog')")[0]
     assert sorted(h["id"] for h in hits) == [2, 12]
 
@@ -539,32 +539,32 @@ def test_full_text_search(client, name):
     texts = ["red fox", "a red red barn", "blue sky over a barn", "nothing", "sky"]
     client.insert(name, [{"id": i, "text": t, "v": [i, 0]} for i, t in enumerate(texts)])
 
-    def found(**kwargs):
+    def search_ids(**kwargs):
         return [[h["id"] for h in hits] for hits in client.search(name, anns_field="terms", limit=5, **kwargs)]
 
     def score(word, text):
-        having = sum(word in t.split() for t in texts)
-        length = sum(len(t.split()) for t in texts) / len(texts)
-        times, own = text.split().count(word), len(text.split())
-        return (math.log(1 + (len(texts) - having + .5) / (having + .5)) * times * 2.2
-                / (times + 1.2 * (.25 + .75 * own / length)))
+        doc_freq = sum(word in t.split() for t in texts)
+        avg_len = sum(len(t.split()) for t in texts) / len(texts)
+        term_freq, doc_len = text.split().count(word), len(text.split())
+        return (math.log(1 + (len(texts) - doc_freq + .5) / (doc_freq + .5)) * term_freq * 2.2
+                / (term_freq + 1.2 * (.25 + .75 * doc_len / avg_len)))
 
     for _ in range(2):  # Growing, then sealed.
         hits = client.search(name, data=["red"], anns_field="terms", limit=5, output_fields=["text"])[0]
         assert [h["id"] for h in hits] == [1, 0]
         assert all(abs(h["distance"] - score("red", h["entity"]["text"])) < 1e-5 for h in hits)
-        assert found(data=["sky barn", "missing"]) == [[2, 4, 1], []]
-        assert found(data=["sky barn"], filter="text_match(text, 'over')") == [[2]]
-        assert found(ids=[0]) == [[0, 1]]
+        assert search_ids(data=["sky barn", "missing"]) == [[2, 4, 1], []]
+        assert search_ids(data=["sky barn"], filter="text_match(text, 'over')") == [[2]]
+        assert search_ids(ids=[0]) == [[0, 1]]
         client.flush(name)
-    marked = client.search(name, data=["red"], anns_field="terms", limit=1, search_params={"metric_type": "BM25"},
+    highlighted = client.search(name, data=["red"], anns_field="terms", limit=1, search_params={"metric_type": "BM25"},
                            highlighter=LexicalHighlighter(pre_tags=["<"], post_tags=[">"], highlight_search_text=True))
-    assert marked[0][0]["highlight"]["text"]["fragments"] == ["<red> <red> barn"]
+    assert highlighted[0][0]["highlight"]["text"]["fragments"] == ["<red> <red> barn"]
     both = client.hybrid_search(name, [AnnSearchRequest(["red"], "terms", {}, 3),
                                        AnnSearchRequest([[0, 0]], "v", {}, 3)], RRFRanker(), limit=2)[0]
     assert {h["id"] for h in both} == {0, 1}
     client.upsert(name, [{"id": 3, "text": "red"}], partial_update=True)
-    assert found(data=["red"])[0][0] == 3
+    assert search_ids(data=["red"])[0][0] == 3
     with pytest.raises(MilvusException, match="not allowed to retrieve raw data of field terms"):
         client.query(name, filter="id == 1", output_fields=["terms"])
 
@@ -586,24 +586,24 @@ def test_near_duplicates_by_minhash(client, name):
     texts[9] = texts[1200]
     client.insert(name, [{"id": i, "text": t} for i, t in enumerate(texts)] + [{"id": 1500, "text": None}])
     stored = client.query(name, filter="id in [3, 700, 1500]", output_fields=["signature"])
-    numbers = [np.frombuffer(row["signature"][0], dtype="<u4") for row in stored]
-    share = float(np.mean(numbers[0] == numbers[1]))
-    assert 0.5 < share < 1 and set(numbers[2]) == {2 ** 32 - 1}
+    signatures = [np.frombuffer(row["signature"][0], dtype="<u4") for row in stored]
+    jaccard = float(np.mean(signatures[0] == signatures[1]))
+    assert 0.5 < jaccard < 1 and set(signatures[2]) == {2 ** 32 - 1}
 
-    def found(text, **params):
+    def search(text, **params):
         hits = client.search(name, data=[text], anns_field="signature", limit=5, search_params={"params": params})[0]
         return [(h["id"], round(h["distance"], 5)) for h in hits]
 
     for _ in range(2):  # Growing, then sealed and indexed.
-        assert found(texts[9]) == [(9, 1), (1200, 1)]
-        assert found(texts[3]) == [(3, 1), (700, 1)]
-        assert found(texts[3], mh_search_with_jaccard=True)[:2] == [(3, 1), (700, round(share, 5))]
-        assert found("") == [(1500, 1)]
+        assert search(texts[9]) == [(9, 1), (1200, 1)]
+        assert search(texts[3]) == [(3, 1), (700, 1)]
+        assert search(texts[3], mh_search_with_jaccard=True)[:2] == [(3, 1), (700, round(jaccard, 5))]
+        assert search("") == [(1500, 1)]
         client.flush(name)
         while client.describe_index(name, "signature")["pending_index_rows"]:
             time.sleep(.05)
     with pytest.raises(MilvusException, match="minhash not support range search"):
-        found(texts[3], radius=0.5)
+        search(texts[3], radius=0.5)
 
 
 def test_run_analyzer(client):
@@ -618,9 +618,9 @@ def test_run_analyzer(client):
     with urllib.request.urlopen(request) as reply:
         tokens = json.load(reply)["data"]["results"][0]["tokens"]
     assert tokens[1] == {"token": "welt", "startOffset": 9, "endOffset": 13, "position": 1, "positionLength": 1}
-    with pytest.raises(MilvusException) as refused:
+    with pytest.raises(MilvusException) as error:
         client.run_analyzer("x", {"tokenizer": "nothing"})
-    assert refused.value.code == 1100 and "unsupported tokenizer: nothing" in str(refused.value)
+    assert error.value.code == 1100 and "unsupported tokenizer: nothing" in str(error.value)
 
 
 def test_users(client):
@@ -639,7 +639,7 @@ def test_users(client):
 
 
 def test_partitions_aliases_rename(client, name):
-    build(client, name)
+    create_collection(client, name)
     client.create_partition(name, "p1")
     client.insert(name, rows(10), partition_name="p1")
     assert client.query(name, filter="", output_fields=["count(*)"], partition_names=["_default"])[0]["count(*)"] == 0
@@ -664,11 +664,11 @@ def test_partitions_aliases_rename(client, name):
     (lambda c, n: c.drop_partition(n, "_default"), 1100, "default partition cannot be deleted"),
     (lambda c, n: c.query(n, filter="", output_fields=["id"]), 1100, "empty expression should be used with limit"),
 ])
-def test_mistakes_are_told(client, name, call, code, text):
-    build(client, name)
-    with pytest.raises(MilvusException) as wrong:
+def test_error_codes_and_messages(client, name, call, code, text):
+    create_collection(client, name)
+    with pytest.raises(MilvusException) as error:
         call(client, name)
-    assert wrong.value.code == code and text in str(wrong.value)
+    assert error.value.code == code and text in str(error.value)
 
 
 def test_orm(name):
@@ -689,7 +689,7 @@ def test_orm(name):
     connections.disconnect("orm")
 
 
-def test_times_and_shapes_are_texts(client, name):
+def test_timestamptz_and_geometry(client, name):
     schema = client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
     schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
@@ -734,18 +734,18 @@ def test_upserts_append_to_arrays_and_remove_from_them(client, name):
 
 
 def max_sim(metric, query, vectors):
-    def one(a, b):
+    def similarity(a, b):
         if metric == "MAX_SIM_L2":
             return -l2(a, b)
         return dot(a, b) / (1 if metric == "MAX_SIM_IP" else math.sqrt(dot(a, a) * dot(b, b)))
-    total = sum(max(one(q, v) for v in vectors) for q in query)
+    total = sum(max(similarity(q, v) for v in vectors) for q in query)
     return -total if metric == "MAX_SIM_L2" else total
 
 
 @pytest.mark.parametrize("metric", ["MAX_SIM_COSINE", "MAX_SIM_IP", "MAX_SIM_L2"])
 def test_arrays_of_structs(client, name, metric):
     rnd = random.Random(4)
-    one = lambda: [float(rnd.randrange(-9, 10)) + 0.5 for _ in range(4)]
+    random_vector = lambda: [float(rnd.randrange(-9, 10)) + 0.5 for _ in range(4)]
     schema = client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
     schema.add_field("v", DataType.FLOAT_VECTOR, dim=2)
@@ -759,10 +759,10 @@ def test_arrays_of_structs(client, name, metric):
     index.add_index("v", index_type="FLAT", metric_type="L2")
     index.add_index("clips[emb]", index_type="HNSW", metric_type=metric, params={"M": 8, "efConstruction": 50})
     client.create_collection(name, schema=schema, index_params=index, consistency_level="Strong")
-    shown = client.describe_collection(name)
-    assert [f["name"] for f in shown["fields"]] == ["id", "v", "clips"]
+    description = client.describe_collection(name)
+    assert [f["name"] for f in description["fields"]] == ["id", "v", "clips"]
     data = [{"id": i, "v": [i, 0], "clips": [
-        {"text": f"t{i}_{j}", "small": j - 3, "real": i / 3, "emb": one()} for j in range(i % 6)]} for i in range(300)]
+        {"text": f"t{i}_{j}", "small": j - 3, "real": i / 3, "emb": random_vector()} for j in range(i % 6)]} for i in range(300)]
     client.insert(name, data[:250])
     client.flush(name)
     client.insert(name, data[250:])
@@ -774,11 +774,11 @@ def test_arrays_of_structs(client, name, metric):
             client.flush(name)
             client.release_collection(name)
             client.load_collection(name)
-        got = client.query(name, filter="id in [0, 5, 7, 299]", output_fields=["clips"])
-        assert [r["clips"] for r in got] == [data[i]["clips"] for i in (0, 5, 7, 299)]
-        got = client.query(name, filter="id == 5", output_fields=["clips[text]"])
-        assert got[0]["clips"] == [{"text": c["text"]} for c in data[5]["clips"]]
-        queries = [[one() for _ in range(n)] for n in (1, 3)]
+        actual = client.query(name, filter="id in [0, 5, 7, 299]", output_fields=["clips"])
+        assert [r["clips"] for r in actual] == [data[i]["clips"] for i in (0, 5, 7, 299)]
+        actual = client.query(name, filter="id == 5", output_fields=["clips[text]"])
+        assert actual[0]["clips"] == [{"text": c["text"]} for c in data[5]["clips"]]
+        queries = [[random_vector() for _ in range(n)] for n in (1, 3)]
         lists = []
         for query in queries:
             lists.append(EmbeddingList())
@@ -794,25 +794,25 @@ def test_arrays_of_structs(client, name, metric):
             assert [scores[h["id"]] for h in hits] == pytest.approx(best, rel=1e-5)
             assert hits[0]["entity"]["clips"] == data[hits[0]["id"]]["clips"]
     for params, text in (({"params": {"radius": 1}}, "range search is not supported"), ({"metric_type": "L2"}, "metric type not match")):
-        with pytest.raises(MilvusException) as wrong:
+        with pytest.raises(MilvusException) as error:
             client.search(name, data=lists, anns_field="clips[emb]", limit=10, search_params=params)
-        assert text in str(wrong.value)
-    with pytest.raises(MilvusException) as wrong:
+        assert text in str(error.value)
+    with pytest.raises(MilvusException) as error:
         client.insert(name, [dict(data[5], clips=data[5]["clips"] * 2)])
-    assert "exceeds max capacity (5)" in str(wrong.value)
+    assert "exceeds max capacity (5)" in str(error.value)
 
     def rest(route, **body):
-        ask = urllib.request.Request(f"{URI}/v2/vectordb/entities/{route}", json.dumps({"collectionName": name, **body}).encode(),
+        request = urllib.request.Request(f"{URI}/v2/vectordb/entities/{route}", json.dumps({"collectionName": name, **body}).encode(),
                                      {"Content-Type": "application/json"})
-        return json.load(urllib.request.urlopen(ask))
+        return json.load(urllib.request.urlopen(request))
     assert rest("insert", data=[dict(data[5], id=900)])["code"] == 0
     assert rest("query", filter="id == 900", outputFields=["clips"])["data"][0]["clips"] == data[5]["clips"]
 
 
 @pytest.mark.parametrize("metric", ["L2", "IP", "COSINE"])
-def test_search_by_elements_of_structs(client, name, metric):
+def test_element_level_struct_search(client, name, metric):
     rnd = random.Random(5)
-    one = lambda: [float(rnd.randrange(-9, 10)) + 0.5 for _ in range(4)]
+    random_vector = lambda: [float(rnd.randrange(-9, 10)) + 0.5 for _ in range(4)]
     schema = client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
     schema.add_field("v", DataType.FLOAT_VECTOR, dim=4)
@@ -824,65 +824,65 @@ def test_search_by_elements_of_structs(client, name, metric):
     index.add_index("v", index_type="FLAT", metric_type=metric)
     index.add_index("parts[emb]", index_type="HNSW", metric_type=metric, params={"M": 8, "efConstruction": 50})
     client.create_collection(name, schema=schema, index_params=index, consistency_level="Strong", num_shards=2)
-    data = [{"id": i, "v": one(), "parts": [{"price": rnd.randrange(100), "emb": one()} for _ in range(i % 6)]} for i in range(400)]
+    data = [{"id": i, "v": random_vector(), "parts": [{"price": rnd.randrange(100), "emb": random_vector()} for _ in range(i % 6)]} for i in range(400)]
     client.insert(name, data[:250])
     client.flush(name)
     client.insert(name, data[250:])
     cos = lambda a, b: sum(x * y for x, y in zip(a, b)) / math.sqrt(l2(a, [0] * 4) * l2(b, [0] * 4))
     score = {"L2": l2, "IP": lambda a, b: sum(x * y for x, y in zip(a, b)), "COSINE": cos}[metric]
     best = lambda scores: sorted(scores, reverse=metric != "L2")
-    search = lambda **more: client.search(name, **{"anns_field": "parts[emb]", "limit": 30, "output_fields": ["parts"], **more})
+    search = lambda **kwargs: client.search(name, **{"anns_field": "parts[emb]", "limit": 30, "output_fields": ["parts"], **kwargs})
     for state in ("mixed", "sealed"):
         if state == "sealed":
             client.flush(name)
             client.release_collection(name)
             client.load_collection(name)
-        queries = [one(), one()]
+        queries = [random_vector(), random_vector()]
         for expr, keep in (("", lambda r, p: True), ("id > 9 and element_filter(parts, $[price] < 50)", lambda r, p: r["id"] > 9 and p["price"] < 50),
                            ("match_all(parts, $[price] > 20)", lambda r, p: all(q["price"] > 20 for q in r["parts"]))):
             for query, hits in zip(queries, search(data=queries, filter=expr)):
-                want = best(score(query, p["emb"]) for r in data for p in r["parts"] if keep(r, p))[:30]
-                assert [h["distance"] for h in hits] == pytest.approx(want, rel=1e-4)
+                expected = best(score(query, p["emb"]) for r in data for p in r["parts"] if keep(r, p))[:30]
+                assert [h["distance"] for h in hits] == pytest.approx(expected, rel=1e-4)
                 assert len({(h["id"], h["offset"]) for h in hits}) == 30
                 for hit in hits:
                     element = data[hit["id"]]["parts"][hit["offset"]]
                     assert keep(data[hit["id"]], element) and hit["entity"]["parts"][hit["offset"]] == element
                     assert score(query, element["emb"]) == pytest.approx(hit["distance"], rel=1e-4)
         hits = search(data=queries[:1], group_by_field="id")[0]
-        want = best(best(score(queries[0], p["emb"]) for p in r["parts"])[0] for r in data if r["parts"])[:30]
-        assert [h["distance"] for h in hits] == pytest.approx(want, rel=1e-4)
-        bound = want[9]
+        expected = best(best(score(queries[0], p["emb"]) for p in r["parts"])[0] for r in data if r["parts"])[:30]
+        assert [h["distance"] for h in hits] == pytest.approx(expected, rel=1e-4)
+        bound = expected[9]
         near = search(data=queries[:1], limit=400, search_params={"params": {"radius": bound}})[0]
         scores = [score(queries[0], p["emb"]) for r in data for p in r["parts"]]
         inside = [s for s in scores if (s < bound if metric == "L2" else s > bound)]
         assert abs(len(near) - len(inside)) <= scores.count(bound) + 1
     body = {"collectionName": name, "data": queries[:1], "annsField": "parts[emb]", "limit": 20}
-    ask = urllib.request.Request(URI + "/v2/vectordb/entities/search", json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(ask) as answer:
-        assert [int(h["id"]) for h in json.load(answer)["data"]] == [h["id"] for h in search(data=queries[:1], limit=20)[0]]
+    request = urllib.request.Request(URI + "/v2/vectordb/entities/search", json.dumps(body).encode(), {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request) as response:
+        assert [int(h["id"]) for h in json.load(response)["data"]] == [h["id"] for h in search(data=queries[:1], limit=20)[0]]
     both = [AnnSearchRequest([queries[0]], "parts[emb]", {"metric_type": metric}, 20) for _ in range(2)]
     fused = client.hybrid_search(name, both, RRFRanker(), limit=20)[0]
     assert [(h["id"], h["offset"]) for h in fused] == [(h["id"], h["offset"]) for h in search(data=queries[:1], limit=20)[0]]
     both[1] = AnnSearchRequest([queries[0]], "v", {"metric_type": metric}, 20)
     rows_found = client.hybrid_search(name, both, RRFRanker(), limit=20)[0]
     assert len({h["id"] for h in rows_found}) == 20 and "offset" not in rows_found[0]
-    for more, text in (({"group_by_field": "v"}, "unsupported data type"), ({"anns_field": "v", "filter": "element_filter(parts, $[price] < 5)"},
+    for kwargs, text in (({"group_by_field": "v"}, "unsupported data type"), ({"anns_field": "v", "filter": "element_filter(parts, $[price] < 5)"},
                        "only supported for element-level search"), ({"search_params": {"metric_type": "MAX_SIM_L2"}}, "metric type not match")):
         with pytest.raises(MilvusException, match=text):
-            search(data=queries, **more)
+            search(data=queries, **kwargs)
 
 
 @pytest.mark.parametrize("kind,metric", [("Float16Vector", "L2"), ("BFloat16Vector", "IP"), ("Int8Vector", "COSINE"),
                                          ("BinaryVector", "HAMMING")])
 def test_vector_types_in_structs(client, name, kind, metric):
     def rest(route, **body):
-        ask = urllib.request.Request(f"{URI}/v2/vectordb/{route}", json.dumps({"collectionName": name, **body}).encode(),
+        request = urllib.request.Request(f"{URI}/v2/vectordb/{route}", json.dumps({"collectionName": name, **body}).encode(),
                                      {"Content-Type": "application/json"})
-        answer = json.load(urllib.request.urlopen(ask))
-        assert answer["code"] == 0, answer
-        return answer["data"]
+        response = json.load(urllib.request.urlopen(request))
+        assert response["code"] == 0, response
+        return response["data"]
     rnd = random.Random(3)
-    one = lambda: [rnd.randrange(1, 100) for _ in range(4)]  # Exact in every type.
+    random_vector = lambda: [rnd.randrange(1, 100) for _ in range(4)]  # Exact in every type.
     member = lambda n: {"fieldName": n, "dataType": "ArrayOfVector", "elementDataType": kind,
                         "elementTypeParams": {"dim": 32 if kind == "BinaryVector" else 4}}
     index = lambda n, m: {"fieldName": f"s[{n}]", "metricType": m, "indexType": "AUTOINDEX"}
@@ -890,32 +890,32 @@ def test_vector_types_in_structs(client, name, kind, metric):
         "fields": [{"fieldName": "id", "dataType": "Int64", "isPrimary": True}],
         "structFields": [{"fieldName": "s", "typeParams": {"max_capacity": 4}, "fields": [member("a"), member("b")]}]},
         indexParams=[index("a", metric), index("b", "MAX_SIM_" + metric)], params={"consistencyLevel": "Strong"})
-    data = [{"id": i, "s": [{"a": v, "b": v} for v in (one() for _ in range(1 + i % 4))]} for i in range(200)]
-    kept = {"Float16Vector": lambda v: np.array(v, np.float16), "BFloat16Vector": lambda v: np.array(v, np.float32).view(np.uint16)[1::2],
+    data = [{"id": i, "s": [{"a": v, "b": v} for v in (random_vector() for _ in range(1 + i % 4))]} for i in range(200)]
+    encode = {"Float16Vector": lambda v: np.array(v, np.float16), "BFloat16Vector": lambda v: np.array(v, np.float32).view(np.uint16)[1::2],
             "Int8Vector": lambda v: np.array(v, np.int8), "BinaryVector": lambda v: np.array(v, np.uint8)}[kind]
     rest("entities/insert", data=data[:120])
     client.flush(name)
-    client.insert(name, [{"id": r["id"], "s": [{m: kept(e[m]).tobytes() for m in e} for e in r["s"]]} for r in data[120:]])
+    client.insert(name, [{"id": r["id"], "s": [{m: encode(e[m]).tobytes() for m in e} for e in r["s"]]} for r in data[120:]])
     dot = lambda a, b: sum(x * y for x, y in zip(a, b))
     score = {"L2": l2, "IP": dot, "COSINE": lambda a, b: dot(a, b) / math.sqrt(dot(a, a) * dot(b, b)),
              "HAMMING": lambda a, b: sum((x ^ y).bit_count() for x, y in zip(a, b))}[metric]
-    larger = metric in ("IP", "COSINE")
+    descending = metric in ("IP", "COSINE")
     for state in ("mixed", "sealed"):
         if state == "sealed":
             client.flush(name)
             client.release_collection(name)
             client.load_collection(name)
-        query = [one(), one()]
+        query = [random_vector(), random_vector()]
         hits = rest("entities/search", data=query[:1], annsField="s[a]", limit=20)
-        want = sorted((score(query[0], e["a"]) for r in data for e in r["s"]), reverse=larger)
-        assert [h["distance"] for h in hits] == pytest.approx(want[:20], rel=1e-4)
+        expected = sorted((score(query[0], e["a"]) for r in data for e in r["s"]), reverse=descending)
+        assert [h["distance"] for h in hits] == pytest.approx(expected[:20], rel=1e-4)
         hits = rest("entities/search", data=[query], annsField="s[b]", limit=20, outputFields=["s"])
-        want = {r["id"]: sum((max if larger else min)(score(q, e["b"]) for e in r["s"]) for q in query) for r in data}
-        assert [h["distance"] for h in hits] == pytest.approx(sorted(want.values(), reverse=larger)[:20], rel=1e-4)
-        assert [want[int(h["id"])] for h in hits] == pytest.approx([h["distance"] for h in hits], rel=1e-4)
-        # Numbers of 16 bits are searched by float32 ones too.
-        asked = EmbeddingList([np.array(q, np.float32) if kind == "BFloat16Vector" else kept(q) for q in query])
-        assert [h["id"] for h in client.search(name, [asked], anns_field="s[b]", limit=20)[0]] == [int(h["id"]) for h in hits]
+        expected = {r["id"]: sum((max if descending else min)(score(q, e["b"]) for e in r["s"]) for q in query) for r in data}
+        assert [h["distance"] for h in hits] == pytest.approx(sorted(expected.values(), reverse=descending)[:20], rel=1e-4)
+        assert [expected[int(h["id"])] for h in hits] == pytest.approx([h["distance"] for h in hits], rel=1e-4)
+        # 16-bit vector fields also accept float32 queries.
+        query_list = EmbeddingList([np.array(q, np.float32) if kind == "BFloat16Vector" else encode(q) for q in query])
+        assert [h["id"] for h in client.search(name, [query_list], anns_field="s[b]", limit=20)[0]] == [int(h["id"]) for h in hits]
     stored = client.query(name, filter="id == 7", output_fields=["s"])[0]["s"]
     assert len(stored) == 4
     if kind == "Int8Vector":
@@ -923,7 +923,7 @@ def test_vector_types_in_structs(client, name, kind, metric):
 
 
 @pytest.mark.parametrize("kind", ["HNSW", "IVF_FLAT", "AUTOINDEX"])
-def test_index_over_lists_of_vectors(client, name, kind):
+def test_embedding_list_index(client, name, kind):
     schema = client.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
     part = client.create_struct_field_schema()
@@ -961,11 +961,11 @@ def test_index_over_lists_of_vectors(client, name, kind):
 
 def test_filters_on_structs(client, name):
     def rest(route, **body):
-        ask = urllib.request.Request(f"{URI}/v2/vectordb/{route}", json.dumps({"collectionName": name, **body}).encode(),
+        request = urllib.request.Request(f"{URI}/v2/vectordb/{route}", json.dumps({"collectionName": name, **body}).encode(),
                                      {"Content-Type": "application/json"})
-        answer = json.load(urllib.request.urlopen(ask))
-        assert answer["code"] == 0, answer
-        return answer["data"]
+        response = json.load(urllib.request.urlopen(request))
+        assert response["code"] == 0, response
+        return response["data"]
     fields = [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
               {"fieldName": "v", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]
     members = [{"fieldName": "color", "dataType": "Array", "elementDataType": "VarChar", "elementTypeParams": {"max_length": 9}},
@@ -975,23 +975,23 @@ def test_filters_on_structs(client, name):
         {"fieldName": "parts", "typeParams": {"max_capacity": 4}, "fields": members}]},
         indexParams=[{"fieldName": "v", "metricType": "L2", "indexType": "FLAT"},
                      {"fieldName": "parts[emb]", "metricType": "MAX_SIM_L2", "indexType": "HNSW", "params": {"M": 8, "efConstruction": 50}}])
-    shown = rest("collections/describe")
-    assert [f["name"] for f in shown["fields"]] == ["id", "v"]
-    assert [f["name"] for f in shown["structFields"][0]["fields"]] == ["color", "price", "emb"]
+    description = rest("collections/describe")
+    assert [f["name"] for f in description["fields"]] == ["id", "v"]
+    assert [f["name"] for f in description["structFields"][0]["fields"]] == ["color", "price", "emb"]
     data = [{"id": i, "v": [i, 0], "parts": [
         {"color": ("red", "blue")[(i + j) % 2], "price": i * j, "emb": [i, j]} for j in range(i % 5)]} for i in range(60)]
     rest("entities/insert", data=data)
     count = lambda row, test: sum(1 for part in row["parts"] if test(part))
-    dear = lambda part: part["color"] == "red" and part["price"] > 40
-    for expr, want in (
-            ('match_any(parts, $[color] == "red" && $[price] > 40)', lambda r: count(r, dear) > 0),
-            ('element_filter(parts, $[color] == "red" && $[price] > 40)', lambda r: count(r, dear) > 0),
+    is_match = lambda part: part["color"] == "red" and part["price"] > 40
+    for expr, expected in (
+            ('match_any(parts, $[color] == "red" && $[price] > 40)', lambda r: count(r, is_match) > 0),
+            ('element_filter(parts, $[color] == "red" && $[price] > 40)', lambda r: count(r, is_match) > 0),
             ("match_all(parts, $[price] <= 20)", lambda r: all(p["price"] <= 20 for p in r["parts"])),
             ("id > 9 and match_exact(parts, $[price] > 30, threshold=2)", lambda r: r["id"] > 9 and count(r, lambda p: p["price"] > 30) == 2),
             ('parts[1][color] == "red"', lambda r: len(r["parts"]) > 1 and r["parts"][1]["color"] == "red"),
             ("array_contains(parts[price], 12)", lambda r: any(p["price"] == 12 for p in r["parts"])),
             ("array_length(parts) == 3", lambda r: len(r["parts"]) == 3)):
-        ids = [r["id"] for r in data if want(r)]
+        ids = [r["id"] for r in data if expected(r)]
         assert ids and [r["id"] for r in client.query(name, filter=expr, limit=100, consistency_level="Strong")] == ids
         hits = client.search(name, data=[[0, 0]], anns_field="v", filter=expr, limit=100) if "element_filter" not in expr else None
         assert hits is None or [h["id"] for h in hits[0]] == ids
@@ -1001,16 +1001,16 @@ def test_filters_on_structs(client, name):
         client.query(name, filter="element_filter(parts, $[price] > 1) and id > 1")
 
 
-def test_scalar_indexes_change_no_answer(client, name):
-    build(client, name, "FLAT")
+def test_scalar_indexes_preserve_results(client, name):
+    create_collection(client, name, "FLAT")
     client.insert(name, rows(2000))
     client.flush(name)
     filters = ['text == "t3"', 'text like "t%" and real < 20', 'text like "%9"', "id in [5, 1999, 4000]", "not (flag == true)",
                'doc["a"] < 40', 'doc["b"]["c"] == "2"', 'json_contains(doc["none"], 1)', "extra == 44", "small != 7"]
 
-    def answers():
+    def results():
         return [[row["id"] for row in client.query(name, filter=f)] for f in filters]
-    before = answers()
+    before = results()
     assert len(before[0]) == 200 and before[5] == list(range(40)) and before[8] == [22]
 
     indexes = client.prepare_index_params()
@@ -1023,41 +1023,41 @@ def test_scalar_indexes_change_no_answer(client, name):
     indexes.add_index("extra", index_type="INVERTED", params={"json_path": "extra", "json_cast_type": "double"})
     client.create_index(name, indexes)
     for index in ("text", "real", "flag", "small", "a", "all", "$meta/extra"):
-        seen = client.describe_index(name, index)
-        assert seen["state"] == "Finished" and seen["indexed_rows"] == seen["total_rows"] == 2000
-    assert answers() == before
+        info = client.describe_index(name, index)
+        assert info["state"] == "Finished" and info["indexed_rows"] == info["total_rows"] == 2000
+    assert results() == before
     for index in ("text", "real", "a"):
         client.drop_index(name, index)
-    assert answers() == before
+    assert results() == before
 
-    with pytest.raises(MilvusException) as missing:
-        wrong = client.prepare_index_params()
-        wrong.add_index("text", index_type="NGRAM")
-        client.create_index(name, wrong)
-    assert "Ngram index must specify both min_gram and max_gram" in missing.value.message
+    with pytest.raises(MilvusException) as error:
+        invalid = client.prepare_index_params()
+        invalid.add_index("text", index_type="NGRAM")
+        client.create_index(name, invalid)
+    assert "Ngram index must specify both min_gram and max_gram" in error.value.message
 
 
 def test_async_client(client, name):
-    async def life():
-        asynchronous = AsyncMilvusClient(URI)
+    async def run():
+        async_client = AsyncMilvusClient(URI)
         try:
-            await asynchronous.create_collection(name, dimension=4, consistency_level="Strong")
+            await async_client.create_collection(name, dimension=4, consistency_level="Strong")
             data = [{"id": i, "vector": [math.cos(i), math.sin(i), i / 100, 1.0]} for i in range(100)]
-            batches = [asynchronous.insert(name, data[i : i + 20]) for i in range(0, 100, 20)]
+            batches = [async_client.insert(name, data[i : i + 20]) for i in range(0, 100, 20)]
             assert sum(batch["insert_count"] for batch in await asyncio.gather(*batches)) == 100
             found = await asyncio.gather(
-                *(asynchronous.search(name, [row["vector"]], limit=1) for row in data)
+                *(async_client.search(name, [row["vector"]], limit=1) for row in data)
             )
             assert [hits[0][0]["id"] for hits in found] == [row["id"] for row in data]
-            await asynchronous.delete(name, ids=[7])
-            assert len(await asynchronous.query(name, "id < 10", output_fields=["id"])) == 9
+            await async_client.delete(name, ids=[7])
+            assert len(await async_client.query(name, "id < 10", output_fields=["id"])) == 9
         finally:
-            await asynchronous.close()
+            await async_client.close()
 
-    asyncio.run(life())
+    asyncio.run(run())
 
 
-def test_grants_are_in_the_database_that_the_client_uses(client, name):
+def test_grants_default_to_client_database(client, name):
     client.create_database(name)
     client.create_role(name)
     inside = MilvusClient(URI, db_name=name)

@@ -1,4 +1,4 @@
-"""Functions that ask models: over HTTP, where a service on this machine speaks TEI's protocol, and in the server.
+"""Tests embedding and rerank functions with a fake Text Embeddings Inference (TEI) service and a built-in ONNX model.
 
 The server needs the setting elanus.model.allowedEndpoints=http://127.0.0.1:*.
 """
@@ -20,15 +20,15 @@ def embed(text):
     return [float(text.count("a")), float(text.count("b"))]
 
 
-class Models(BaseHTTPRequestHandler):
+class FakeTeiHandler(BaseHTTPRequestHandler):
     def do_POST(self):
-        asked = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         if self.path == "/embed":
-            answer = [embed(text) for text in asked["inputs"]]
-        else:  # The best text is that with the most letters of the query, told worst first.
-            scores = [text.count(asked["query"]) / 8 for text in asked["texts"]]
-            answer = [{"index": i, "score": scores[i]} for i in range(len(scores) - 1, -1, -1)]
-        body = json.dumps(answer).encode()
+            response = [embed(text) for text in request["inputs"]]
+        else:  # Rerank: score by occurrences of the query, and respond in reverse input order.
+            scores = [text.count(request["query"]) / 8 for text in request["texts"]]
+            response = [{"index": i, "score": scores[i]} for i in range(len(scores) - 1, -1, -1)]
+        body = json.dumps(response).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -40,13 +40,13 @@ class Models(BaseHTTPRequestHandler):
 
 @pytest.fixture(scope="module")
 def endpoint():
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Models)
+    server = ThreadingHTTPServer(("127.0.0.1", 0), FakeTeiHandler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     yield f"http://127.0.0.1:{server.server_port}"
     server.shutdown()
 
 
-def embedded_texts(params):
+def embedding_schema(params):
     schema = MilvusClient.create_schema()
     schema.add_field("id", DataType.INT64, is_primary=True)
     schema.add_field("text", DataType.VARCHAR, max_length=100)
@@ -55,11 +55,11 @@ def embedded_texts(params):
     return schema
 
 
-def test_texts_are_embedded_searched_and_ranked_by_models(endpoint):
+def test_remote_embedding_and_reranking(endpoint):
     client = MilvusClient(os.environ["URI"])
     client.drop_collection("models")
     params = {"provider": "TEI", "endpoint": endpoint}
-    schema = embedded_texts(params)
+    schema = embedding_schema(params)
     index = client.prepare_index_params()
     index.add_index("v", index_type="FLAT", metric_type="L2")
     client.create_collection("models", schema=schema, index_params=index)
@@ -75,16 +75,16 @@ def test_texts_are_embedded_searched_and_ranked_by_models(endpoint):
     ranked = client.search(
         "models", data=["aaa", "bbb"], anns_field="v", limit=2, offset=1, ranker=ranker, consistency_level="Strong"
     )
-    # Of the three nearest texts of each query, those behind the one with the most letters.
+    # The three nearest rows are reranked, and the offset skips the best of them.
     assert [[(hit["id"], hit["distance"]) for hit in hits] for hits in ranked] == [
         [(2, 0.125), (0, 0)], [(3, 0.125), (1, 0)],
     ]
 
-    parts = [AnnSearchRequest([text], "v", {}, limit=2) for text in ["aaa", "bbb"]]
+    requests = [AnnSearchRequest([text], "v", {}, limit=2) for text in ["aaa", "bbb"]]
     ranker = Function(
         "rank", FunctionType.RERANK, ["text"], [], params={**params, "reranker": "model", "queries": ["b"]}
     )
-    fused = client.hybrid_search("models", parts, ranker, limit=3, consistency_level="Strong")
+    fused = client.hybrid_search("models", requests, ranker, limit=3, consistency_level="Strong")
     assert [(hit["id"], hit["distance"]) for hit in fused[0]] == [(1, 0.375), (3, 0.25), (2, 0.125)]
     client.drop_collection("models")
 
@@ -92,15 +92,15 @@ def test_texts_are_embedded_searched_and_ranked_by_models(endpoint):
 def rest(route, **body):
     url = f"{os.environ['URI']}/v2/vectordb/{route}"
     request = urllib.request.Request(url, json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as answer:
-        return json.load(answer)
+    with urllib.request.urlopen(request) as response:
+        return json.load(response)
 
 
 @pytest.mark.skipif("IMPORT_FOLDER" not in os.environ, reason="needs IMPORT_FOLDER")
 def test_imported_texts_are_embedded(endpoint):
     client = MilvusClient(os.environ["URI"])
     client.drop_collection("imported_texts")
-    schema = embedded_texts({"provider": "TEI", "endpoint": endpoint})
+    schema = embedding_schema({"provider": "TEI", "endpoint": endpoint})
     index = client.prepare_index_params()
     index.add_index("v", index_type="FLAT", metric_type="L2")
     client.create_collection("imported_texts", schema=schema, index_params=index)
@@ -119,19 +119,19 @@ def test_imported_texts_are_embedded(endpoint):
     client.drop_collection("imported_texts")
 
 
-def test_clients_may_give_the_vectors_themselves_where_that_is_allowed(endpoint):
+def test_inserting_function_output_requires_property(endpoint):
     client = MilvusClient(os.environ["URI"])
     client.drop_collection("own_vectors")
-    schema = embedded_texts({"provider": "TEI", "endpoint": endpoint})
+    schema = embedding_schema({"provider": "TEI", "endpoint": endpoint})
     schema.add_field("note", DataType.VARCHAR, max_length=100, nullable=True)
     client.create_collection("own_vectors", schema=schema)
-    own = [{"id": 1, "text": "aaa", "v": [7.0, 8.0]}]  # This client's insert refuses it by itself.
-    assert "allowInsertNonBM25FunctionOutputs" in rest("entities/insert", collectionName="own_vectors", data=own)["message"]
+    with_vectors = [{"id": 1, "text": "aaa", "v": [7.0, 8.0]}]  # Sent over REST, because pymilvus rejects it client-side.
+    assert "allowInsertNonBM25FunctionOutputs" in rest("entities/insert", collectionName="own_vectors", data=with_vectors)["message"]
 
     client.alter_collection_properties(
         "own_vectors", {"collection.function.allowInsertNonBM25FunctionOutputs": "true"}
     )
-    assert rest("entities/insert", collectionName="own_vectors", data=own)["code"] == 0
+    assert rest("entities/insert", collectionName="own_vectors", data=with_vectors)["code"] == 0
     client.insert("own_vectors", [{"id": 2, "text": "aab"}])
 
     index = client.prepare_index_params()
@@ -144,7 +144,7 @@ def test_clients_may_give_the_vectors_themselves_where_that_is_allowed(endpoint)
     client.drop_collection("own_vectors")
 
 
-# As ONNX Runtime gives them in Python, with the mean over the attention mask, normalized.
+# The first six dimensions from ONNX Runtime in Python, mean-pooled over the attention mask and normalized.
 SENTENCES = {
     "A cat sits on the mat.": [0.12654, -0.03285, -0.02906, 0.04441, -0.04345, 0.03210],
     "A kitten is resting on a rug.": [0.07536, 0.01511, 0.01209, 0.06079, -0.00402, 0.05636],
@@ -152,8 +152,8 @@ SENTENCES = {
 }
 
 
-@pytest.mark.skipif("MODEL" not in os.environ, reason="MODEL names no all-MiniLM-L6-v2 in the server's folder of models")
-def test_a_model_in_the_server_embeds_as_the_same_model_elsewhere():
+@pytest.mark.skipif("MODEL" not in os.environ, reason="MODEL must name all-MiniLM-L6-v2 in the model directory")
+def test_builtin_model_matches_reference_embeddings():
     client = MilvusClient(os.environ["URI"])
     client.drop_collection("sentences")
     schema = MilvusClient.create_schema(auto_id=True)

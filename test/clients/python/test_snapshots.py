@@ -1,4 +1,4 @@
-"""Snapshots of a collection under the unmodified Python client; they came with pymilvus 3. URI names the server."""
+"""Tests collection snapshots against the server at $URI. Requires pymilvus 3."""
 import os
 import time
 import uuid
@@ -8,7 +8,7 @@ from pymilvus import DataType, MilvusClient, MilvusException
 
 URI = os.environ.get("URI", "http://127.0.0.1:19530")
 
-pytestmark = pytest.mark.skipif(not hasattr(MilvusClient, "create_snapshot"), reason="came with pymilvus 3")
+pytestmark = pytest.mark.skipif(not hasattr(MilvusClient, "create_snapshot"), reason="requires pymilvus 3")
 
 
 @pytest.fixture
@@ -22,8 +22,8 @@ def client():
 def name(client):
     n = "snap" + uuid.uuid4().hex[:12]
     yield n
-    for made in (n, n + "_restored"):
-        client.drop_collection(made)
+    for collection in (n, n + "_restored"):
+        client.drop_collection(collection)
 
 
 def vector(i):
@@ -34,7 +34,7 @@ def row(i):
     return {"id": i, "text": f"t{i}", "v": vector(i), "extra": i * 2}
 
 
-def make(client, name):
+def create_collection(client, name):
     schema = client.create_schema(enable_dynamic_field=True)
     schema.add_field("id", DataType.INT64, is_primary=True)
     schema.add_field("text", DataType.VARCHAR, max_length=64)
@@ -45,8 +45,8 @@ def make(client, name):
     client.create_collection(name, schema=schema, index_params=index, num_shards=2, consistency_level="Strong")
 
 
-def restored(client, job):
-    """Waits for the job's end; progress never goes back."""
+def await_restore(client, job):
+    """Waits for a restore job to finish and checks that its progress never decreases."""
     last = 0
     for _ in range(3000):
         state = client.get_restore_snapshot_state(job)
@@ -55,11 +55,11 @@ def restored(client, job):
         if state.state in ("RestoreSnapshotCompleted", "RestoreSnapshotFailed"):
             return state
         time.sleep(0.1)
-    raise AssertionError(f"job {job} does not end: {state}")
+    raise AssertionError(f"job {job} did not finish: {state}")
 
 
-def test_a_snapshot_is_the_collection_as_it_was(client, name):
-    make(client, name)
+def test_restores_state_at_snapshot_time(client, name):
+    create_collection(client, name)
     client.create_partition(name, "p")
     client.insert(name, [row(i) for i in range(1500)])
     client.insert(name, [row(i) for i in range(1500, 1600)], partition_name="p")
@@ -72,12 +72,12 @@ def test_a_snapshot_is_the_collection_as_it_was(client, name):
     client.flush(name)
 
     assert client.list_snapshots(collection_name=name) == ["before"]
-    about = client.describe_snapshot("before", collection_name=name)
-    assert (about.name, about.description, about.collection_name) == ("before", "first", name)
-    assert sorted(about.partition_names) == ["_default", "p"] and about.create_ts > 0
+    info = client.describe_snapshot("before", collection_name=name)
+    assert (info.name, info.description, info.collection_name) == ("before", "first", name)
+    assert sorted(info.partition_names) == ["_default", "p"] and info.create_ts > 0
 
     job = client.restore_snapshot("before", source_collection_name=name, target_collection_name=name + "_restored")
-    state = restored(client, job)
+    state = await_restore(client, job)
     assert (state.state, state.progress, state.reason) == ("RestoreSnapshotCompleted", 100, "")
     assert (state.snapshot_name, state.collection_name) == ("before", name + "_restored")
     assert job in [j.job_id for j in client.list_restore_snapshot_jobs(collection_name=name + "_restored")]
@@ -98,23 +98,23 @@ def test_a_snapshot_is_the_collection_as_it_was(client, name):
     assert client.list_snapshots(collection_name=name) == []
 
 
-def refusal(call, *args, **kwargs):
-    with pytest.raises(MilvusException) as refused:
+def error_of(call, *args, **kwargs):
+    with pytest.raises(MilvusException) as error:
         call(*args, **kwargs)
-    return refused.value.code, refused.value.message
+    return error.value.code, error.value.message
 
 
-def test_names_of_snapshots(client, name):
-    make(client, name)
+def test_rejects_invalid_snapshot_requests(client, name):
+    create_collection(client, name)
     client.create_snapshot("s", collection_name=name)
-    code, text = refusal(client.create_snapshot, "s", collection_name=name)
-    assert code == 1100 and "already exists" in text
-    code, text = refusal(client.create_snapshot, "a-b", collection_name=name)
-    assert code == 1100 and "snapshot name can only contain" in text
-    code, text = refusal(client.describe_snapshot, "t", collection_name=name)
-    assert code == 2600 and "snapshot not found" in text
-    code, text = refusal(client.restore_snapshot, "s", source_collection_name=name, target_collection_name=name)
-    assert "duplicate collection" in text
-    code, text = refusal(client.get_restore_snapshot_state, 1)
-    assert "not found" in text
+    code, message = error_of(client.create_snapshot, "s", collection_name=name)
+    assert code == 1100 and "already exists" in message
+    code, message = error_of(client.create_snapshot, "a-b", collection_name=name)
+    assert code == 1100 and "snapshot name can only contain" in message
+    code, message = error_of(client.describe_snapshot, "t", collection_name=name)
+    assert code == 2600 and "snapshot not found" in message
+    code, message = error_of(client.restore_snapshot, "s", source_collection_name=name, target_collection_name=name)
+    assert "duplicate collection" in message
+    code, message = error_of(client.get_restore_snapshot_state, 1)
+    assert "not found" in message
     client.drop_snapshot("t", collection_name=name)

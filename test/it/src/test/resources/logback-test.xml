@@ -4,7 +4,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg %kvp%n</pattern>
     </encoder>
   </appender>
-  <!-- Clients under a killed server complain at length; servers under test only when something is wrong. -->
+  <!-- Silence the SDK, which logs many errors whenever a test kills the server. -->
   <logger name="io.milvus" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>

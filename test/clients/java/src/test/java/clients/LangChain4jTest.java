@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// LangChain4j's store for Milvus.
+/// Tests LangChain4j's Milvus embedding store against the server at `$URI`.
 class LangChain4jTest {
   private static final String COLLECTION = "langchain4j_texts";
 
@@ -25,7 +25,7 @@ class LangChain4jTest {
       MilvusEmbeddingStore.builder()
           .uri(System.getenv("URI"))
           .collectionName(COLLECTION)
-          .dimension(Texts.DIMENSION)
+          .dimension(BagOfWords.DIMENSION)
           .consistencyLevel(ConsistencyLevelEnum.STRONG)
           .build();
 
@@ -35,7 +35,7 @@ class LangChain4jTest {
   }
 
   @Test
-  void findsTextsByMeaningAndMetadataAndForgetsThem() {
+  void addsSearchesFiltersAndRemovesEmbeddings() {
     List<TextSegment> texts =
         Stream.of("a boat crosses the sea", "the sea is deep", "bread needs flour")
             .map(text -> TextSegment.from(text, new Metadata().put("length", text.length())))
@@ -72,6 +72,6 @@ class LangChain4jTest {
   }
 
   private static Embedding embed(String text) {
-    return Embedding.from(Texts.vector(text));
+    return Embedding.from(BagOfWords.vector(text));
   }
 }

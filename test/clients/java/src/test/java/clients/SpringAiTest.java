@@ -18,7 +18,7 @@ import org.springframework.ai.embedding.EmbeddingResponse;
 import org.springframework.ai.vectorstore.SearchRequest;
 import org.springframework.ai.vectorstore.milvus.MilvusVectorStore;
 
-/// Spring AI's store for Milvus.
+/// Tests Spring AI's Milvus vector store against the server at `$URI`.
 class SpringAiTest {
   private static final String COLLECTION = "spring_ai_texts";
 
@@ -27,17 +27,16 @@ class SpringAiTest {
 
   @AfterEach
   void drop() {
-    client.dropCollection(
-        DropCollectionParam.newBuilder().withCollectionName(COLLECTION).build());
+    client.dropCollection(DropCollectionParam.newBuilder().withCollectionName(COLLECTION).build());
     client.close();
   }
 
   @Test
-  void findsDocumentsByMeaningAndMetadataAndForgetsThem() throws Exception {
+  void addsSearchesFiltersAndDeletesDocuments() throws Exception {
     MilvusVectorStore store =
         MilvusVectorStore.builder(client, new WordCounts())
             .collectionName(COLLECTION)
-            .embeddingDimension(Texts.DIMENSION)
+            .embeddingDimension(BagOfWords.DIMENSION)
             .initializeSchema(true)
             .build();
     store.afterPropertiesSet();
@@ -72,13 +71,13 @@ class SpringAiTest {
       List<String> texts = request.getInstructions();
       return new EmbeddingResponse(
           IntStream.range(0, texts.size())
-              .mapToObj(i -> new Embedding(Texts.vector(texts.get(i)), i))
+              .mapToObj(i -> new Embedding(BagOfWords.vector(texts.get(i)), i))
               .toList());
     }
 
     @Override
     public float[] embed(Document document) {
-      return Texts.vector(document.getText());
+      return BagOfWords.vector(document.getText());
     }
   }
 }

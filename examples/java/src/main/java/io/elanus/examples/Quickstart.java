@@ -29,7 +29,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Semantic search over dictionary glosses with the official Java client, on a server in this JVM.
+/// Semantic search over dictionary definitions, using the official Milvus Java SDK and an embedded
+/// server.
 public final class Quickstart {
   private static final String NAME = "glosses_java";
   private static final int DIM = 384;
@@ -39,7 +40,7 @@ public final class Quickstart {
   /// One line of the sample: a dictionary entry or a question.
   record Entry(long id, String word, String gloss, boolean question, float[] vector) {}
 
-  /// `Quickstart [examples/data/glosses.jsonl]`
+  /// Usage: `Quickstart [examples/data/glosses.jsonl]`.
   public static void main(String[] args) throws IOException {
     Path sample = Path.of(args.length > 0 ? args[0] : "examples/data/glosses.jsonl");
     run(sample, Files.createTempDirectory("quickstart"))
@@ -49,8 +50,9 @@ public final class Quickstart {
         });
   }
 
-  /// Starts a server on `dataDirectory`, loads the sample, and answers each question with the three
-  /// nearest entries, nearest first.
+  /// Starts a server on `dataDirectory`, inserts the sample and searches for each of its questions.
+  ///
+  /// @return the three nearest entries for each question, nearest first
   public static Map<String, List<String>> run(Path sample, Path dataDirectory) throws IOException {
     List<Entry> entries = read(sample);
     try (var db = Elanus.start(dataDirectory)) {
@@ -154,7 +156,7 @@ public final class Quickstart {
     return entries;
   }
 
-  /// Base64 of little-endian float16 values.
+  /// Decodes a Base64 string of little-endian float16 values.
   private static float[] vector(String base64) {
     var bytes = ByteBuffer.wrap(Base64.getDecoder().decode(base64)).order(ByteOrder.LITTLE_ENDIAN);
     float[] values = new float[bytes.remaining() / Short.BYTES];

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// ARRAY fields under unmodified clients, in growing, sealed and compacted segments.
+/// Tests ARRAY fields through the Java SDK and REST, in growing, sealed and compacted segments.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class ArrayIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
@@ -101,7 +101,8 @@ class ArrayIT {
     client.loadCollection(LoadCollectionReq.builder().collectionName(name).build());
   }
 
-  /// Row `id`: `s` holds `strings`, the other fields what goes with it.
+  /// Returns a row whose field `s` holds the JSON value `strings`. The other fields are constant or
+  /// derived from `id`.
   private static JsonObject row(int id, String strings) {
     return JsonParser.parseString(
             """

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Random rows, filters and exact searches on a whole server, against a model that evaluates row by
-/// row: growing, sealed, mixed, indexed, compacted and reopened segments answer alike.
+/// Compares random filters and exact searches on a server with a row-by-row reference model. The
+/// results must match for growing, sealed, mixed, indexed and compacted segments, and after a
+/// restart.
 @Timeout(value = 600, unit = TimeUnit.SECONDS)
 class DifferentialIT {
   private static final int ROUNDS = 4;
@@ -45,7 +46,7 @@ class DifferentialIT {
 
   @TempDir Path directory;
 
-  /// A stored row: its number in the table, and its vector, if it has one.
+  /// A stored row: its index in the generated table and its nullable vector.
   private record Row(int index, double @Nullable [] vector) {}
 
   @Test
@@ -106,7 +107,8 @@ class DifferentialIT {
       }
     }
 
-    /// What an insert takes: no NaN; JSON's null in a nullable field is null.
+    /// Normalizes a generated value for insertion. NaN is replaced, and a JSON null in a nullable
+    /// field becomes a null value.
     private static @Nullable Object storable(FieldSchema field, @Nullable Object value) {
       if (value instanceof Float f && f.isNaN()) {
         return 0.1f;
@@ -114,7 +116,7 @@ class DifferentialIT {
       if (value instanceof Double d && d.isNaN()) {
         return 0.1;
       }
-      if (value instanceof List<?> list) { // The elements of structs.
+      if (value instanceof List<?> list) { // A struct sub-field has one value per array element.
         return list.stream().map(item -> storable(field, item)).toList();
       }
       boolean isJsonNull = field.type() == DataType.JSON && "null".equals(value);
@@ -165,7 +167,7 @@ class DifferentialIT {
       return field.name().substring(2, field.name().length() - 1);
     }
 
-    /// Inserts all rows, deletes and replaces some, with a flush now and then.
+    /// Writes all rows in batches, interleaved with random overwrites, deletes and flushes.
     void write() {
       int next = 0;
       while (next < table.rows().size()) {
@@ -224,7 +226,7 @@ class DifferentialIT {
       return out;
     }
 
-    /// Puts the values of a member into the structs of a row.
+    /// Sets one sub-field in each element of the row's struct array.
     private static void putSubField(JsonObject row, String subField, List<?> values) {
       if (!row.has("s")) {
         row.add("s", new JsonArray());
@@ -253,7 +255,8 @@ class DifferentialIT {
       };
     }
 
-    /// Coordinates out of few values, so that distances tie; never zero, which has no direction.
+    /// Returns a vector with few distinct coordinates, to provoke ties. It is never zero, for which
+    /// cosine similarity is undefined.
     private double[] vector() {
       return new double[] {1 + rng.nextInt(3), rng.nextInt(3) - 1, rng.nextInt(3) - 1};
     }
@@ -273,7 +276,7 @@ class DifferentialIT {
       return body;
     }
 
-    /// Gives every column an index, and waits until filters use them.
+    /// Indexes every scalar field and waits until filters on the integer fields use their indexes.
     void index() {
       for (FieldSchema field : table.schema().fields()) {
         JsonObject params = new JsonObject();
@@ -367,7 +370,7 @@ class DifferentialIT {
       return hit.getAsJsonObject().get("distance").getAsDouble();
     }
 
-    /// The order of hits: best score first, equal ones by key.
+    /// Orders hits by best score first, then by primary key.
     private int compareHits(JsonElement a, JsonElement b) {
       int byScore = Double.compare(distance(a), distance(b));
       return byScore != 0

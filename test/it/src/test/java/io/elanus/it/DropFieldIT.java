@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Fields that leave a loaded collection and come back under their names with other types: no row
-/// has its old value again, wherever it is stored and whatever happens to the server.
+/// Drops fields from a loaded collection and adds them again with the same names but different
+/// types. The old values must not reappear after a crash, flush, compaction or reload.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class DropFieldIT {
   private static final String SCHEMA =
@@ -62,7 +62,7 @@ class DropFieldIT {
         "id");
   }
 
-  /// One field of all rows that are answered.
+  /// Runs a read and returns the values of `field`, separated by spaces.
   private static String fieldValues(RestClient rest, String read, String members, String field) {
     List<String> values = new ArrayList<>();
     for (JsonElement row : rest.rows("entities/" + read, request(members))) {

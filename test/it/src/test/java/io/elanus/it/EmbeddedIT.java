@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Servers as a library: several at once, closed without a trace, kept by folder, refused with one
-/// line.
+/// Tests the embedded API: isolation between instances, persistence, resource cleanup and startup
+/// errors.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class EmbeddedIT {
   private static final String NAME = "embedded_rows";
@@ -124,7 +124,7 @@ class EmbeddedIT {
           .isInstanceOf(IOException.class)
           .hasMessageContaining("in use by another server")
           .satisfies(e -> assertThat(e.getMessage()).doesNotContain("\n"));
-      // The refused start has done no harm to the server that holds the folder.
+      // The failed start must not affect the server that holds the lock.
       SdkCalls.createVersioned(client.client(), NAME, 2);
       assertThat(hasCollection(client.client())).isTrue();
     }
@@ -135,7 +135,7 @@ class EmbeddedIT {
     Files.writeString(directory.resolve("thesis.txt"), "chapter one");
     assertThatThrownBy(() -> Elanus.start(directory))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("was not made by Elanus");
+        .hasMessageContaining("was not created by Elanus");
     assertThat(directory.resolve("thesis.txt")).hasContent("chapter one");
   }
 
@@ -162,7 +162,7 @@ class EmbeddedIT {
     }
   }
 
-  /// Rows `from` until `to`, each at (id, 0).
+  /// Inserts the rows with IDs in `[from, to)` and the vector `(id, 0)`.
   private static void insert(MilvusClientV2 client, int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int id = from; id < to; id++) {
@@ -187,7 +187,7 @@ class EmbeddedIT {
         .collect(Collectors.toSet());
   }
 
-  /// A test class with a server in memory of its own.
+  /// Tests the JUnit extension, which starts one in-memory server per test class.
   @Nested
   class WithExtension {
     @RegisterExtension static final ElanusExtension shared = new ElanusExtension();

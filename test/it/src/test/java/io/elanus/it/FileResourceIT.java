@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A collection whose analyzer uses files that a client brought: its terms stay what they were when
-/// it was made, whatever becomes of the files and the server.
+/// Tests analyzers that use file resources. A collection's tokenization must not change when the
+/// source files are modified or deleted and the server crashes.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class FileResourceIT {
   private static final String ANALYZER =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// FlushAll and its state, as the contract has them.
+/// Tests the `FlushAll` and `GetFlushAllState` RPCs.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class FlushAllIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();

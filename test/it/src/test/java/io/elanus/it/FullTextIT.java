@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// BM25 search against a scorer that looks at every text: scores don't depend on shards, segments,
-/// deletes or a restart.
+/// Compares BM25 search with a brute-force scorer. Scores must be exact across shards and segments,
+/// and after deletes and a restart.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class FullTextIT {
   private static final double K1 = 1.5;
@@ -53,7 +53,7 @@ class FullTextIT {
             .formatted(shards));
   }
 
-  /// Small numbers are frequent words.
+  /// Returns a document with a skewed term distribution: `w0` is the most frequent term.
   private String randomText() {
     StringBuilder text = new StringBuilder();
     for (int length = 1 + random.nextInt(20); length > 0; length--) {

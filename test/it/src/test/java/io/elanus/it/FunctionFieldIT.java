@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Functions that come to a loaded collection together with their fields: it answers as one that
-/// had them from the start, wherever its rows are stored and whatever happens to the server.
+/// Adds functions and their output fields to a loaded collection (`late`) and compares it with one
+/// that was created with them (`early`), also after a crash, flush, compaction and reload.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class FunctionFieldIT {
   private static final List<String> NAMES = List.of("late", "early");

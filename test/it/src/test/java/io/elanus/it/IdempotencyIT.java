@@ -18,7 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// A DDL that a client repeats under its key answers as the first did, over gRPC and REST.
+/// Tests that a DDL request retried with the same idempotency key returns the original result, over
+/// gRPC and REST.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class IdempotencyIT {
   private static String post(HttpClient http, Elanus db, String route, String key, String body)

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Files become rows, once, over REST and gRPC.
+/// Tests bulk import and its idempotency over REST and gRPC.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class ImportIT {
   private static final int ROWS = 50_000;
@@ -90,7 +90,7 @@ class ImportIT {
     }
   }
 
-  /// A moment for the job: questions without one would take its CPU.
+  /// Waits between polls, so that polling does not starve the job of CPU.
   private static void pause() {
     new CompletableFuture<Void>().completeOnTimeout(null, 50, TimeUnit.MILLISECONDS).join();
   }
@@ -208,7 +208,7 @@ class ImportIT {
     }
   }
 
-  /// The file's name is its key.
+  /// Starts an import with the file name as its idempotency key.
   private static ImportResponse start(ManagedChannel channel, String file) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("idempotency-key", Metadata.ASCII_STRING_MARSHALLER), file);

@@ -69,7 +69,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The unmodified Java client against one server. Every test uses a collection of its own.
+/// Tests the server through the official Java SDK. The tests share one server and use separate
+/// collections.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class JavaSdkIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
@@ -115,7 +116,7 @@ class JavaSdkIT {
 
     drop("ddl2");
     assertThat(hasCollection("ddl2")).isFalse();
-    // Dropping what is not there is no error in the contract.
+    // As in Milvus, dropping a missing collection succeeds.
     drop("ddl2");
   }
 
@@ -349,7 +350,7 @@ class JavaSdkIT {
     String name = "level_" + level;
     SdkCalls.createVersioned(client, name, 2);
     insert(name, points(0, 10));
-    // What a strong read has seen, weaker ones on the same server see as well.
+    // After a Strong read has seen the rows, weaker reads on the same server must see them too.
     assertThat(SdkCalls.count(client, name, "")).isEqualTo(10);
     SearchResp found =
         client.search(searchOf(name, new float[] {4, 0}).limit(1).consistencyLevel(level).build());
@@ -479,7 +480,7 @@ class JavaSdkIT {
     drop("indexes");
   }
 
-  // Mistakes
+  // Errors
 
   @Test
   void returnsMilvusErrorCodes() {
@@ -519,7 +520,7 @@ class JavaSdkIT {
     drop("mistakes");
   }
 
-  // Short forms
+  // Helpers
 
   private static void createEveryType(String name, DataType keyType, boolean autoId) {
     var schema = CreateCollectionReq.CollectionSchema.builder().enableDynamicField(true).build();
@@ -598,7 +599,7 @@ class JavaSdkIT {
     return rows;
   }
 
-  /// Rows of a versioned collection, each at (id, 0).
+  /// Returns rows for [SdkCalls#createVersioned] with IDs in `[from, to)` and the vector `(id, 0)`.
   private static List<JsonObject> points(int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int i = from; i < to; i++) {

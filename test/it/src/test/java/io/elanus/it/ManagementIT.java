@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/// Health, metrics and the status page on the management port.
+/// Tests the health, metrics, status and explain endpoints of the management port.
 class ManagementIT {
   private static StandaloneNode node;
   private static HttpClient client;
@@ -149,14 +149,14 @@ class ManagementIT {
     try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
       SdkCalls.createVersioned(client.client(), "explained", 2);
 
-      assertThat(get("/explain").body()).contains("<form").doesNotContain("the whole read");
+      assertThat(get("/explain").body()).contains("<form").doesNotContain(">total<");
       assertThat(get("/explain?collection=explained&filter=id+%3E+1&consistency=Strong").body())
           .contains("0 rows in")
-          .contains("the whole read")
+          .contains(">total<")
           .contains("filter id &gt; 1")
           .contains("shard by-dev-rootcoord-dml");
       assertThat(get("/explain?collection=%3Cscript%3E").body())
-          .contains("Refused")
+          .contains("Rejected")
           .contains("value=\"&lt;script&gt;\"")
           .doesNotContain("<script>");
     }

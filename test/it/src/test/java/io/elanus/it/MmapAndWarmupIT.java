@@ -34,7 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `mmap.enabled` and `warmup` say where loaded data is and when it is read, and change no answer.
+/// Tests that `mmap.enabled` and `warmup` control how segments are loaded without affecting
+/// results.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class MmapAndWarmupIT {
   private static final String NAME = "loaded_rows";
@@ -90,7 +91,7 @@ class MmapAndWarmupIT {
     client.loadCollection(LoadCollectionReq.builder().collectionName(NAME).build());
   }
 
-  /// Of the collection, which has fields and indexes that say nothing themselves, and of the index.
+  /// Sets the collection-level defaults, and `mmap.enabled` on the vector index.
   private static void setLoadProperties(MilvusClientV2 client, boolean isMapped, String warmup) {
     Map<String, String> properties = new HashMap<>();
     properties.put("mmap.enabled", "" + isMapped);

@@ -38,8 +38,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// A data directory that an earlier build left after kill -9 opens, and reads return what they
-/// returned then. `write_data_directory.py` wrote the directories and describes their content.
+/// Tests backward compatibility: a data directory left by an earlier build after SIGKILL must open
+/// and return the recorded results. `write_data_directory.py` generated the fixtures and describes
+/// their content.
 @Timeout(180)
 class OldDataDirectoryIT {
   private static final JsonMapper JSON = JsonMapper.builder().build();

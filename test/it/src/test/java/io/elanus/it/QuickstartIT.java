@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The Java quickstart gives sensible answers.
+/// Runs the Java quickstart and checks that its results are relevant.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class QuickstartIT {
-  // Tests run in the module's folder.
+  // Relative to the module directory, in which the tests run.
   private static final Path SAMPLE = Path.of("..", "..", "examples", "data", "glosses.jsonl");
 
   @TempDir Path directory = Path.of("unset");

@@ -33,15 +33,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Searches that group or rerank their hits, over several shards with growing and sealed segments,
-/// against a list of all rows.
+/// Compares grouping and reranking searches with brute-force results, over several shards with
+/// growing and sealed segments.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class RankingIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
   private static final String NAME = "groups";
   private static final int DIM = 4;
 
-  /// `doc` is a dynamic key.
+  /// An inserted row. `doc` is stored in the dynamic field.
   private record Row(long id, float[] vector, String text, long doc, long num) {
     double distance(float[] query) {
       double sum = 0;
@@ -180,7 +180,7 @@ class RankingIT {
     }
   }
 
-  /// The ids that a REST search answers.
+  /// Searches over REST with the given request members and returns the IDs of the hits.
   private static List<Long> restSearch(String members) {
     try (RestClient rest = new RestClient(db.uri())) {
       String search =

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// A server that becomes a secondary cluster, and is promoted by force.
+/// Tests configuring a server as a replication secondary and force-promoting it.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class ReplicationIT {
   private static final CrossClusterTopology LINK =

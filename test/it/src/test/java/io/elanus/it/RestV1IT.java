@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// The first REST API, whose successes have code 200.
+/// Tests the legacy REST v1 API, which reports success with code 200.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RestV1IT {
   private final Elanus db = Elanus.inMemory();
@@ -35,7 +35,7 @@ class RestV1IT {
         .header("Accept-Type-Allow-Int64", "true");
   }
 
-  /// Reads see what was written just before.
+  /// Sends a read with Strong consistency.
   private String read(String path, String body) throws IOException, InterruptedException {
     return post(path, "{'collectionName': 'c', 'consistencyLevel': 'Strong', " + body + "}");
   }
@@ -56,7 +56,7 @@ class RestV1IT {
         .contains("\"metricType\":\"L2\"", "\"autoId\":true");
 
     while (!send(requestTo("collections/describe?collectionName=c")).contains("LoadStateLoaded")) {
-      Thread.onSpinWait(); // Creating asks for the load, but does not wait for it.
+      Thread.onSpinWait(); // Creation starts the load but does not wait for it.
     }
 
     String inserted =

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// TIMESTAMPTZ and GEOMETRY fields, which clients write and read as texts, in growing and sealed
-/// segments.
+/// Tests TIMESTAMPTZ and GEOMETRY fields, which clients exchange as ISO 8601 and WKT strings, in
+/// growing and sealed segments.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class TimestampAndGeometryIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();

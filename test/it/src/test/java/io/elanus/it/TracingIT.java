@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
 
-/// Traces and the slow log of a server that an unmodified client uses.
+/// Tests the trace spans and the slow query log produced by Java SDK requests.
 class TracingIT {
   private static final Settings SETTINGS =
       Settings.of(

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Request fields that SDKs seldom set: what would change the answer and isn't there is refused.
+/// Tests that unsupported request fields that would affect the result are rejected rather than
+/// ignored.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class UnsupportedFieldsIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();

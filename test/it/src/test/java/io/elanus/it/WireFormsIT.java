@@ -32,8 +32,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Request forms that Milvus accepts although pymilvus never sends them, and options that must not
-/// be accepted without effect.
+/// Tests request forms that Milvus accepts but pymilvus never sends, and options that must not be
+/// silently ignored.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class WireFormsIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();

@@ -1,4 +1,4 @@
-/// Whole servers under unmodified clients: SDK and REST calls, crashes, damage, embedding.
+/// End-to-end feature tests that drive a complete server through the Java SDK, gRPC and REST.
 ///
-/// Not null-marked: what the SDK answers is maps whose values a test asserts on, not declares.
+/// Not null-marked, because the tests assert directly on nullable values from the SDK.
 package io.elanus.it;

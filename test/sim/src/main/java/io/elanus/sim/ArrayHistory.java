@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The writes of all clients to the array of one shared row, and whether a Strong read of it fits a
-/// linear order of them (W-13). Every write has a unique element, so the array shows the order in
-/// which writes took effect. A write without an acknowledgement may take effect at any later time,
-/// or never.
+/// Linearizability checker for the array field of one row that all clients write (W-13).
 ///
-/// Confined to the thread of the simulation.
+/// Every write carries a unique element, so the array reveals the order in which writes took
+/// effect. An unacknowledged write may take effect at any later time, or never.
+///
+/// Confined to the simulation thread.
 final class ArrayHistory {
   enum Kind {
     /// A partial upsert that appends its element.
@@ -37,7 +37,9 @@ final class ArrayHistory {
         element, (_, write) -> new Write(write.kind(), element, write.invokedAt(), now));
   }
 
-  /// Returns what is wrong with the result of a read that began at `startedAt`, or an empty string.
+  /// Checks the result of a Strong read that started at `startedAt`, in virtual nanoseconds.
+  ///
+  /// @return a description of the violation, or an empty string if the result is valid
   String check(List<Long> array, long startedAt) {
     List<Write> observed = new ArrayList<>();
     for (long element : array) {

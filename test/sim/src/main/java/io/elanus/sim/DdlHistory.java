@@ -17,12 +17,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// One client's collection, made, renamed and dropped again and again. Each DDL has an idempotency
-/// key and is repeated under it while its outcome is unknown; old ones are repeated too. Each must
-/// run once (B-41), and once it is acknowledged every proxy knows it. Names whose DDL was
-/// never answered are left alone: it happened or not.
+/// A DDL workload and its checker: one client repeatedly creates, renames and drops a collection.
 ///
-/// Confined to the thread of the simulation.
+/// Each request has an idempotency key and is retried while its outcome is unknown; acknowledged
+/// requests are replayed too. A request must execute only once (B-41) and be visible on every proxy
+/// once acknowledged. Names affected by an unacknowledged request are not reused, because
+/// their state is unknown.
+///
+/// Confined to the simulation thread.
 final class DdlHistory {
   private static final int MAX_ATTEMPTS = 4;
 
@@ -67,7 +69,7 @@ final class DdlHistory {
         name);
   }
 
-  /// A name that no collection has: one that had one, or a new one.
+  /// Returns a collection name that is either new or known to be free again.
   private String freeName(Rng rng) {
     List<String> free =
         existence.keySet().stream().filter(name -> !existence.getOrDefault(name, true)).toList();
@@ -76,7 +78,8 @@ final class DdlHistory {
         : free.get(rng.nextInt(free.size()));
   }
 
-  /// `request` takes the collection from the name `before` to the name `after`; empty for none.
+  /// Sends a request that changes the collection's name from `before` to `after`. An empty name
+  /// means that the collection does not exist.
   private CompletableFuture<?> change(
       SimClient client, DdlRequest request, String before, String after) {
     Ddl ddl = new Ddl(prefix + "/" + ++keyCount, request);
@@ -99,8 +102,8 @@ final class DdlHistory {
         });
   }
 
-  /// Until it is answered, `attempts` times at most. It was possible when it was sent first, so a
-  /// refusal means that it ran twice, or on a state that was never acknowledged.
+  /// Sends a request up to `attempts` times. It was valid when first sent, so a rejection means
+  /// that it executed twice or against a state that was never acknowledged.
   private CompletableFuture<?> send(SimClient client, Ddl ddl, int attempts) {
     return client
         .proxy()
@@ -108,7 +111,7 @@ final class DdlHistory {
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
           if (isRejection(error.code())) {
-            violations.report(ddl + " was refused: " + error.getMessage());
+            violations.report(ddl + " was rejected: " + error.getMessage());
           }
           return attempts == 1
               ? CompletableFuture.failedFuture(error)
@@ -118,7 +121,8 @@ final class DdlHistory {
         });
   }
 
-  /// Whether the answer is about the request and not about trouble on the way.
+  /// Returns whether the code rejects the request itself, as opposed to reporting a transient
+  /// failure.
   static boolean isRejection(ErrorCode code) {
     return code == ErrorCode.PARAMETER_INVALID
         || code == ErrorCode.COLLECTION_NOT_FOUND
@@ -141,15 +145,15 @@ final class DdlHistory {
             violations.report(
                 "collection "
                     + name
-                    + (error == null ? " is there" : " is not there")
-                    + ", was acknowledged otherwise");
+                    + (error == null ? " exists" : " does not exist")
+                    + ", contrary to an acknowledged DDL");
           }
           return null;
         });
   }
 
-  /// Every known name is as it was acknowledged. Then each name that was ever used is whole or
-  /// absent: what is there takes rows, and all can be dropped.
+  /// Checks every name with a known state, then checks atomicity: each collection that exists must
+  /// accept a write and be droppable.
   CompletableFuture<?> checkFinalState(SimClient client) {
     CompletableFuture<?> checked = CompletableFuture.completedFuture(null);
     for (String name : List.copyOf(existence.keySet())) {

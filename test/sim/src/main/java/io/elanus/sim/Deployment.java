@@ -5,32 +5,33 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The processes under test and the computers that they run on. A process that ends, by itself or
-/// by a fault, is started again.
+/// The simulated hosts and the server process on each. A process that exits or crashes is restarted
+/// automatically.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 interface Deployment {
-  /// Names of the computers, in order.
+  /// Returns the host names in a deterministic order.
   List<String> hosts();
 
-  /// The process in a place now; null while it is being replaced.
+  /// Returns the process running on a host, or null while it awaits a restart.
   @Nullable SimMachine machine(String host);
 
-  /// Ends the process in a place at once.
+  /// Kills the process on a host.
   void crash(String host);
 
-  /// Moves the clock of a computer: it stays so for whatever runs there.
+  /// Shifts a host's wall clock. The offset survives process restarts.
   void jumpClock(String host, long deltaMs);
 
-  /// Something that goes wrong in this kind of deployment alone, and is mended after a while.
+  /// Injects a random transient fault specific to this deployment, such as a network partition or a
+  /// full disk.
   void injectFault(Rng rng);
 
-  /// Mends what [#injectFault] did.
+  /// Removes all faults caused by [#injectFault].
   void heal();
 
-  /// Addresses of proxies that are up.
+  /// Returns the addresses of the running proxies.
   List<String> proxies();
 
-  /// How often each place was started.
+  /// Returns the number of process starts by host name.
   Map<String, Integer> startCounts();
 }

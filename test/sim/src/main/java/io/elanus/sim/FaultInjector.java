@@ -4,10 +4,10 @@ import io.elanus.base.random.Rng;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What goes wrong, as the seed has it: processes end or pause, clocks jump, and what the
-/// deployment itself can suffer from.
+/// Injects faults at seeded random intervals: process crashes and pauses, thread stalls, clock
+/// jumps, and those of [Deployment#injectFault].
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class FaultInjector {
   private static final int MEAN_INTERVAL_MS = 900;
   private static final int MEAN_STALL_MS = 80;
@@ -33,7 +33,7 @@ final class FaultInjector {
     stallThread();
   }
 
-  /// Threads of a busy computer: now and then one of them gets no processor.
+  /// Periodically stalls a random thread to model CPU contention.
   private void stallThread() {
     if (stopped) {
       return;
@@ -45,7 +45,7 @@ final class FaultInjector {
     scheduler.after(randomDelayNanos(MEAN_STALL_MS / 2), this::stallThread);
   }
 
-  /// Nothing goes wrong any more, and what did is mended.
+  /// Stops injecting faults, heals the deployment and resumes paused processes.
   void stop() {
     stopped = true;
     deployment.heal();
@@ -61,7 +61,7 @@ final class FaultInjector {
     return randomDelayNanos(rng, meanMs);
   }
 
-  /// A random span with that mean, in nanoseconds.
+  /// Returns an exponentially distributed delay.
   static long randomDelayNanos(Rng rng, int meanMs) {
     return (long) (-Math.log(1 - rng.nextDouble()) * meanMs * 1_000_000);
   }

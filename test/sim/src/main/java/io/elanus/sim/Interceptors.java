@@ -4,19 +4,19 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 
-/// Puts something between an interface and its implementation.
+/// Creates dynamic proxies that intercept all calls to an interface.
 ///
 /// Thread-safe: stateless.
 final class Interceptors {
   private Interceptors() {}
 
-  /// A call on its way to the implementation.
+  /// An intercepted method call.
   record Call(Object target, Method method, Object[] arguments) {
     String name() {
       return method.getName();
     }
 
-    /// The same call of another implementation.
+    /// Returns this call redirected to another implementation.
     Call withTarget(Object other) {
       return new Call(other, method, arguments);
     }
@@ -30,7 +30,7 @@ final class Interceptors {
     }
   }
 
-  /// Does with a call what it likes, and answers it.
+  /// Handles a call, optionally by invoking it, and returns its result.
   interface Interceptor {
     Object intercept(Call call) throws Throwable;
   }

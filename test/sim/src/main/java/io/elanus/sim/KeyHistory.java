@@ -4,23 +4,25 @@ import io.elanus.base.time.HybridTs;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What one client wrote under one key, in order, and what reads of it may answer (P-01). A client
-/// writes its keys one write after another, and none after a write whose outcome it doesn't know,
-/// so the writes have one order. A read may answer a write that isn't older than
+/// Checks reads of one primary key against its write history (P-01).
 ///
-/// | level | the newest write of the key that was acknowledged before the read began and |
+/// A key has a single writer, which writes sequentially and abandons the key after a write with an
+/// unknown outcome, so the writes are totally ordered. Of the writes acknowledged before it
+/// started, a read must reflect the following:
+///
+/// | Level | Required writes |
 /// | --- | --- |
-/// | Strong | any; nor older than what an earlier Strong read saw: linearizable |
-/// | Session | is the reader's own |
-/// | Bounded | is older than the graceful time, by the writes' own timestamps |
-/// | Eventually | none: any write, but nothing that never was |
+/// | Strong | all, and any write that an earlier Strong read observed (linearizability) |
+/// | Session | the reader's own |
+/// | Bounded | those whose timestamp is older than the graceful time |
+/// | Eventually | none, but the value must have been written |
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class KeyHistory {
-  /// The value of a key that is not there.
+  /// The value that represents an absent key.
   static final long NONE = 0;
 
-  /// A read of one key. `bound` is the youngest timestamp that a Bounded read may not miss.
+  /// A read of one key. A Bounded read must reflect all writes with timestamps up to `bound`.
   record Read(long startedAt, Level level, boolean byWriter, HybridTs bound) {}
 
   enum Level {
@@ -30,10 +32,10 @@ final class KeyHistory {
     EVENTUALLY
   }
 
-  /// The `number` counts the client's writes over all its keys.
+  /// A write to this key. `number` is its sequence number among the client's writes to all keys.
   private record Write(long value, long number, long ackedAt, HybridTs timestamp) {}
 
-  /// The client's writes during which a key had a value: from `from`, before `to`.
+  /// The range `[from, to)` of write sequence numbers during which the key had a given value.
   record Span(long from, long to) {
     boolean contains(long number) {
       return from <= number && number < to;
@@ -42,7 +44,7 @@ final class KeyHistory {
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  /// What a Strong read saw, and when it ended.
+  /// The index of the write that a Strong read observed, and the time at which the read completed.
   private record Observation(int write, long endedAt) {}
 
   private final long key;
@@ -59,12 +61,12 @@ final class KeyHistory {
     return key;
   }
 
-  /// Whether the outcome of every write is known.
+  /// Returns whether the outcome of every write is known.
   boolean isCertain() {
     return !hasPendingWrite;
   }
 
-  /// The last write's value.
+  /// Returns the value of the latest write, acknowledged or not.
   long lastValue() {
     return writes.getLast().value();
   }
@@ -80,7 +82,9 @@ final class KeyHistory {
     writes.add(new Write(last.value(), last.number(), now, timestamp));
   }
 
-  /// Empty when `value` is a right answer at `now`; else what is wrong with it.
+  /// Checks a read that returned `value` at time `now`.
+  ///
+  /// @return a description of the violation, or an empty string if the value is allowed
   String check(Read read, long value, long now) {
     int oldest = oldestAllowed(read);
     for (int i = oldest; i < writes.size(); i++) {
@@ -95,7 +99,7 @@ final class KeyHistory {
         + key
         + ": a "
         + read.level()
-        + " read answered "
+        + " read returned "
         + value
         + ", allowed from #"
         + oldest
@@ -129,7 +133,7 @@ final class KeyHistory {
     };
   }
 
-  /// When, in the order of the client's writes, the key had this value.
+  /// Returns the ranges of write sequence numbers during which the key may have had `value`.
   List<Span> spans(long value) {
     List<Span> spans = new ArrayList<>();
     for (int i = 0; i < writes.size(); i++) {
@@ -144,6 +148,6 @@ final class KeyHistory {
   private String values() {
     List<Long> values = new ArrayList<>();
     writes.forEach(write -> values.add(write.value()));
-    return values + (hasPendingWrite ? " (the last may be in or not)" : "");
+    return values + (hasPendingWrite ? " (the last write is unacknowledged)" : "");
   }
 }

@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The object store and the log service, and what a mutation makes of them.
+/// Creates the in-memory object store and WAL backend, with the bug of a [Mutation] if it applies
+/// to them.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class MutatedStores {
   private MutatedStores() {}
 
@@ -26,7 +27,7 @@ final class MutatedStores {
     return mutation == Mutation.OLD_OWNERS_ARE_NOT_FENCED ? unfenced(log) : log;
   }
 
-  /// Who once opened a channel goes on appending: the newest handle writes for all.
+  /// Disables fencing by redirecting appends on stale handles to the channel's newest handle.
   private static WalBackend unfenced(WalBackend log) {
     Map<PChannel, WalLog> newest = new TreeMap<>();
     return Interceptors.wrap(
@@ -51,7 +52,7 @@ final class MutatedStores {
                 : call.invoke());
   }
 
-  /// Every seventh object that is put is not kept.
+  /// Deletes every seventh object immediately after it is written.
   private static ObjectStore lossy(ObjectStore objects) {
     int[] puts = {0};
     return Interceptors.wrap(

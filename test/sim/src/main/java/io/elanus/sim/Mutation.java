@@ -20,60 +20,60 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A rule that is broken on purpose, at a seam between components, so that it is known which rules
-/// the simulation watches over. Each must be found within a bounded number of seeds.
+/// A bug injected at an interface between components to show that the simulation detects violations
+/// of a specification rule. Each mutation must be detected within a bounded number of seeds.
 enum Mutation {
   NONE("", 0),
-  /// Appends are answered, and the watermark passes their ticks, before they are durable.
+  /// Appends are acknowledged, and the time tick advances past them, before they are written.
   WAL_ACKS_BEFORE_WRITE("W-03", 1),
-  /// The embedded log answers before its fsync; a power cut loses records.
+  /// The embedded WAL acknowledges appends without an fsync, so a power failure loses records.
   WAL_ACKS_BEFORE_FSYNC("W-11", 3),
-  /// Now and then an acknowledged batch is not in the log.
+  /// The WAL occasionally drops an acknowledged batch.
   WAL_LOSES_A_BATCH("W-10", 1),
-  /// A batch is written twice, as by a retry that isn't idempotent.
+  /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
   WAL_WRITES_TWICE("W-04", 16),
-  /// What was appended later comes first.
+  /// The WAL occasionally reorders batches.
   WAL_SWAPS_BATCHES("W-04", 2),
-  /// Who owned a channel before can still append to it.
+  /// A previous owner of a channel can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 7),
-  /// A channel takes a client's write that comes again for a new one.
+  /// A channel treats a retried write as a new one.
   WRITES_ARE_NOT_DEDUPLICATED("W-12", 23),
-  /// A channel applies a partial update without validating what it was based on.
+  /// A channel applies a partial update without checking its precondition.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
-  /// The bound of granted timestamps isn't stored, nor is that of ids.
+  /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
-  /// A broadcast is appended before its task is stored.
+  /// A broadcast is appended without first persisting its task.
   BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 42),
-  /// A new coordinator doesn't know the keys of finished broadcasts.
+  /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
-  /// A deposed coordinator's writes are taken.
+  /// The metadata store accepts writes from a deposed coordinator.
   TERM_IS_NOT_COMPARED("B-33", 5),
-  /// Processes that are gone stay members; nobody takes over.
+  /// Dead processes remain cluster members, so no failover happens.
   LEASES_NEVER_EXPIRE("R-20", 1),
-  /// Nobody hears that a channel has moved.
+  /// Watch events for channel assignments are never delivered.
   ASSIGNMENT_EVENTS_ARE_LOST("W-02", 1),
-  /// Caches keep what a DDL has changed.
+  /// Proxy caches remain stale after a DDL operation.
   CACHES_ARE_NOT_INVALIDATED("R-11", 1),
-  /// A proxy goes on serving after others took it for gone.
+  /// A proxy keeps serving after its session has expired.
   EXPIRED_PROXIES_KEEP_SERVING("R-11", 7),
-  /// Reads don't wait.
+  /// Reads do not wait for their guarantee timestamp.
   GUARANTEES_ARE_IGNORED("C-01", 4),
-  /// Deletes don't reach sealed segments on other nodes.
+  /// Deletes do not reach sealed segments on other nodes.
   DELETES_ARE_NOT_FORWARDED("C-05", 1),
-  /// Stored deletes aren't told to the coordinator.
+  /// Delta logs are not reported to the coordinator.
   DELTAS_ARE_NOT_REPORTED("C-05", 2),
   /// Segments are loaded without their delta logs.
   SEGMENTS_LACK_DELTAS("C-05", 4),
-  /// A flushed segment isn't told to the coordinator.
+  /// Flushed segments are not reported to the coordinator.
   FLUSHES_ARE_NOT_REPORTED("C-06", 1),
   /// Growing data is released before its sealed copy is served.
   GROWING_IS_RELEASED_EARLY("C-06", 1),
-  /// A shard's checkpoint is beyond what was stored.
+  /// A channel checkpoint advances beyond the flushed data.
   CHECKPOINTS_RUN_AHEAD("W-10", 4),
-  /// Stored objects vanish, and acknowledged rows with them.
+  /// The object store loses objects that hold acknowledged rows.
   OBJECTS_ARE_LOST("P-01", 1);
 
-  /// States of a stored broadcast task, its second byte.
+  /// A broadcast task state, as encoded in the second byte of the persisted task.
   private static final int PENDING = 1;
 
   private static final int TOMBSTONE = 3;
@@ -86,17 +86,17 @@ enum Mutation {
     this.firstSeed = firstSeed;
   }
 
-  /// The rule that is broken; docs/internals/spec says what it is.
+  /// Returns the number of the violated rule in `docs/internals/spec`.
   String rule() {
     return rule;
   }
 
-  /// The first seed that found it when it was last searched for; 0 for none.
+  /// Returns a seed that has detected this mutation before, or 0 for [#NONE].
   int firstSeed() {
     return firstSeed;
   }
 
-  /// Methods whose calls are answered and not carried out.
+  /// Returns whether RPCs to the named method report success without being executed.
   boolean skipsCall(String method) {
     return switch (this) {
       case CACHES_ARE_NOT_INVALIDATED -> method.equals("invalidate");
@@ -107,7 +107,7 @@ enum Mutation {
     };
   }
 
-  /// The request as it arrives.
+  /// Returns the request to deliver in place of `request`.
   Object mutateRequest(Object request) {
     return switch (this) {
       case GUARANTEES_ARE_IGNORED ->
@@ -151,7 +151,8 @@ enum Mutation {
         : message.withHeader(MessageHeader.of(message.vchannel()));
   }
 
-  /// The last segment isn't served yet, its growing copy isn't any more.
+  /// Returns a view that marks the growing copy of the last segment as replaced but omits its
+  /// sealed copy.
   private static QueryView withoutLastSegment(QueryView view) {
     if (view.segments().isEmpty()) {
       return view;
@@ -166,7 +167,7 @@ enum Mutation {
         view.readableFrom());
   }
 
-  /// The transaction as it arrives.
+  /// Returns the metadata transaction to execute in place of `txn`.
   Txn mutateTxn(Txn txn) {
     return switch (this) {
       case TIMESTAMP_BOUND_IS_NOT_STORED ->
@@ -196,7 +197,7 @@ enum Mutation {
     return key.startsWith("broadcast/task/") && value[1] == state;
   }
 
-  /// What a range answers.
+  /// Returns the range result to deliver in place of `result`.
   RangeResult mutateRange(RangeResult result) {
     return this == TOMBSTONES_ARE_NOT_INDEXED
         ? new RangeResult(
@@ -212,7 +213,7 @@ enum Mutation {
     return compare.key().equals("coord/term") && compare instanceof Compare.Value;
   }
 
-  /// A copy of a record with the component that has the class of `value` replaced.
+  /// Returns a copy of a record in which `value` replaces the component of the same type.
   private static Object withComponent(Record original, Object value) {
     RecordComponent[] components = original.getClass().getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];

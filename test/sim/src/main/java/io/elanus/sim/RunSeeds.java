@@ -1,10 +1,10 @@
 package io.elanus.sim;
 
-/// Runs seeds one after another and prints what each showed.
+/// Command-line tool that runs a range of seeds and prints each outcome.
 public final class RunSeeds {
   private RunSeeds() {}
 
-  /// `RunSeeds FIRST LAST [MUTATION [STEP]]`
+  /// Usage: `RunSeeds FIRST LAST [MUTATION [STEP]]`.
   public static void main(String[] args) {
     Mutation mutation = args.length > 2 ? Mutation.valueOf(args[2]) : Mutation.NONE;
     long step = args.length > 3 ? Long.parseLong(args[3]) : 1;
@@ -14,7 +14,7 @@ public final class RunSeeds {
       System.out.println(outcome);
       failedSeeds += outcome.violations().isEmpty() ? 0 : 1;
       if (failedSeeds > 0 && mutation != Mutation.NONE) {
-        break; // It is found.
+        break; // The mutation has been detected.
       }
     }
     System.out.println(failedSeeds + " seeds with violations");

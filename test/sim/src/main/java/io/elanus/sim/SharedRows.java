@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// One row per shard that all clients update concurrently, each checked by an [ArrayHistory].
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SharedRows {
   static final FieldSchema ARRAY =
       new FieldSchema(

@@ -31,9 +31,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// A client program: one operation after another, each through some proxy, each checked.
+/// A simulated client that sends a sequence of random operations to random proxies and checks each
+/// result.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimClient {
   static final String COLLECTION = "c";
   static final String DATABASE = "default";
@@ -58,7 +59,7 @@ final class SimClient {
   private long operations;
   private long failures;
 
-  /// What a client lives in.
+  /// The state shared by all clients of a simulation.
   record Environment(
       SimScheduler scheduler,
       SimNetwork network,
@@ -89,13 +90,13 @@ final class SimClient {
     return new CallContext(Deadline.after(machine.clock(), REQUEST_TIMEOUT), "client-" + number);
   }
 
-  /// For a DDL that runs once under `key`.
+  /// Returns a context for a DDL request with the given idempotency key.
   CallContext context(String key) {
     CallContext plain = context();
     return new CallContext(plain.deadline(), plain.requestId(), key);
   }
 
-  /// A while, as between two tries.
+  /// Returns a future that completes after a random retry delay.
   CompletableFuture<Void> backOff() {
     CompletableFuture<Void> elapsed = new CompletableFuture<>();
     Duration span = Duration.ofMillis(rng.nextInt(600));
@@ -103,7 +104,7 @@ final class SimClient {
     return elapsed;
   }
 
-  /// A proxy that is up, or was a moment ago.
+  /// Returns a stub for a random running proxy. If none is running, calls on the stub fail.
   ProxyApi proxy() {
     List<String> up = environment.deployment().proxies();
     String address = up.isEmpty() ? "nobody" : pick(up);
@@ -114,7 +115,7 @@ final class SimClient {
     return environment.scheduler().nowNanos();
   }
 
-  /// Does one thing after another until `until`.
+  /// Runs operations until the virtual clock reaches `until`, in nanoseconds.
   void runUntil(long until) {
     if (now() >= until) {
       return;
@@ -176,7 +177,8 @@ final class SimClient {
     return choices.get(rng.nextInt(choices.size()));
   }
 
-  /// From its acknowledgement on every read can ask for it, at any level (C-04).
+  /// Adds a field. Once that is acknowledged, reads at every consistency level must be able to
+  /// select it (C-04).
   private CompletableFuture<?> addField() {
     String name = "f" + ++fieldCount;
     FieldSchema.Flags nullable =
@@ -263,8 +265,8 @@ final class SimClient {
     return new NamedColumn("v", false, column.build());
   }
 
-  /// Every timestamp that was answered by now is smaller than the read's own, from which a Bounded
-  /// read goes back.
+  /// Records the start of a read. The read's timestamp will exceed all timestamps acknowledged so
+  /// far, so the newest of them minus the graceful time is a safe lower bound for a Bounded read.
   private Read beginRead(Level level, SimClient owner) {
     HybridTs newest = lastWrite;
     for (SimClient client : environment.clients()) {
@@ -285,8 +287,8 @@ final class SimClient {
             rows -> check(history, read, rows.getOrDefault(history.key(), KeyHistory.NONE)));
   }
 
-  /// Every key of this client, in one read: each right, none twice, no stranger; and on each shard
-  /// the writes up to some moment, all of them and whole.
+  /// Reads all keys of this client in one query. Checks that every value is allowed, that no key is
+  /// duplicated or unknown, and that each shard shows a prefix of the client's writes.
   CompletableFuture<?> readAll(Level level) {
     long first = (long) (number + 1) * KEY_SPACE;
     Read read = beginRead(level, this);
@@ -306,7 +308,8 @@ final class SimClient {
         });
   }
 
-  /// Rows, where reads answer keys: an insert that happened twice shows here (W-12).
+  /// Checks `count(*)`. Queries deduplicate by primary key, so only a count reveals an insert that
+  /// was applied twice (W-12).
   private CompletableFuture<?> countRows() {
     List<KeyHistory> certain = keys.values().stream().filter(KeyHistory::isCertain).toList();
     long expected = certain.stream().filter(key -> key.lastValue() != KeyHistory.NONE).count();
@@ -320,7 +323,8 @@ final class SimClient {
         });
   }
 
-  /// A shard orders a client's writes as the client did, and a read sees it at one timestamp.
+  /// Checks that the rows of a shard match some prefix of this client's writes. This must hold
+  /// because a shard preserves the client's write order and is read at a single timestamp.
   private void checkConsistentPrefix(int shard, Level level, Map<Long, Long> rows) {
     List<List<KeyHistory.Span>> spans = new ArrayList<>();
     TreeSet<Long> prefixes = new TreeSet<>(Set.of(0L));
@@ -338,7 +342,15 @@ final class SimClient {
         return;
       }
     }
-    report("a " + level + " read mixes moments on shard " + shard + ": " + rows + ", " + spans);
+    report(
+        "a "
+            + level
+            + " read matches no prefix of the writes on shard "
+            + shard
+            + ": "
+            + rows
+            + ", "
+            + spans);
   }
 
   private void report(String violation) {
@@ -368,7 +380,7 @@ final class SimClient {
                 consistency(level)))
         .whenComplete((_, failure) -> {
           if (failure != null && DdlHistory.isRejection(WireStatus.classify(failure).code())) {
-            report("a " + level + " read was refused: " + failure);
+            report("a " + level + " read was rejected: " + failure);
           }
         });
   }
@@ -393,7 +405,7 @@ final class SimClient {
       }
     }
     if (!duplicates.isEmpty()) {
-      report("read keys twice: " + duplicates);
+      report("read duplicate keys: " + duplicates);
     }
     return rows;
   }
@@ -404,10 +416,11 @@ final class SimClient {
         return column.column();
       }
     }
-    throw new IllegalStateException("no column " + name + " in the answer");
+    throw new IllegalStateException("no column " + name + " in the response");
   }
 
-  /// After the faults: everything is as it was acknowledged.
+  /// Checks, after the faults have been healed, that the state reflects every acknowledged
+  /// operation.
   CompletableFuture<?> checkFinalState() {
     return readAll(Level.STRONG)
         .thenCompose(_ -> countRows())

@@ -25,15 +25,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Processes of every role over shared stores. A process that ends, by itself or by a fault, is
-/// started again under a new id.
+/// A simulated cluster with one role per process over shared in-memory stores. A process that exits
+/// or crashes is restarted with a new node ID.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimCluster implements Deployment {
   static final Duration TTL = Duration.ofSeconds(2);
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
-  /// What Bounded reads may miss.
+  /// The maximum staleness of Bounded reads.
   static final int GRACEFUL_MS = 300;
 
   static final Map<String, String> SETTINGS =
@@ -50,7 +50,7 @@ final class SimCluster implements Deployment {
           Map.entry("streaming.walRecovery.persistInterval", "2s"),
           Map.entry("dataNode.channel.updateChannelCheckpointInterval", "2s"));
 
-  /// A place for a process: what it runs, and its present incarnation.
+  /// A host, with its roles and its current process.
   private static final class Slot {
     final String name;
     final List<Role> roles;
@@ -140,7 +140,7 @@ final class SimCluster implements Deployment {
                 machine,
                 rolesRng,
                 (component, fault) -> {
-                  // One that others took for gone may find out by being refused.
+                  // A process that has lost its session is expected to fail on rejected requests.
                   if (!machine.isSessionLost() || !(fault instanceof DbException)) {
                     violations.reportFault(machine.name() + " " + component, fault);
                   }
@@ -166,7 +166,7 @@ final class SimCluster implements Deployment {
     process
         .lost()
         .whenComplete((_, _) -> {
-          // It may take a while to end, and must do no harm until then.
+          // Delay the exit to check that a process without a session does no harm.
           machine.markSessionLost();
           if (!ignoresSessionLoss(slot)) {
             Duration exitDelay = Duration.ofMillis(rng.nextInt(2) == 0 ? 0 : rng.nextInt(4_000));
@@ -186,7 +186,7 @@ final class SimCluster implements Deployment {
     return mutation == Mutation.EXPIRED_PROXIES_KEEP_SERVING && slot.roles.contains(Role.PROXY);
   }
 
-  /// Ends a process at once, as kill −9 does; another takes its place a while later.
+  /// Kills a process, like SIGKILL, and schedules its restart.
   private void kill(Slot slot, SimMachine machine) {
     if (machine.isDead()) {
       return;
@@ -249,8 +249,9 @@ final class SimCluster implements Deployment {
     }
   }
 
-  /// Has a streaming node lose its channels while its appends are in flight, then has the log
-  /// replayed after they arrived. Random faults do this in about one seed of 150. Takes 7 seconds.
+  /// Makes a streaming node lose its channels while its appends are in flight, then forces a WAL
+  /// replay after they have arrived. Random faults produce this sequence in only about one of 150
+  /// seeds. Takes up to 7 seconds of virtual time.
   void deposeOwnerWithAppendsInFlight() {
     SimMachine owner = machine(rng.nextInt(2) == 0 ? "stream-a" : "stream-b");
     if (owner == null) {
@@ -292,7 +293,7 @@ final class SimCluster implements Deployment {
   private Slot slot(String host) {
     Slot slot = slots.get(host);
     if (slot == null) {
-      throw new IllegalArgumentException("no place " + host);
+      throw new IllegalArgumentException("unknown host " + host);
     }
     return slot;
   }

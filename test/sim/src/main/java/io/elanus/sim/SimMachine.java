@@ -15,11 +15,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// One start of one process: its threads, timers and clock. It may pause, as in a long collection
-/// of garbage or a frozen virtual machine, and it ends without warning: then nothing of it ever
-/// runs again.
+/// The simulated threads, timers and clock of one process incarnation. The process can be paused,
+/// as by a long garbage collection, or killed, after which none of its tasks run.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimMachine implements Threads {
   private static final long EPOCH_MS = 1_750_000_000_000L;
 
@@ -55,13 +54,13 @@ final class SimMachine implements Threads {
     return paused;
   }
 
-  /// Ends the process at once.
+  /// Kills the process and discards its queued tasks.
   void kill() {
     dead = true;
     queues.forEach(queue -> queue.tasks.clear());
   }
 
-  /// Its process was told that others take it for gone.
+  /// Records that the process has been notified of its session loss.
   void markSessionLost() {
     sessionLost = true;
   }
@@ -70,7 +69,7 @@ final class SimMachine implements Threads {
     return sessionLost;
   }
 
-  /// Nothing runs until [#resume]; time goes on.
+  /// Suspends all tasks until [#resume]. The clock keeps advancing.
   void pause() {
     paused = true;
   }
@@ -80,7 +79,7 @@ final class SimMachine implements Threads {
     queues.forEach(TaskQueue::schedule);
   }
 
-  /// One thread, drawn by `choice`, gets no processor for a while.
+  /// Suspends one randomly chosen executor for the given time.
   void stallThread(Rng choice, long nanos) {
     TaskQueue stalled = queues.get(choice.nextInt(queues.size()));
     stalled.stalls++;
@@ -96,7 +95,7 @@ final class SimMachine implements Threads {
     wallOffsetMs += deltaMs;
   }
 
-  /// Where messages arrive, in any order.
+  /// Returns the executor that delivers incoming messages, in random order.
   Executor networkExecutor() {
     return networkExecutor;
   }
@@ -246,8 +245,8 @@ final class SimMachine implements Threads {
       try {
         task.run();
       } catch (RuntimeException | Error fault) {
-        // A task answers its caller itself; what escapes it is a bug of the component, unless the
-        // process ended amidst it.
+        // Tasks report errors through their futures, so an uncaught exception is a bug unless the
+        // process was killed during the task.
         if (!dead) {
           faults.onFault(name + " " + queueName, fault);
         }

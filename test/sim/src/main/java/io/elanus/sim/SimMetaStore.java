@@ -18,13 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// One machine's connection to the metadata store: requests arrive in the order of their sending,
-/// later than that; one into a cut fails, and so does one whose answer gets lost: whether it was
-/// carried out is not known.
+/// One process's connection to the metadata store. Requests arrive in order after a random latency.
+/// A request fails with an unknown outcome if the network is partitioned or its response is lost.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimMetaStore implements MetaStore {
-  /// The store's name in the network.
+  /// The store's address in the [SimNetwork].
   static final String HOST = "meta";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -100,7 +99,7 @@ final class SimMetaStore implements MetaStore {
             replies.execute(() ->
                 reply.completeExceptionally(
                     DbException.described(
-                        ErrorCode.IO_FAILED, "the metadata store can't be reached"))));
+                        ErrorCode.IO_FAILED, "the metadata store is unreachable"))));
   }
 
   @Override
@@ -118,7 +117,8 @@ final class SimMetaStore implements MetaStore {
     return send(() -> store.txn(mutation.mutateTxn(txn)));
   }
 
-  /// Events keep their order and come later; a watch isn't cut, it is late.
+  /// Delivers events in order after a random latency. A partition delays events but does not cancel
+  /// the watch.
   @Override
   public CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener) {
     long[] lastDeliveryNanos = {0};

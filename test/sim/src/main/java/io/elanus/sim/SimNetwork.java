@@ -22,11 +22,12 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Calls between machines. Each takes its own time both ways, so calls overtake each other; one
-/// into a cut, or to a machine that ends, fails late and with an unknown outcome, as over TCP. At
-/// bad times answers get lost, and calls that callers may repeat arrive twice.
+/// Simulated RPC transport. Requests and responses have independent random latencies, so calls can
+/// be reordered. A call across a partition or to a process that dies fails after a delay with an
+/// unknown outcome, as over TCP. In unreliable mode, responses are also dropped and idempotent
+/// requests duplicated.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimNetwork {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -48,33 +49,33 @@ final class SimNetwork {
     this.rng = rng;
   }
 
-  /// Machines are addressed by their names.
+  /// Registers the services of a process, using its name as the address.
   void serve(SimMachine machine, Map<Class<?>, Object> services) {
     hosts.put(machine.name(), new Host(machine, services));
   }
 
-  /// No message passes between the two until [#heal].
+  /// Blocks all messages between two addresses until [#heal].
   void partition(String first, String second) {
     partitions.add(pair(first, second));
   }
 
-  /// Messages take up to a second.
+  /// Adds up to one second of latency to every message until [#heal].
   void slowDown() {
     slow = true;
   }
 
-  /// Answers get lost, those of the metadata store too, and calls arrive twice.
+  /// Starts dropping responses, including those of the metadata store, and duplicating requests.
   void makeUnreliable() {
     unreliable = true;
   }
 
-  /// Whether an answer that is ready now gets lost.
+  /// Decides randomly whether to drop the next response.
   boolean shouldDropResponse() {
     return unreliable && rng.nextInt(12) == 0;
   }
 
-  /// What the machine writes to a store takes seconds to get there, also when it is healed
-  /// meanwhile.
+  /// Delays a process's store requests by up to five seconds. Requests in flight stay delayed after
+  /// [#heal].
   void stall(String machine) {
     stalled.add(machine);
   }
@@ -94,7 +95,7 @@ final class SimNetwork {
     return first.compareTo(second) < 0 ? first + "|" + second : second + "|" + first;
   }
 
-  /// The process ended: its peers see their connections break.
+  /// Unregisters a process and fails the calls in flight to it.
   void onProcessExit(SimMachine machine) {
     hosts.remove(machine.name());
     for (Call call : List.copyOf(inFlight)) {
@@ -104,7 +105,8 @@ final class SimNetwork {
     }
   }
 
-  /// Between 50 µs and a few milliseconds, now and then much more.
+  /// Returns a random one-way latency: usually between 50 µs and a few milliseconds, occasionally
+  /// up to 100 ms.
   long latencyNanos() {
     double draw = rng.nextDouble();
     long nanos = 50_000 + (long) (-Math.log(1 - draw) * 300_000);
@@ -114,7 +116,7 @@ final class SimNetwork {
     return slow ? nanos + rng.nextInt(1_000_000_000) : nanos;
   }
 
-  /// The same for a request to a store, which once in a while is stuck for seconds.
+  /// Returns a random latency for a store request, which occasionally stalls for seconds.
   long storeLatencyNanos(String machine) {
     boolean stuck = rng.nextInt(700) == 0;
     long stallNanos = stuck || stalled.contains(machine) ? rng.nextInt(1_000_000_000) * 5L : 0;
@@ -139,7 +141,7 @@ final class SimNetwork {
     };
   }
 
-  /// A client of another machine's service, as [io.elanus.server.cluster.Connector] has it.
+  /// Returns a stub for a service of the process at address `to`.
   <S> S client(SimMachine from, String to, Class<S> service) {
     Object client =
         Proxy.newProxyInstance(
@@ -185,8 +187,8 @@ final class SimNetwork {
       }
     }
 
-    /// Whether the callee promises that a second call does no harm: all but what clients ask a
-    /// proxy for, and DDL without an idempotency key.
+    /// Returns whether the callee must tolerate a duplicate. That holds for DDL requests with an
+    /// idempotency key, and for all other requests except those from a client to a proxy.
     private boolean isIdempotent() {
       boolean keyed = arguments[0] instanceof CallContext c && !c.idempotencyKey().isEmpty();
       return switch (arguments[1]) {

@@ -1,21 +1,26 @@
 package io.elanus.sim;
 
+import com.dynatrace.hash4j.hashing.HashStream64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.random.Rng;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 
-/// Virtual time and the order of everything. Each step runs one task, drawn by the seed from all
-/// that could run, and costs a little time; when nothing can run, time jumps to the next timer. The
-/// trace hash covers which task ran when: equal hashes mean equal runs.
+/// Deterministic scheduler with a virtual clock.
 ///
-/// Confined to the thread of the simulation.
+/// Each step runs one randomly chosen runnable task and advances the clock slightly. When no task
+/// is runnable, the clock jumps to the next timer. The trace hash covers which queue ran at which
+/// time, so it can be used to check that two runs were identical.
+///
+/// Confined to the simulation thread.
 final class SimScheduler {
   private static final int MAX_STEP_NANOS = 20_000;
 
-  /// A queue of tasks of one machine.
+  /// A task queue of one process.
   interface Source {
     int number();
 
@@ -24,7 +29,7 @@ final class SimScheduler {
     boolean isEmpty();
   }
 
-  /// A timer's moment, then the order of arming.
+  /// Orders timers by due time, then by creation.
   private record TimerKey(long atNanos, long number) implements Comparable<TimerKey> {
     @Override
     public int compareTo(TimerKey other) {
@@ -40,7 +45,7 @@ final class SimScheduler {
   private long timerCount;
   private long sourceCount;
   private long steps;
-  private long trace = 0xcbf29ce484222325L;
+  private final HashStream64 trace = Hashing.komihash5_0().hashStream();
 
   SimScheduler(Rng rng) {
     this.rng = rng;
@@ -55,27 +60,27 @@ final class SimScheduler {
   }
 
   long traceHash() {
-    return trace;
+    return trace.getAsLong();
   }
 
   int nextSourceNumber() {
     return (int) ++sourceCount;
   }
 
-  /// `source` has something to run; it was empty, or its machine paused, before.
+  /// Makes a queue eligible for scheduling. The queue must not be eligible already.
   void markReady(Source source) {
     ready.add(source);
   }
 
-  /// Runs `task` at a moment; answers how to call it off.
+  /// Schedules `task` after a delay and returns an action that cancels it.
   Runnable after(long delayNanos, Runnable task) {
     TimerKey key = new TimerKey(nowNanos + Math.max(0, delayNanos), ++timerCount);
     timers.put(key, task);
     return () -> timers.remove(key);
   }
 
-  /// Runs until `until`, or until the world is told to stop by `done`.
-  void run(Duration duration, java.util.function.BooleanSupplier done) {
+  /// Runs until `duration` of virtual time has elapsed or `done` returns true.
+  void run(Duration duration, BooleanSupplier done) {
     long until = nowNanos + duration.toNanos();
     while (nowNanos < until && !done.getAsBoolean()) {
       if (!step(until)) {
@@ -98,10 +103,9 @@ final class SimScheduler {
     }
     int index = rng.nextInt(ready.size());
     Source source = ready.get(index);
-    mix(source.number());
-    mix(nowNanos);
+    trace.putInt(source.number()).putLong(nowNanos);
     nowNanos += 1 + rng.nextInt(MAX_STEP_NANOS);
-    // Taken out before it runs: what it starts may put it in again.
+    // Remove the queue first, because its task may mark it ready again.
     Source last = ready.removeLast();
     if (index < ready.size()) {
       ready.set(index, last);
@@ -114,10 +118,5 @@ final class SimScheduler {
     while (!timers.isEmpty() && timers.firstKey().atNanos() <= nowNanos) {
       timers.pollFirstEntry().getValue().run();
     }
-  }
-
-  private void mix(long value) {
-    trace = (trace ^ value) * 0x100000001b3L;
-    trace ^= trace >>> 29;
   }
 }

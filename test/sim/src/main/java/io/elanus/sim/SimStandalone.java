@@ -25,16 +25,16 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// One process with every role over the embedded log, whose disk fails: the process ends or the
-/// power does, between any two operations of the disk, which then has any part of what wasn't
-/// synced; syncs fail, and the disk is full for a while.
+/// A simulated standalone server whose embedded WAL runs on a faulty disk. A process crash or power
+/// failure can occur between any two disk operations and may lose any part of the unsynced data. In
+/// addition, fsync can fail and the disk can fill up temporarily.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimStandalone implements Deployment {
   private static final String HOST = "standalone";
   private static final Duration RESTART_DELAY = Duration.ofMillis(100);
 
-  /// What the process was doing when the power went: nothing that runs may go on.
+  /// Aborts the task that is running when the power fails.
   private static final class PowerCut extends Error {
     private static final long serialVersionUID = 1;
   }
@@ -112,12 +112,13 @@ final class SimStandalone implements Deployment {
     }
     DbException error = WireStatus.classify(failure);
     if (error.code() != ErrorCode.IO_FAILED) {
-      violations.reportFault(process.name() + " doesn't start", failure);
+      violations.reportFault(process.name() + " startup", failure);
     }
     kill(process, Crash.PROCESS);
   }
 
-  /// Metadata as a store inside the process has it: what didn't reach it before the end never does.
+  /// Models an in-process metadata store: requests that have not executed when the process dies are
+  /// lost.
   private MetaStore storeOf(SimMachine process) {
     return Interceptors.wrap(
         MetaStore.class,

@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// One machine's connection to the log service. Appends are written in the order of the calls, some
-/// time later, and answered later again; of those under way when the machine ends, the first few
-/// are in the log and the others are not. A write fails now and then and leaves nothing.
+/// One process's connection to a remote WAL. Appends are written and acknowledged in call order,
+/// each after a random latency. If the process dies, only a prefix of its in-flight appends is
+/// written. An append occasionally fails without writing anything.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class SimWal implements WalBackend {
   private static final int FAIL_ONE_IN = 400;
 
@@ -146,7 +146,7 @@ final class SimWal implements WalBackend {
         return;
       }
       if (machine.isDead()) {
-        // What was sent before the end may still arrive, without gaps.
+        // A prefix of the appends sent before the crash may still arrive.
         lostConnection |= rng.nextInt(3) == 0;
         if (!lostConnection) {
           store(records);

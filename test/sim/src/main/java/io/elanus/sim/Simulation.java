@@ -10,28 +10,30 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
-/// One run of one seed: a cluster or a single process starts, clients work while things go wrong,
-/// things are mended, and everything must be as it was acknowledged and work again.
+/// One deterministic run. It starts a cluster or a standalone server, runs clients while injecting
+/// faults, heals the faults, and checks that the deployment recovers with every acknowledged
+/// operation intact. See `docs/internals/testing.md` for how to replay a seed.
 ///
-/// ```sh
-/// mvn -q -pl test/sim test -Dtest=SimulationTest -Delanus.sim.seed=42
-/// ```
-///
-/// Thread-safe: each call has a world of its own.
+/// Thread-safe: runs share no state.
 public final class Simulation {
   private static final int CLIENTS = 4;
 
-  /// So many seeds, one of them runs a single process over the embedded log, the others a cluster.
+  /// Seeds divisible by this number simulate a standalone server; all others simulate a cluster.
   private static final int STANDALONE_EVERY = 3;
 
   private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration FAULT_DURATION = Duration.ofSeconds(15);
   private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
 
-  /// What a run showed.
+  /// The result of a run.
   ///
-  /// @param violations empty when all rules held
-  /// @param traceHash equal for equal runs
+  /// @param violations the detected violations; empty if the run passed
+  /// @param traceHash a hash of the schedule, equal for identical runs
+  /// @param steps the number of scheduler steps
+  /// @param operations the number of client operations
+  /// @param failures the number of operations that returned an error, which is legal under faults
+  /// @param faults the number of random faults, excluding thread stalls
+  /// @param startCounts the number of process starts by host
   public record Outcome(
       long seed,
       List<String> violations,
@@ -82,12 +84,12 @@ public final class Simulation {
     }
   }
 
-  /// Runs `seed` to its end.
+  /// Runs the simulation for `seed` on the calling thread.
   public static Outcome run(long seed) {
     return run(seed, Mutation.NONE);
   }
 
-  /// The same with a rule broken on purpose.
+  /// Runs the simulation for `seed` with an injected bug.
   static Outcome run(long seed, Mutation mutation) {
     return run(
         seed,
@@ -97,7 +99,7 @@ public final class Simulation {
             : Scenario.RANDOM_FAULTS);
   }
 
-  /// The faults that a cluster is exposed to; a single process always gets random ones.
+  /// The fault schedule of a cluster. A standalone server always gets random faults.
   enum Scenario {
     RANDOM_FAULTS,
     DEPOSED_OWNER
@@ -120,7 +122,7 @@ public final class Simulation {
   }
 
   private void run(Scenario scenario) {
-    if (!retryUntilSuccess("the start", SETUP_TIMEOUT, this::setUp)) {
+    if (!retryUntilSuccess("setup", SETUP_TIMEOUT, this::setUp)) {
       return;
     }
     if (scenario == Scenario.DEPOSED_OWNER && deployment instanceof SimCluster cluster) {
@@ -135,16 +137,18 @@ public final class Simulation {
       return;
     }
     faults.stop();
-    // What was under way ends first: a client judges only what it knows the end of.
+    // Drain the operations in flight so that they cannot race with the final checks.
     scheduler.run(Duration.ofSeconds(12), () -> !violations.isEmpty());
     for (SimClient client : clients) {
-      if (!retryUntilSuccess("the end", RECOVERY_TIMEOUT, (_, _) -> client.checkFinalState())) {
+      if (!retryUntilSuccess(
+          "the final check", RECOVERY_TIMEOUT, (_, _) -> client.checkFinalState())) {
         return;
       }
     }
   }
 
-  /// Tries `step` until it succeeds; a violation when it doesn't in time.
+  /// Retries `step` and returns whether it succeeded without violations. A timeout is reported as a
+  /// liveness violation.
   private boolean retryUntilSuccess(
       String goal, Duration timeout, BiFunction<SimClient, ProxyApi, CompletableFuture<?>> step) {
     long until = scheduler.nowNanos() + timeout.toNanos();
@@ -163,7 +167,11 @@ public final class Simulation {
     }
     if (violations.isEmpty()) {
       violations.report(
-          goal + " was not reached within " + timeout.toSeconds() + " s of calm: " + lastFailure);
+          goal
+              + " did not succeed within "
+              + timeout.toSeconds()
+              + " s without faults: "
+              + lastFailure);
     }
     return false;
   }

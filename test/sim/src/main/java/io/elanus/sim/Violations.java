@@ -3,9 +3,10 @@ package io.elanus.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What went against the rules. The first one counts; later ones may follow from it.
+/// Collects the violations of a run. The first is the most relevant, because later ones may be its
+/// consequences.
 ///
-/// Confined to the thread of the simulation.
+/// Confined to the simulation thread.
 final class Violations {
   private static final int MAX_RETAINED = 10;
 
@@ -17,7 +18,8 @@ final class Violations {
     }
   }
 
-  /// A component failed: a bug by definition, whatever faults were injected.
+  /// Reports an unhandled exception in a component, which is a bug regardless of the injected
+  /// faults.
   void reportFault(String component, Throwable thrown) {
     StringBuilder text = new StringBuilder(component).append(" failed: ").append(thrown);
     StackTraceElement[] stack = thrown.getStackTrace();

@@ -1,5 +1,8 @@
-/// A whole cluster in one thread, from one seed: the real roles on a virtual clock, with a network,
-/// a log, metadata and objects that fail. See [Simulation].
+/// Deterministic simulation of a cluster or a standalone server. The production roles run on a
+/// single thread with a virtual clock and a faulty network, WAL and metadata store.
+///
+/// [Simulation] runs one seed, and [RunSeeds] a range. A run must depend only on its seed, so
+/// simulated code must not use the system clock, real threads or unseeded randomness.
 @NullMarked
 package io.elanus.sim;
 

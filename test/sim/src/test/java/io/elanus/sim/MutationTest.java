@@ -16,12 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The simulator finds what is broken: every mutation within [#MAX_SEEDS] seeds. The seed that
-/// found it last is tried first; when the order of events has changed since, the others are.
+/// Checks that the simulation detects every [Mutation] within [#MAX_SEEDS] seeds. The seed recorded
+/// in the mutation is tried first; the others are needed only if a code change has altered the
+/// schedule.
 class MutationTest {
   private static final long MAX_SEEDS = 200;
 
-  /// `| rule | mutation | ...`
+  /// Matches the rule and mutation columns of the specification's table.
   private static final Pattern ROW =
       Pattern.compile("^\\| ([A-Z]-\\d+) \\| `([A-Z_]+)` \\|", Pattern.MULTILINE);
 
@@ -35,7 +36,7 @@ class MutationTest {
             .findFirst()
             .orElse(-1);
 
-    System.out.println(mutation + " is found by seed " + detectingSeed);
+    System.out.println(mutation + " is detected by seed " + detectingSeed);
     assertThat(detectingSeed).as("found within %s seeds", MAX_SEEDS).isPositive();
   }
 

@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Clusters and single processes keep their promises under every fault that the seeds bring.
-/// `-Delanus.sim.seed=N` runs one seed, `-Delanus.sim.seeds=N` the first N.
+/// Runs simulated clusters and standalone servers under random faults. `-Delanus.sim.seed=N` runs
+/// one seed, and `-Delanus.sim.seeds=N` runs the first N.
 class SimulationTest {
   static LongStream seeds() {
     Long seed = Long.getLong("elanus.sim.seed");
@@ -39,7 +39,7 @@ class SimulationTest {
         .isEmpty();
   }
 
-  /// A cluster, and a single process.
+  /// Seed 7 simulates a cluster and seed 9 a standalone server.
   @ParameterizedTest
   @ValueSource(longs = {7, 9})
   void sameSeedProducesSameTrace(long seed) {

@@ -1,4 +1,4 @@
-/// Seeds and mutations.
+/// Runs the simulation over a range of seeds, with and without injected bugs.
 @NullMarked
 package io.elanus.sim;
 

@@ -7,13 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The stores of a cluster. Tests that use it fail where etcd or the S3 service is missing.
+/// The etcd, Kafka and S3 servers of a test cluster. Startup fails if etcd or the S3 server is not
+/// installed.
 ///
 /// Immutable.
 public record ExternalServices(EtcdServer etcd, KafkaBroker kafka, S3Server s3)
     implements AutoCloseable {
 
-  /// Starts all three with their data below `directory`.
+  /// Starts all three servers with their data under `directory`.
   public static ExternalServices start(Path directory) throws IOException, InterruptedException {
     EtcdServer etcd = EtcdServer.start(directory);
     S3Server s3 = null;

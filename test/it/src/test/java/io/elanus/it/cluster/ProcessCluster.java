@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The processes of a cluster, each started by its command and, as by a supervisor, started again
-/// when it ends because the others took it for gone.
+/// Runs a cluster as child processes. Like a supervisor, it restarts a process that exits after
+/// losing its session.
 ///
-/// Confined to the caller, but for the supervision.
+/// Not thread-safe. Restarts run on a background thread.
 final class ProcessCluster implements AutoCloseable {
-  /// What a process answers that lost its place.
+  /// The exit code of a process that has lost its session.
   private static final int EXIT_SESSION_LOST = 3;
 
   private final Path directory;
@@ -28,7 +28,7 @@ final class ProcessCluster implements AutoCloseable {
   private final List<Member> members = new ArrayList<>();
   private volatile boolean closing;
 
-  /// One process, on ports that stay its own.
+  /// A supervised process, which keeps its ports across restarts.
   final class Member {
     private final String command;
     private final int clientPort;
@@ -42,12 +42,11 @@ final class ProcessCluster implements AutoCloseable {
       this.process = launch();
     }
 
-    /// Its client port, -1 when it has none.
+    /// Returns the client port, or -1 if the process is not a proxy.
     int clientPort() {
       return clientPort;
     }
 
-    /// Its management port.
     int managementPort() {
       return managementPort;
     }
@@ -85,7 +84,7 @@ final class ProcessCluster implements AutoCloseable {
           command + " did not start:\n" + Files.readString(directory.resolve(command + ".log")));
     }
 
-    /// As kill −9 does.
+    /// Sends SIGKILL and waits for the process to exit.
     void kill() throws InterruptedException {
       process.destroyForcibly().waitFor();
     }
@@ -125,7 +124,7 @@ final class ProcessCluster implements AutoCloseable {
                     directory.resolve("files")));
   }
 
-  /// Starts processes, one after another, and waits until each is ready.
+  /// Starts one process per command, waiting for each to be ready before starting the next.
   List<Member> start(String... commands) throws IOException {
     List<Member> started = new ArrayList<>();
     for (String command : commands) {

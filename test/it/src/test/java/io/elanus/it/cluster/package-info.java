@@ -1,4 +1,5 @@
-/// A cluster of real processes over a real etcd, Kafka and S3: [ProcessCluster].
+/// Tests of a multi-process cluster ([ProcessCluster]) on real etcd, Kafka and S3 servers
+/// ([ExternalServices]).
 @NullMarked
 package io.elanus.it.cluster;
 

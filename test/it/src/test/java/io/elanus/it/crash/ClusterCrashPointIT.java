@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [CrashPointSuite] over etcd and Kafka, which take seconds for each life: one kind of DDL, unless
-/// `-Delanus.crash.kinds=all`.
+/// Runs [CrashPointSuite] on etcd and Kafka. Each restart takes seconds, so only
+/// `CREATE_COLLECTION` is covered unless `-Delanus.crash.kinds=all` is set.
 @Timeout(value = 900, unit = TimeUnit.SECONDS)
 @Tag("full")
 final class ClusterCrashPointIT extends CrashPointSuite {

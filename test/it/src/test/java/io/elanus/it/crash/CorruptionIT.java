@@ -40,9 +40,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Files of a stopped server are damaged, or of a newer version: the next start refuses with a
-/// reason, or the server answers with all acknowledged rows or with an error, never with fewer rows
-/// or wrong ones.
+/// Restarts a server after corrupting or deleting its files, or raising their format version.
+/// Either startup fails with an explanation, or reads return all acknowledged rows or an error.
+/// Incomplete or wrong results are never acceptable.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class CorruptionIT {
   private static final String NAME = "damaged_rows";
@@ -98,7 +98,7 @@ class CorruptionIT {
         "format version 3, this version reads up to 2; start it with the newer version");
   }
 
-  /// Puts `version` at `offset` of a checked part whose last four bytes are its checksum.
+  /// Writes `version` at `offset` and updates the CRC32C that ends the first `checkedBytes` bytes.
   private static void setVersion(byte[] bytes, int offset, int version, int checkedBytes) {
     ByteBuffer file = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     file.putInt(offset, version);
@@ -143,7 +143,8 @@ class CorruptionIT {
     List<Path> indexes = files().filter(CorruptionIT::isIndex).sorted().toList();
     assertThat(indexes).hasSize(2);
     Path intact = indexes.get(0);
-    Path corrupt = indexes.get(1); // The later one: if both were built again, it would come last.
+    Path corrupt =
+        indexes.get(1); // Corrupt the later index: if both were rebuilt, it would finish last.
     flipBytes(corrupt, Files.size(corrupt) / 2);
 
     try (Elanus db = Elanus.start(directory);
@@ -169,7 +170,7 @@ class CorruptionIT {
     }
   }
 
-  /// The index id of `indexes/<collection>/<segment>/<index>-<build>`.
+  /// Extracts the index ID from `indexes/<collection>/<segment>/<index>-<build>`.
   private static String indexIdOf(Path path) {
     String name = String.valueOf(path.getFileName());
     return name.substring(0, name.indexOf('-'));
@@ -193,7 +194,8 @@ class CorruptionIT {
         .toList();
   }
 
-  /// Rows 0 until ROWS, flushed: `up` is (id, 0), `down` is (ROWS - id, 0), both with an index.
+  /// Inserts and flushes [#ROWS] rows with two indexed vectors: `up` is `(id, 0)` and `down` is
+  /// `(ROWS - id, 0)`.
   private void fillTwoFields() throws Exception {
     CreateCollectionReq.CollectionSchema schema =
         CreateCollectionReq.CollectionSchema.builder().build();
@@ -246,8 +248,8 @@ class CorruptionIT {
     return values;
   }
 
-  /// Rows 0 until ROWS at (id, 0), stored in segments with an index when `flushed`, otherwise in
-  /// the log.
+  /// Inserts [#ROWS] rows with the vector `(id, 0)`. If `flushed`, also waits for an indexed
+  /// segment; otherwise the rows stay in the WAL.
   private void fill(boolean flushed) throws Exception {
     try (Elanus db = Elanus.start(directory);
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
@@ -276,7 +278,7 @@ class CorruptionIT {
     return path.toString().contains("/objects/indexes/");
   }
 
-  /// The start is refused with one line that says what to do.
+  /// Asserts that startup fails with a one-line message containing all fragments.
   private void assertStartupFails(String... fragments) {
     assertThatThrownBy(() -> Elanus.start(directory).close())
         .isInstanceOf(IOException.class)
@@ -285,7 +287,7 @@ class CorruptionIT {
         .satisfies(e -> assertThat(e.getMessage()).doesNotContain("\n"));
   }
 
-  /// The server runs, but reads of the damaged collection fail with the reason.
+  /// Asserts that the server starts but reads of the collection fail with `reason`.
   private void assertReadsFail(String reason) throws Exception {
     try (Elanus db = Elanus.start(directory);
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
@@ -316,7 +318,7 @@ class CorruptionIT {
     try (Stream<Path> all = Files.walk(directory)) {
       all.filter(Files::isRegularFile).forEach(found::add);
     } catch (UncheckedIOException e) {
-      // A file that was renamed or removed meanwhile; the caller looks again or finds what is left.
+      // A file was renamed or deleted during the walk. Callers poll, so a partial list is enough.
       return found.stream();
     }
     return found.stream();
@@ -330,7 +332,7 @@ class CorruptionIT {
       }
     }
     if (best == null) {
-      throw new AssertionError("no such file below " + directory);
+      throw new AssertionError("no matching file under " + directory);
     }
     return best;
   }

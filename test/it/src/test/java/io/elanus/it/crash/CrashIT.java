@@ -37,12 +37,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// kill −9 at random moments while clients insert, upsert, delete, flush and change the schema:
-/// after each restart every acknowledged write is there once, no batch is there in part, and every
-/// DDL is done or not done.
+/// Kills the server with SIGKILL at random times while clients insert, upsert, delete, flush and
+/// run DDL. After each restart, every acknowledged write must be present exactly once, and every
+/// batch and DDL operation must be atomic.
 ///
-/// `-Delanus.crash.rounds=300` for a long run, `-Delanus.seed=N` to replay one (timing still
-/// differs).
+/// Use `-Delanus.crash.rounds=300` for a long run. `-Delanus.seed=N` repeats the random choices of
+/// a run, but not its timing.
 @Tag("full")
 class CrashIT {
   private static final String ROWS = "crash_rows";
@@ -57,7 +57,8 @@ class CrashIT {
 
   @TempDir Path directory = Path.of("unset");
 
-  /// Collections that must exist, and one whose fate is unknown.
+  /// The collections that must exist, and at most one whose last DDL request has an unknown
+  /// outcome.
   private static final class DdlModel {
     private final TreeSet<String> existing = new TreeSet<>();
     private @Nullable String uncertain;
@@ -94,7 +95,7 @@ class CrashIT {
     }
   }
 
-  /// Runs the writers and kills the server under them.
+  /// Starts the writers and kills the server after a random delay.
   private void killDuringWrites(ServerProcess server, Random random) throws InterruptedException {
     AtomicBoolean stop = new AtomicBoolean();
     List<Thread> threads = new ArrayList<>();
@@ -143,7 +144,7 @@ class CrashIT {
         }
       }
     } catch (RuntimeException e) {
-      // The server was killed under the call: its fate is what the model calls uncertain.
+      // Expected when the server is killed during a call. The model keeps the batch as uncertain.
       if (!stop.get()) {
         System.out.println("writer " + writer + " ended: " + e.getMessage());
       }
@@ -260,14 +261,14 @@ class CrashIT {
     for (QueryResp.QueryResult result : reply.getQueryResults()) {
       Map<String, Object> row = result.getEntity();
       Long before = rows.put((Long) row.get("id"), (Long) row.get("ver"));
-      assertThat(before).as("key %s is there twice", row.get("id")).isNull();
+      assertThat(before).as("duplicate key %s", row.get("id")).isNull();
     }
     return rows;
   }
 
-  /// What searches answer is true: a search among one row finds it exactly, and every hit of a free
-  /// one is a row of `all` at its true distance, once, nearest first. (Which hits a graph finds is
-  /// approximate, so the nearest row itself may be missing.)
+  /// Checks that a search filtered to one row returns it, and that an unfiltered search returns
+  /// distinct live rows sorted by their exact distances. Recall is not checked, because HNSW is
+  /// approximate.
   private static void checkSearch(MilvusClientV2 client, Map<Long, Long> all) {
     List<Long> ids = new ArrayList<>(all.keySet());
     for (int i = 0; i < Math.min(10, ids.size()); i++) {
@@ -326,7 +327,7 @@ class CrashIT {
     String name = ddl.uncertain;
     if (name != null) {
       if (hasCollection(client, name)) {
-        // Done means whole: it takes rows and can be dropped.
+        // A collection that exists must be complete: it accepts rows and can be dropped.
         client.insert(
             InsertReq.builder()
                 .collectionName(name)

@@ -7,21 +7,21 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What the rows of one writer must be after a crash: the acknowledged state, and at most one batch
-/// whose fate is unknown, which must be there whole or not at all.
+/// The expected rows of one writer after a crash: the acknowledged state, plus at most one batch
+/// with an unknown outcome, which must be applied entirely or not at all.
 final class CrashModel {
-  /// Key → version; null means deleted.
+  /// Maps each primary key to its new version, or to null for a delete.
   record Batch(Map<Long, @Nullable Long> changes) {}
 
   private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
   private @Nullable Batch uncertain;
 
-  /// Call before a batch is sent.
+  /// Records a batch that is about to be sent.
   void recordSend(Batch batch) {
     uncertain = batch;
   }
 
-  /// Call when it was acknowledged.
+  /// Records that the last batch was acknowledged.
   void recordAck() {
     Batch batch = uncertain;
     if (batch != null) {
@@ -46,8 +46,9 @@ final class CrashModel {
         });
   }
 
-  /// Compares with what a server holds and settles the uncertain batch. Answers what is wrong,
-  /// empty when all is right.
+  /// Compares the model with the server's rows and resolves the uncertain batch.
+  ///
+  /// @return a description of the mismatch, or an empty string if there is none
   String reconcile(Map<Long, Long> actual) {
     if (actual.equals(acknowledged)) {
       uncertain = null;

@@ -61,11 +61,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// For every step of a DDL's six phases that touches a store: the process dies there, another one
-/// recovers, and the DDL is whole or absent; its retry under the same idempotency key is answered
-/// and runs once (rules B-11 to B-15, B-30, B-41).
+/// Crashes a server before and after every storage write of a DDL operation. After recovery the
+/// operation must be fully applied or absent, and a retry with the same idempotency key must
+/// succeed and execute only once (B-11 to B-15, B-30, B-41).
 ///
-/// Subclasses name the engines. Each life uses the same engines, which stay open, as services do.
+/// Subclasses supply the storage engines, which stay open across crashes like external services.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class CrashPointSuite {
   private static final String DB = "default";
@@ -76,20 +76,19 @@ abstract class CrashPointSuite {
   private static final FieldSchema.Flags NULLABLE =
       new FieldSchema.Flags(false, false, false, false, false, true, false);
 
-  /// Few channels: a life starts faster.
+  /// Uses only two channels to speed up restarts.
   private static final NodeSettings SETTINGS =
       NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "2")));
 
-  /// The engines of all lives.
+  /// Returns the storage engines shared by all incarnations.
   abstract Engines engines() throws Exception;
 
-  /// The kinds that are tried: all, unless that takes too long.
+  /// Returns the operations to test. Subclasses with slow engines may return a subset.
   Set<Kind> kinds() {
     return EnumSet.allOf(Kind.class);
   }
 
-  /// A kind of DDL on collection `name`: what must be there before, the request, and how its effect
-  /// shows.
+  /// A DDL operation under test, with its prerequisites, its request and a check for its effect.
   enum Kind {
     CREATE_COLLECTION,
     DROP_COLLECTION,
@@ -134,7 +133,7 @@ abstract class CrashPointSuite {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /// Whether the effect is there.
+    /// Returns a predicate that tests whether the operation has been applied to collection `name`.
     Predicate<Incarnation> effect(String name) {
       return switch (this) {
         case CREATE_COLLECTION -> server -> server.find(name).isPresent();
@@ -142,7 +141,9 @@ abstract class CrashPointSuite {
         case RENAME_COLLECTION ->
             server -> {
               boolean moved = server.find(name + "_new").isPresent();
-              assertThat(server.find(name).isPresent()).as("one of both names").isNotEqualTo(moved);
+              assertThat(server.find(name).isPresent())
+                  .as("exactly one of the two names exists")
+                  .isNotEqualTo(moved);
               return moved;
             };
         case TRUNCATE_COLLECTION ->
@@ -151,7 +152,9 @@ abstract class CrashPointSuite {
         case DROP_FIELD ->
             server -> {
               boolean dropped = server.get(name).schema().field("more") == null;
-              assertThat(server.indexes(name).isEmpty()).as("its index too").isEqualTo(dropped);
+              assertThat(server.indexes(name).isEmpty())
+                  .as("the index is dropped with its field")
+                  .isEqualTo(dropped);
               return dropped;
             };
         case CREATE_PARTITION -> server -> server.get(name).partitions().size() == 2;
@@ -182,7 +185,7 @@ abstract class CrashPointSuite {
     }
   }
 
-  /// One process with every role, from its start to its death.
+  /// An in-process server with all roles, from startup until its simulated crash.
   static final class Incarnation implements AutoCloseable {
     private final Engines engines;
     private final CrashSwitch crashSwitch = new CrashSwitch();
@@ -195,7 +198,7 @@ abstract class CrashPointSuite {
           new Engines(
               crashSwitch.wrap(engines.meta()), crashSwitch.wrap(engines.wal()), engines.objects());
       NodeId id = Session.newNodeId(wrapped.meta()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      Self connector = new Self();
+      LoopbackConnector connector = new LoopbackConnector();
       this.process =
           new ClusterProcess(
               new ClusterProcess.Host(
@@ -214,8 +217,8 @@ abstract class CrashPointSuite {
       coordinator().whenChannelsReady().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /// Every service of the cluster is this process's own.
-    private static final class Self implements Connector {
+    /// Resolves every service to the local instance.
+    private static final class LoopbackConnector implements Connector {
       private volatile Map<Class<?>, Object> services = Map.of();
 
       @Override
@@ -307,14 +310,15 @@ abstract class CrashPointSuite {
       return coordinator().catalog().imports(context(""), new FindImports(0, collection));
     }
 
-    /// Whether there was a job, whose end was awaited: then it has brought each row once.
+    /// Returns whether the collection has an import job and, if so, asserts that it imported each
+    /// row once. Call [#awaitImports] first.
     boolean isImported(String name) {
       CollectionMeta collection = get(name);
       List<ImportStatus> jobs = imports(collection.id()).join().imports();
       if (jobs.isEmpty()) {
         return false;
       }
-      assertThat(jobs).as("one job under one key").hasSize(1);
+      assertThat(jobs).as("one job per idempotency key").hasSize(1);
       assertThat(jobs.getFirst().phase()).isEqualTo(ImportPhase.COMPLETED);
       assertThat(
               coordinator()
@@ -326,7 +330,7 @@ abstract class CrashPointSuite {
       return true;
     }
 
-    /// Recovered broadcasts go on in the background.
+    /// Waits for recovered broadcasts and imports, which resume in the background.
     void awaitIdle() throws Exception {
       CompletableFuture<Void> lost = process.lost();
       while (!coordinator().broadcaster().tasks().get().isEmpty()) {
@@ -339,7 +343,7 @@ abstract class CrashPointSuite {
       return find(name).orElseThrow();
     }
 
-    /// Waits until the call is answered or the process has died.
+    /// Waits until the call completes or the process has crashed.
     void await(CompletableFuture<?> response) throws Exception {
       while (!crashSwitch.isDead() && !response.isDone()) {
         pause(response);
@@ -349,16 +353,17 @@ abstract class CrashPointSuite {
       }
     }
 
-    /// A moment, or until `future` completes.
+    /// Waits up to 2 ms for `future`.
     private static void pause(CompletableFuture<?> future) throws Exception {
       try {
         future.get(2, TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
-        return; // The caller looks again.
+        return; // The caller polls again.
       }
     }
 
-    /// Ends without a word to the stores; its leases run out.
+    /// Stops the server without further storage writes, then revokes its leases to simulate their
+    /// expiry.
     @Override
     public void close() {
       crashSwitch.abortPendingCalls();
@@ -386,7 +391,7 @@ abstract class CrashPointSuite {
         crashed++;
       }
     }
-    // Work in the background has steps of its own, which may not come again.
+    // Some recorded steps belong to background work and may not recur.
     assertThat(crashed).isGreaterThan(steps.size() / 2);
   }
 
@@ -405,7 +410,8 @@ abstract class CrashPointSuite {
     }
   }
 
-  /// True when the process met `step` and so died.
+  /// Crashes at `step`, recovers and checks the outcome. Returns false if the step was never
+  /// reached.
   private boolean crashAndRecover(Kind kind, Step step, String name) throws Exception {
     Predicate<Incarnation> effect = kind.effect(name);
     DdlRequest request = kind.request(name);
@@ -421,14 +427,14 @@ abstract class CrashPointSuite {
     }
     try (Incarnation second = new Incarnation(engines())) {
       second.awaitIdle();
-      // Once it is stored it happens; the very first step is the only one before that.
+      // A persisted task must complete, and only the first step precedes its persistence.
       boolean stored = !crashed || !step.equals(new Step("before write of broadcast/task/", 1));
-      assertThat(effect.test(second)).as("death %s", step).isEqualTo(stored);
+      assertThat(effect.test(second)).as("crash at %s", step).isEqualTo(stored);
 
       DdlReply retried = second.ddl(request, "key-" + name);
       assertThat(second.ddl(request, "key-" + name)).as("one result").isEqualTo(retried);
       second.awaitIdle();
-      assertThat(effect.test(second)).as("after the retry, death %s", step).isTrue();
+      assertThat(effect.test(second)).as("after the retry, crash at %s", step).isTrue();
     }
     return crashed;
   }

@@ -30,9 +30,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts a process off from its stores, as kill −9 does: counted from [#arm], each write to the
-/// metadata store and each append to a log has a step before it and one after it; at the step
-/// chosen the process is dead, and from then on nothing it asks for is done or answered.
+/// Simulates a crash by disconnecting a server from its metadata store and WAL.
+///
+/// After [#arm], every metadata write, WAL append and WAL truncation passes one step before it
+/// executes and one after. From the chosen step on, storage calls neither execute nor complete.
 ///
 /// Thread-safe: guarded by `this`.
 final class CrashSwitch {
@@ -46,9 +47,9 @@ final class CrashSwitch {
   private boolean dead;
   private volatile boolean aborted;
 
-  /// The `occurrence`th time, from 1, that a step of this name is met.
+  /// A crash point, identified by its name and its 1-based occurrence.
   record Step(String name, int occurrence) {
-    /// Each of `names` with its number among its like.
+    /// Converts a sequence of names to steps by numbering the occurrences of each name.
     static List<Step> numbered(List<String> names) {
       List<Step> steps = new ArrayList<>();
       for (String name : names) {
@@ -59,25 +60,25 @@ final class CrashSwitch {
     }
   }
 
-  /// Counts steps from now on, and dies at `step` unless that is null.
+  /// Starts recording steps, and crashes at `step` unless it is null.
   synchronized void arm(@Nullable Step step) {
     counting = true;
     crashStep = step;
   }
 
-  /// Dies now.
+  /// Crashes immediately.
   synchronized void kill() {
     dead = true;
   }
 
-  /// Lets what is left of a dead process wind down: whatever it waits for fails.
+  /// Crashes and fails all pending and future calls, so that the server's threads can terminate.
   void abortPendingCalls() {
     kill();
     aborted = true;
     pendingCalls.values().forEach(response -> response.completeExceptionally(crashedError()));
   }
 
-  /// Leases that the process was granted.
+  /// Returns the leases granted to the server.
   Set<LeaseId> leases() {
     return leases;
   }
@@ -86,7 +87,7 @@ final class CrashSwitch {
     return dead;
   }
 
-  /// Steps that were passed since the arming.
+  /// Returns the names of the steps passed since [#arm].
   synchronized List<String> passed() {
     return List.copyOf(passed);
   }
@@ -153,12 +154,12 @@ final class CrashSwitch {
     return response;
   }
 
-  /// `store` as the process sees it; closing leaves the store open.
+  /// Returns a view of `store` controlled by this switch. Closing the view leaves the store open.
   MetaStore wrap(MetaStore store) {
     return new Meta(store);
   }
 
-  /// `wal` as the process sees it; closing leaves the log open.
+  /// Returns a view of `wal` controlled by this switch. Closing the view leaves the WAL open.
   WalBackend wrap(WalBackend wal) {
     return new Wal(wal);
   }
@@ -183,12 +184,13 @@ final class CrashSwitch {
     @Override
     public CompletableFuture<TxnResult> txn(Txn txn) {
       if (txn.puts().isEmpty() && txn.deletes().isEmpty()) {
-        return read(() -> store.txn(txn)); // Asks only whether its compares hold.
+        return read(() -> store.txn(txn)); // A compare-only transaction is a read.
       }
       return write("write of " + nameOf(txn), () -> store.txn(txn));
     }
 
-    /// The kind of key that is written, or deleted, first: without numbers, so that runs compare.
+    /// Names a transaction after its first key, truncated at the first digit so that names are
+    /// stable across runs.
     private static String nameOf(Txn txn) {
       String key =
           txn.puts().isEmpty()

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [CrashPointSuite] over the engines of a standalone server.
+/// Runs [CrashPointSuite] on RocksDB and the embedded WAL.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 final class EmbeddedCrashPointIT extends CrashPointSuite {

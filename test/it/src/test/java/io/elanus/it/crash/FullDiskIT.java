@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A server whose disk runs full refuses writes with a reason, keeps what it acknowledged through
-/// kills and restarts, and works again when there is space.
+/// Tests that a server with a full disk rejects writes with a clear error, keeps acknowledged rows
+/// across crashes, and recovers once space is available.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
 class FullDiskIT {
   private static final String NAME = "rows_on_a_small_disk";
   private static final int DISK_MIB = 160;
-  // Storing the rows takes their size once more beside the log, so more is freed than they fill.
+  // A flush writes a second copy of the rows in the WAL, so the freed space must exceed their size.
   private static final int BALLAST_MIB = 100;
   private static final int BATCH = 250;
   private static final int DIM = 256;
@@ -71,7 +71,8 @@ class FullDiskIT {
     return ServerProcess.start(disk.resolve("data"), List.of(), small.wrapper());
   }
 
-  /// Inserts until the server refuses; answers how many rows it acknowledged, keys 0 until this.
+  /// Inserts consecutive keys from 0 until a batch is rejected, and returns the number of
+  /// acknowledged rows.
   private static long insertUntilFull(MilvusClientV2 client) {
     for (long inserted = 0; ; inserted += BATCH) {
       assertThat(inserted).as("rows on a disk of %d MiB", DISK_MIB).isLessThan(200_000);
@@ -95,14 +96,15 @@ class FullDiskIT {
     client.insert(InsertReq.builder().collectionName(NAME).data(rows).build());
   }
 
-  /// All acknowledged rows are there once; of the refused batch there may be all or nothing.
+  /// Asserts the number of acknowledged rows, and that the rejected batch is either complete or
+  /// absent.
   private static void assertRowsPresent(MilvusClientV2 client, long acknowledged) {
     assertThat(SdkCalls.count(client, NAME, "id < " + acknowledged)).isEqualTo(acknowledged);
     assertThat(SdkCalls.count(client, NAME, "id >= " + acknowledged + " and id < 1000000"))
         .isIn(0L, (long) BATCH);
   }
 
-  /// On a disk that is still full a start may be refused, but what runs has all rows.
+  /// Restarts on the full disk. Startup may fail, but if it succeeds, all rows must be present.
   private static void assertStartupFailsOrRowsPresent(
       SmallDisk small, Path disk, long acknowledged) {
     try (ServerProcess server = start(small, disk);

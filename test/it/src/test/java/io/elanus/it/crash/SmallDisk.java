@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// A file system of a fixed size that only processes started through [#wrapper()] see: a tmpfs in a
-/// mount namespace of its own, held by a process that waits. It is gone on close.
+/// A fixed-size tmpfs in a private mount namespace, visible only to processes started through
+/// [#wrapper()]. An idle process keeps the namespace alive until this object is closed.
 final class SmallDisk implements AutoCloseable {
   private final Process holder;
   private final Path directory;
@@ -20,7 +20,7 @@ final class SmallDisk implements AutoCloseable {
     this.directory = directory;
   }
 
-  /// Mounts one on `directory`; none where the system does not let this user make namespaces.
+  /// Mounts a tmpfs on `directory`. Returns empty if the user cannot create namespaces.
   static Optional<SmallDisk> mount(Path directory, int mib) throws IOException {
     Process holder;
     try {
@@ -37,7 +37,7 @@ final class SmallDisk implements AutoCloseable {
               .redirectErrorStream(true)
               .start();
     } catch (IOException e) {
-      return Optional.empty(); // No such command here.
+      return Optional.empty(); // unshare is not installed.
     }
     String output =
         new BufferedReader(new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8))
@@ -49,7 +49,7 @@ final class SmallDisk implements AutoCloseable {
     return Optional.of(new SmallDisk(holder, directory));
   }
 
-  /// What to put before a command, so that it sees the disk.
+  /// Returns the prefix that runs a command inside the namespace.
   List<String> wrapper() {
     return List.of(
         "nsenter",
@@ -60,12 +60,12 @@ final class SmallDisk implements AutoCloseable {
         "--mount");
   }
 
-  /// Takes `mib` of the space.
+  /// Occupies `mib` MiB with a ballast file.
   void reserveSpace(int mib) throws IOException, InterruptedException {
     run("dd", "if=/dev/zero", "of=" + directory.resolve("ballast"), "bs=1M", "count=" + mib);
   }
 
-  /// Gives back what [#reserveSpace] took.
+  /// Deletes the ballast file of [#reserveSpace].
   void freeSpace() throws IOException, InterruptedException {
     run("rm", directory.resolve("ballast").toString());
   }

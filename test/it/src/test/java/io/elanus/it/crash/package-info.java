@@ -1,5 +1,6 @@
-/// A whole server in one process that is cut off from its stores at a chosen step of a DDL, and
-/// another that recovers from them: [CrashPointSuite].
+/// Durability and recovery tests: random kills ([CrashIT]), a crash at every step of a DDL
+/// operation ([CrashPointSuite]), corrupt files ([CorruptionIT]) and a full disk ([FullDiskIT]).
+/// Acknowledged data must never be lost silently.
 @NullMarked
 package io.elanus.it.crash;
 

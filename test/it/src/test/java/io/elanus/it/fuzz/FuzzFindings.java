@@ -12,8 +12,8 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What went wrong, once a kind: calls that did not end as they should, and everything that the
-/// process logs as an error meanwhile, which is where bugs behind answers are.
+/// Collects deduplicated fuzzer findings: calls that failed unexpectedly, and all errors logged in
+/// this JVM. The log reveals bugs that a well-formed error response would hide.
 ///
 /// Thread-safe.
 final class FuzzFindings implements AutoCloseable {
@@ -35,7 +35,7 @@ final class FuzzFindings implements AutoCloseable {
         }
       };
 
-  /// gRPC and Netty log here.
+  /// Captures `java.util.logging` output from gRPC and Netty.
   private final Handler severe =
       new Handler() {
         @Override
@@ -63,14 +63,14 @@ final class FuzzFindings implements AutoCloseable {
     return String.join("\n", text.lines().limit(count).toList());
   }
 
-  /// @param kind findings of the same kind are one
+  /// Records a finding unless one of the same `kind`, ignoring numbers, already exists.
   void add(String kind, String details) {
     if (found.size() < MAX_KINDS) {
       found.putIfAbsent(kind.replaceAll("[0-9]+", "N"), details);
     }
   }
 
-  /// Everything, for people; empty when all is well.
+  /// Returns a readable list of the findings, or an empty string if there are none.
   String report() {
     StringBuilder out = new StringBuilder();
     found.forEach((kind, details) ->

@@ -23,19 +23,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Whatever is sent to a server, it answers in time, without a bug's error code and without an
-/// error in its log, and serves others as before.
+/// Sends random and malformed requests to a server. It must respond in time, without internal
+/// errors in responses or its log, and still serve valid requests afterwards.
 ///
-/// `-Delanus.fuzz.requests=100000` sends more, `-Delanus.seed=N` others. Request `i` of a seed is
-/// always the same; what it meets may differ, for several are under way at once.
-/// `-Delanus.fuzz.first=i` begins with it.
+/// `-Delanus.fuzz.requests=N` sets the number of requests, `-Delanus.seed=N` the seed, and
+/// `-Delanus.fuzz.first=N` the index of the first request. Seed and index determine a request, but
+/// the server's state may differ between runs because requests are concurrent.
 @Timeout(
     value = 60,
     unit = TimeUnit.MINUTES,
-    threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // A blocked write of a socket has no end.
+    threadMode =
+        Timeout.ThreadMode.SEPARATE_THREAD) // A blocked socket write cannot be interrupted.
 @Tag("full")
 class FuzzIT {
-  /// How often the state of a load is asked for, which may wait for those of other collections.
+  /// The poll limit for the final load, which may be queued behind loads of other collections.
   private static final int MAX_LOAD_POLLS = 10_000;
 
   private static final int REQUESTS = Integer.getInteger("elanus.fuzz.requests", 2_000);
@@ -109,7 +110,7 @@ class FuzzIT {
       call.orTimeout(TIMEOUT_S, TimeUnit.SECONDS)
           .whenComplete((_, fault) -> {
             if (fault != null) {
-              findings.add("no answer: " + fault, "request " + number);
+              findings.add("no response: " + fault, "request " + number);
             }
             permits.release();
           });
@@ -117,7 +118,8 @@ class FuzzIT {
     permits.acquire(IN_FLIGHT);
   }
 
-  /// A request may have given the only node to another resource group, which is no harm.
+  /// Returns the only query node to the default resource group, since a valid fuzzed request may
+  /// have moved it.
   private static void resetResourceGroups(MilvusServiceBlockingStub server) {
     ResourceGroupConfig noNodes =
         ResourceGroupConfig.newBuilder()

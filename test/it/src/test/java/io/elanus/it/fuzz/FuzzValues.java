@@ -6,10 +6,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/// What requests are filled with: names that exist, numbers at the edges of their types, texts that
-/// are long, nested or no text at all. All of it follows from one seed.
+/// Seeded generator of request values: existing names, boundary numbers, and long, deeply nested or
+/// malformed strings.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class FuzzValues {
   private static final List<String> COLLECTIONS = List.of("fuzz_a", "fuzz_b", "fuzz_c", "other");
   private static final List<String> FIELDS =
@@ -171,7 +171,7 @@ final class FuzzValues {
     return Seeds.bytes(rng, rng.nextInt(oneIn(50) ? 100_000 : 40));
   }
 
-  /// A text for a member of this name.
+  /// Returns a string that is usually plausible for the named request member.
   String stringFor(String member) {
     String name = member.toLowerCase(Locale.ROOT);
     if (oneIn(10)) {
@@ -201,7 +201,7 @@ final class FuzzValues {
     };
   }
 
-  /// JSON that is deep, or a list that is not closed.
+  /// Returns deeply nested JSON, which may be unterminated.
   String nestedJson() {
     int depth = 1 << nextInt(14);
     return switch (nextInt(3)) {
@@ -228,7 +228,7 @@ final class FuzzValues {
     };
   }
 
-  /// The same bytes with some changed, cut off or put in twice.
+  /// Returns a copy of `bytes` that is truncated, zero-padded or randomly overwritten.
   byte[] mutated(byte[] bytes) {
     if (bytes.length == 0) {
       return bytes();

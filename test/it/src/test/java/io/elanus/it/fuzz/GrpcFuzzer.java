@@ -20,9 +20,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// Sends gRPC requests, some of them no protobuf at all, and judges how the calls end.
+/// Sends generated gRPC requests, including invalid protobuf, and reports unexpected statuses.
 ///
-/// Confined to the caller, but for what calls report.
+/// Not thread-safe. Findings are reported from gRPC's threads.
 final class GrpcFuzzer {
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
       new MethodDescriptor.Marshaller<>() {
@@ -41,7 +41,8 @@ final class GrpcFuzzer {
         }
       };
 
-  /// Little on the wire, for requests are compressed then, and more than a gigabyte of objects.
+  /// The size of a message bomb, which compresses to very little but would parse into over a
+  /// gigabyte of objects.
   private static final int BOMB_BYTES = 16 << 20;
 
   private final ManagedChannel channel;
@@ -54,7 +55,7 @@ final class GrpcFuzzer {
     this.findings = findings;
   }
 
-  /// The client's library sends no headers above 8 KiB.
+  /// Truncates a value to stay within gRPC's header limit of 8 KiB.
   private static String truncateHeader(String header) {
     return header.substring(0, Math.min(4000, header.length()));
   }
@@ -64,7 +65,8 @@ final class GrpcFuzzer {
         Objects.requireNonNull(((PrototypeMarshaller<?>) marshaller).getMessagePrototype());
   }
 
-  /// A request full of empty messages, if its type can hold them.
+  /// Returns a request filled with empty sub-messages, or an empty request if the type has no
+  /// suitable repeated field.
   private static byte[] messageBomb(Message empty) {
     byte[] request = new byte[BOMB_BYTES];
     for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {
@@ -78,7 +80,7 @@ final class GrpcFuzzer {
     return empty.toByteArray();
   }
 
-  /// Sends one request; the future ends with the call.
+  /// Sends one request and returns a future that completes when the call closes.
   CompletableFuture<?> send(FuzzValues values) {
     MethodDescriptor<?, ?> method = values.pick(methods);
     Message empty = prototype(method.getRequestMarshaller());
@@ -108,7 +110,7 @@ final class GrpcFuzzer {
     call.request(1000);
     call.sendMessage(request);
     if (values.oneIn(100)) {
-      call.cancel("changed its mind", null);
+      call.cancel("cancelled by the fuzzer", null);
     } else {
       call.halfClose();
     }

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Requests of the gRPC contract, made from its descriptors: random ones, and good ones with some
-/// fields changed, so that they get past the first checks.
+/// Generates gRPC requests from protobuf descriptors. A request is either fully random or a
+/// mutation of a valid example, which is more likely to pass the initial validation.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ProtoGenerator {
   private static final int MAX_DEPTH = 6;
 
@@ -47,7 +47,7 @@ final class ProtoGenerator {
           + "' search_params {key: 'anns_field' value: 'v'} search_params {key: 'topk' value: '3'}"
           + " search_params {key: 'metric_type' value: 'L2'} search_params {key: 'params' value: '{}'}";
 
-  /// Good requests by the name of their message, as text.
+  /// Valid requests in protobuf text format, by message name.
   private static final Map<String, String> EXAMPLES =
       Map.of(
           "InsertRequest", "collection_name: 'fuzz_a' num_rows: 2 " + COLUMNS,
@@ -82,7 +82,7 @@ final class ProtoGenerator {
     this.values = values;
   }
 
-  /// A request of the same type as `empty`.
+  /// Generates a request of the same type as `empty`.
   Message request(Message empty) {
     String example = EXAMPLES.get(empty.getDescriptorForType().getName());
     if (example == null || values.oneIn(5)) {
@@ -102,7 +102,7 @@ final class ProtoGenerator {
 
   private Message random(Message.Builder builder, int depth) {
     for (FieldDescriptor field : builder.getDescriptorForType().getFields()) {
-      // The contract's names find something to work on more often than not.
+      // Set top-level names almost always, so that requests tend to reach existing objects.
       boolean named = field.getName().endsWith("name") && depth == 0;
       if (depth < MAX_DEPTH && !values.oneIn(named ? 20 : 3)) {
         set(builder, field, depth);
@@ -152,7 +152,8 @@ final class ProtoGenerator {
     return values.oneIn(10) ? values.mutated(valid) : valid;
   }
 
-  /// The message that the bytes of this field hold.
+  /// Returns a valid example for a bytes field that holds a serialized message, or null for other
+  /// fields.
   private static @Nullable Message embeddedMessage(String field) {
     return switch (field) {
       case "schema" -> parse(CollectionSchema.newBuilder(), SCHEMA);
@@ -161,7 +162,7 @@ final class ProtoGenerator {
     };
   }
 
-  /// `valid` with that many fields, at any depth, set to something else.
+  /// Returns a copy of `valid` with `changes` random field mutations at any depth.
   private Message mutated(Message valid, int changes) {
     Message.Builder builder = valid.toBuilder();
     for (int i = 0; i < changes; i++) {
@@ -194,7 +195,8 @@ final class ProtoGenerator {
     }
   }
 
-  /// `bytes` as a message of the type of `empty`, for people; their length when they are none.
+  /// Formats `bytes` as a message of the same type as `empty`, or reports their length if parsing
+  /// fails.
   static String describe(Message empty, byte[] bytes) {
     try {
       String text =
@@ -203,7 +205,7 @@ final class ProtoGenerator {
               .printToString(empty.getParserForType().parseFrom(bytes));
       return text.length() > 1500 ? text.substring(0, 1500) + " … " + text.length() : text;
     } catch (InvalidProtocolBufferException e) {
-      return bytes.length + " bytes that are no " + empty.getDescriptorForType().getName();
+      return bytes.length + " bytes that do not parse as " + empty.getDescriptorForType().getName();
     }
   }
 }

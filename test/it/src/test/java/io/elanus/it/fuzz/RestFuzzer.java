@@ -19,16 +19,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Sends REST requests for every route that the server's OpenAPI document names, and judges the
-/// answers.
+/// Sends generated requests to the routes in the server's OpenAPI document, and reports transport
+/// failures and 5xx responses.
 ///
-/// Confined to the caller, but for what calls report.
+/// Not thread-safe. Findings are reported from the HTTP client's threads.
 final class RestFuzzer {
   private static final String ROW =
       "{'id': 1, 'text': 'a fox', 'doc': {'a': 1}, 'tags': [1, 2], 'real': 0.5, 'v': [1, 2, 3, 4],"
           + " 'sparse': {'1': 0.5}, 'bits': [1, 2], 'extra': 'more'}";
 
-  /// Good requests by the end of their path.
+  /// Valid request bodies by route.
   private static final Map<String, String> EXAMPLES =
       Map.of(
           "/entities/insert", "{'collectionName': 'fuzz_a', 'data': [" + ROW + "]}",
@@ -74,7 +74,8 @@ final class RestFuzzer {
     return List.copyOf(node.getAsJsonObject().keySet());
   }
 
-  /// The answer to a request that has to succeed.
+  /// Posts a valid request and returns the response body. An error response is recorded as a
+  /// finding.
   String postOk(String route, String body) throws IOException, InterruptedException {
     String response =
         http.send(
@@ -82,7 +83,7 @@ final class RestFuzzer {
                 BodyHandlers.ofString())
             .body();
     if (!response.startsWith("{\"code\":0")) {
-      findings.add("can't " + route, response);
+      findings.add("valid request failed: " + route, response);
     }
     return response;
   }
@@ -94,7 +95,7 @@ final class RestFuzzer {
         .build();
   }
 
-  /// Sends one request; the future ends with its answer.
+  /// Sends one request and returns a future that completes once the response has been checked.
   CompletableFuture<?> send(FuzzValues values) {
     Route route = values.pick(routes);
     String text = body(values, route).toString();
@@ -149,7 +150,7 @@ final class RestFuzzer {
     return body;
   }
 
-  /// Sets one member, at any depth, to something else.
+  /// Replaces one member or element, at any depth, with a random value.
   private static void mutate(FuzzValues values, JsonElement node) {
     if (node instanceof JsonArray array && !array.isEmpty()) {
       int index = values.nextInt(array.size());

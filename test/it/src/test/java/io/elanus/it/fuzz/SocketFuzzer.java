@@ -6,10 +6,10 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/// Connections that no HTTP library would make: bytes that are no protocol, headers without end,
-/// bodies that never come. The server may answer or hang up, as long as others are served.
+/// Sends malformed HTTP over raw sockets: random bytes, oversized headers and incomplete bodies.
+/// The server may respond or disconnect, provided that it keeps serving other clients.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class SocketFuzzer {
   private static final int READ_TIMEOUT_MS = 200;
   private static final String POST =
@@ -23,7 +23,7 @@ final class SocketFuzzer {
     this.port = port;
   }
 
-  /// Makes one connection, says something and leaves.
+  /// Opens a connection, sends one payload and disconnects.
   void open(FuzzValues values) {
     try (Socket socket = new Socket(host, port)) {
       socket.setSoTimeout(READ_TIMEOUT_MS);
@@ -38,7 +38,7 @@ final class SocketFuzzer {
         in.read(new byte[4096]);
       }
     } catch (IOException e) {
-      // The server hung up, or said nothing: it may.
+      // A disconnect or read timeout is acceptable.
     }
   }
 

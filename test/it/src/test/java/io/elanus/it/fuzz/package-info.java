@@ -1,5 +1,5 @@
-/// Requests that no honest client would send, in numbers, to a server in this JVM: [FuzzIT] says
-/// what must hold.
+/// A seeded fuzzer for the gRPC, REST and HTTP layers of an embedded server. [FuzzIT] is the entry
+/// point and states the checked properties.
 @NullMarked
 package io.elanus.it.fuzz;
 

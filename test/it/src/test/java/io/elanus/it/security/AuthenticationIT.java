@@ -34,10 +34,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// A server whose clients must log in.
+/// Tests authentication and the required privilege of every RPC.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class AuthenticationIT {
-  /// Methods that do not deny an empty request of a user without grants.
+  /// The RPCs that do not deny an empty request from a user without grants.
   private static final List<String> UNPRIVILEGED_METHODS =
       List.of(
           """
@@ -77,7 +77,7 @@ class AuthenticationIT {
             MetadataUtils.newAttachHeadersInterceptor(authorization(base64(credentials))));
   }
 
-  /// How a call with an empty request ends.
+  /// Sends an empty request and returns the gRPC status of the call.
   private io.grpc.Status callWithEmptyRequest(MethodDescriptor<?, ?> method, Metadata headers) {
     MethodDescriptor.Marshaller<byte[]> bytes =
         new MethodDescriptor.Marshaller<>() {
@@ -159,7 +159,7 @@ class AuthenticationIT {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // Old SDKs read the old code.
+  @SuppressWarnings("deprecation") // Older SDKs read the legacy error code.
   void passwordChangeTakesEffectImmediately() {
     MilvusServiceBlockingStub root = as("root:Milvus");
     assertSuccess(

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Tenant isolation over gRPC and REST. `ann` administers collection `mine`; `nobody` has no
-/// grants.
+/// Tests tenant isolation over gRPC and REST. User `ann` administers the collection `mine`, and
+/// user `nobody` has no grants.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class AuthorizationIT {
   private static final String ROOT = "root:Milvus";
@@ -113,7 +113,8 @@ class AuthorizationIT {
     return number(ok(ROOT, "collections/describe", "'collectionName':" + name), "collectionID");
   }
 
-  /// Calls a method with those of `fields` that its request has; returns the response or error.
+  /// Calls an RPC, setting those `fields` that its request type declares, and returns the response
+  /// or error as a string.
   @SuppressWarnings("unchecked") // Every method takes and returns protobuf messages.
   private static String rpc(String user, String name, Map<String, ?> fields) {
     var method =

@@ -20,7 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Authentication and browser checks on both ports of a server with authorization enabled.
+/// Tests authentication, login throttling and cross-origin checks on the client and management
+/// ports.
 @Timeout(60)
 class PortSecurityIT {
   private static final String ROOT = "root:Milvus";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Roles by the Java SDK: what is granted counts from the answer on.
+/// Tests role-based access control through the Java SDK.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RolesIT {
   private final Elanus db = Elanus.inMemory(Map.of("common.security.authorizationEnabled", "true"));

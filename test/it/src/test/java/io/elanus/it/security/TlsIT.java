@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients over TLS: the Java SDK and REST on one port.
+/// Tests one-way and mutual TLS on the port shared by gRPC and REST.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class TlsIT {
   @TempDir private static Path directory;

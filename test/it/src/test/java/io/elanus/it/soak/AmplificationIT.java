@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Sends small requests that expand to much memory or work to a server with a heap of 256 MB.
+/// Sends small requests that demand disproportionate memory or CPU to a server with a 256 MB heap.
 @Tag("full")
 @Timeout(300)
 @SuppressWarnings("NullAway.Init") // Set before all tests.

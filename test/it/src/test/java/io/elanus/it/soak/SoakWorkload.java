@@ -127,7 +127,7 @@ final class SoakWorkload {
     }
   }
 
-  /// Asserts that every acknowledged write has its effect.
+  /// Asserts that every acknowledged write is visible.
   void verify(SoakClient client) throws Exception {
     if (bulkVersion > 0) {
       assertThat(

@@ -1,4 +1,5 @@
-/// The overload soak: many clients send legal but extreme requests to a server with a small budget.
+/// Overload tests that send valid but extreme requests to a server with a small memory budget:
+/// [OverloadSoakIT] and [AmplificationIT].
 @NullMarked
 package io.elanus.it.soak;
 

@@ -14,13 +14,13 @@ import java.net.http.HttpResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// A client of the REST routes below `/v2/vectordb`.
+/// A minimal client for the REST routes under `/v2/vectordb`.
 public record RestClient(HttpClient http, String uri) implements AutoCloseable {
   public RestClient(String uri) {
     this(HttpClient.newHttpClient(), uri);
   }
 
-  /// The whole answer.
+  /// Posts a request and returns the complete response body.
   public JsonObject post(String route, JsonElement body) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(uri + "/v2/vectordb/" + route))
@@ -35,12 +35,13 @@ public record RestClient(HttpClient http, String uri) implements AutoCloseable {
     }
   }
 
-  /// The same with JSON text, in which strings may stand between single quotes.
+  /// Posts lenient JSON, in which strings may be single-quoted, and returns the complete response
+  /// body.
   public JsonObject post(String route, String body) {
     return post(route, JsonParser.parseString(body));
   }
 
-  /// `data` of a request that has to succeed.
+  /// Posts a request, asserts that it succeeded, and returns the `data` member of the response.
   public JsonElement postOk(String route, JsonElement body) {
     JsonObject response = post(route, body);
     assertThat(response.get("code").getAsInt()).as("%s %s: %s", route, body, response).isZero();
@@ -55,7 +56,7 @@ public record RestClient(HttpClient http, String uri) implements AutoCloseable {
     return postOk(route, body).getAsJsonArray();
   }
 
-  /// Compacts a collection and waits for the end. The test's time-out limits the waiting.
+  /// Compacts a collection and waits for completion, bounded only by the test's timeout.
   public void compact(String collection) {
     JsonElement job =
         postOk("collections/compact", "{'collectionName':'%s'}".formatted(collection));
@@ -66,7 +67,7 @@ public record RestClient(HttpClient http, String uri) implements AutoCloseable {
         "Completed");
   }
 
-  /// Waits until a collection is loaded. The test's time-out limits the waiting.
+  /// Waits until a collection is loaded, bounded only by the test's timeout.
   public void awaitLoaded(String collection) {
     await(
         "collections/get_load_state",
@@ -75,7 +76,8 @@ public record RestClient(HttpClient http, String uri) implements AutoCloseable {
         "LoadStateLoaded");
   }
 
-  /// Polls until `member` of the response is `expected`. The test's time-out limits the waiting.
+  /// Polls until `member` of the response data equals `expected`, bounded only by the test's
+  /// timeout.
   public void await(String route, String body, String member, String expected) {
     while (!postOk(route, body).getAsJsonObject().get(member).getAsString().equals(expected)) {
       new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();

@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/// Short forms of SDK calls that tests repeat.
+/// Helpers for common Java SDK calls.
 public final class SdkCalls {
   private SdkCalls() {}
 
-  /// A client that try-with-resources closes.
+  /// Adapts an SDK client to try-with-resources.
   public record CloseableClient(MilvusClientV2 client) implements AutoCloseable {
     @Override
     public void close() {
@@ -36,7 +36,7 @@ public final class SdkCalls {
     return new CloseableClient(connect(uri));
   }
 
-  /// A client that never retries by itself, so that a test knows what was sent.
+  /// Connects with SDK retries disabled, so that each call is sent only once.
   public static MilvusClientV2 connect(String uri) {
     MilvusClientV2 client =
         new MilvusClientV2(
@@ -49,7 +49,8 @@ public final class SdkCalls {
     return client;
   }
 
-  /// `id` INT64 key, `ver` INT64, `v` FLOAT_VECTOR of `dim`, indexed by HNSW with L2, loaded.
+  /// Creates and loads a collection with an INT64 primary key `id`, an INT64 field `ver`, and a
+  /// FLOAT_VECTOR field `v` with an HNSW index and the L2 metric.
   public static void createVersioned(MilvusClientV2 client, String name, int dim) {
     CreateCollectionReq.CollectionSchema schema =
         CreateCollectionReq.CollectionSchema.builder().build();
@@ -72,10 +73,11 @@ public final class SdkCalls {
             .indexParams(List.of(index))
             .consistencyLevel(ConsistencyLevel.STRONG)
             .build());
-    // Creating with an index asks for the load, but does not wait for it.
+    // Creating a collection with an index starts the load but does not wait for it.
     client.loadCollection(LoadCollectionReq.builder().collectionName(name).build());
   }
 
+  /// Returns a row for the schema of [#createVersioned].
   public static JsonObject row(long id, long version, float[] vector) {
     JsonObject row = new JsonObject();
     row.addProperty("id", id);
@@ -88,7 +90,7 @@ public final class SdkCalls {
     return row;
   }
 
-  /// Keys of the `limit` rows whose `v` is nearest to `vector`, nearest first.
+  /// Returns the primary keys of the `limit` nearest neighbors of `vector`, nearest first.
   public static List<Object> nearest(
       MilvusClientV2 client, String name, float[] vector, int limit) {
     return client

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// A server in a JVM of its own, which can be killed.
+/// A standalone server in a child JVM, for tests that need to kill it.
 public final class ServerProcess implements AutoCloseable {
   private final Process process;
   private final int port;
@@ -22,12 +22,13 @@ public final class ServerProcess implements AutoCloseable {
     this.port = port;
   }
 
-  /// Starts a server on `directory` and waits until it says that it is ready.
+  /// Starts a server on `directory` and waits until it is ready.
   public static ServerProcess start(Path directory, List<String> jvmFlags) throws IOException {
     return start(directory, jvmFlags, List.of());
   }
 
-  /// The same below a command that becomes what it is told to run, like `nsenter`.
+  /// Starts a server through `wrapper`, a command prefix such as `nsenter` that execs its
+  /// arguments.
   public static ServerProcess start(Path directory, List<String> jvmFlags, List<String> wrapper)
       throws IOException {
     List<String> command = new ArrayList<>(wrapper);
@@ -68,7 +69,7 @@ public final class ServerProcess implements AutoCloseable {
     return "http://127.0.0.1:" + port;
   }
 
-  /// kill -9.
+  /// Sends SIGKILL and waits for the process to exit.
   public void kill() {
     process.destroyForcibly();
     try {
@@ -78,9 +79,9 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /// SIGTERM; answers the exit code.
+  /// Sends SIGTERM and returns the exit code.
   public int stop() throws InterruptedException {
-    // By its handle, for Process.destroy would close the pipe that its last words come through.
+    // Process.destroy would close the output pipe and lose the shutdown messages.
     process.toHandle().destroy();
     if (!process.waitFor(20, TimeUnit.SECONDS)) {
       process.destroyForcibly();
@@ -94,7 +95,7 @@ public final class ServerProcess implements AutoCloseable {
     kill();
   }
 
-  /// The child's main: serves until it is killed.
+  /// Entry point of the child JVM. Serves until the process is terminated.
   public static void main(String[] args) throws Exception {
     StandaloneNode node =
         StandaloneNode.start(

@@ -35,10 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Six processes over etcd, Kafka and S3, two of them coordinators.
+/// Tests a cluster of six processes, including two coordinators, on etcd, Kafka and S3.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("full")
-class ProcessClusterIT {
+class ClusterIT {
   private static final JsonMapper JSON = new JsonMapper();
   private static final int CLIENTS = 8;
   private static final int ACKS_BEFORE_KILL = 40;
@@ -109,7 +109,7 @@ class ProcessClusterIT {
     }
   }
 
-  /// The coordinator that leads, once one does.
+  /// Waits until a coordinator is the leader and returns it.
   private static Member awaitLeader() throws Exception {
     while (true) {
       for (Member member : coordinators) {
@@ -173,7 +173,8 @@ class ProcessClusterIT {
     LockSupport.parkNanos(1_000_000);
   }
 
-  /// Creates collections of its own until it is told to stop, each under a key.
+  /// Creates uniquely named collections, each with an idempotency key, until the workload is
+  /// stopped.
   private static final class Client implements Runnable {
     private final int number;
     private final DdlWorkload workload;
@@ -257,7 +258,7 @@ class ProcessClusterIT {
               "key-" + name,
               "{'collectionName':'" + name + "','dimension':2}");
       assertThat(retried.get("code").asInt()).as("%s: %s", name, retried).isZero();
-      // Whole: every shard takes rows.
+      // An interrupted creation must have left a writable collection after its retry.
       if (!workload.acknowledged.containsKey(name)) {
         ok("entities/insert", "{'collectionName':'" + name + "','data':[{'id':1,'vector':[1,0]}]}");
       }

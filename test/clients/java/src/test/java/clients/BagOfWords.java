@@ -2,13 +2,13 @@ package clients;
 
 import java.util.Locale;
 
-/// Vectors for texts without a model: how often each word occurs, by a hash of the word.
+/// Embeds text as hashed term frequencies, so that the tests need no model.
 ///
 /// Stateless.
-final class Texts {
+final class BagOfWords {
   static final int DIMENSION = 64;
 
-  private Texts() {}
+  private BagOfWords() {}
 
   static float[] vector(String text) {
     float[] vector = new float[DIMENSION];

@@ -1,4 +1,4 @@
-package io.elanus.it.support;
+package io.elanus.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,8 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.it.support.RestClient;
+import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.ElanusExtension;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -24,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// REST v2 as a plain HTTP client sees it. Every test uses a collection of its own.
+/// Tests REST v2 with a plain HTTP client. The tests share one server and use separate collections.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-class RestClientIT {
+class RestIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   private final HttpClient http =
@@ -238,7 +240,7 @@ class RestClientIT {
             "{'collectionName':'rest_structs','indexParams':[{'fieldName':'s[v]',"
                 + "'indexName':'lists','metricType':'MAX_SIM_COSINE'}]}");
         ok("collections/release", requestFor("rest_structs"));
-        ok("collections/load", requestFor("rest_structs")); // Reads wait for the end of it.
+        ok("collections/load", requestFor("rest_structs")); // Reads wait for the load.
       }
       assertThat(ids("rest_structs", "s is null")).containsExactly("1", "2", "3");
       assertThat(ids("rest_structs", "match_any(s, $[n] == 8)")).containsExactly("5");
@@ -327,8 +329,8 @@ class RestClientIT {
     URI uri = URI.create(db.uri());
     StringBuilder requests = new StringBuilder();
     for (int i = 0; i < 5; i++) {
-      // Odd ones fail in the parser at once, even ones ask the catalog: their order must not show
-      // it.
+      // Odd requests fail validation immediately, while even ones need a catalog lookup. The
+      // responses must still arrive in request order.
       String body = i % 2 == 0 ? "{\"collectionName\":\"none_" + i + "\"}" : "{}";
       requests
           .append("POST /v2/vectordb/collections/describe HTTP/1.1\r\nHost: localhost\r\n")
@@ -374,7 +376,7 @@ class RestClientIT {
     return new String(body);
   }
 
-  // Bodies are written with single quotes to be read more easily.
+  // Helpers. Request bodies use single quotes for readability.
 
   private void create(String name) throws Exception {
     ok("collections/create", "{'collectionName':'" + name + "','dimension':2}");
