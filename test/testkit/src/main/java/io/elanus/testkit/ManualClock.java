@@ -3,7 +3,7 @@ package io.elanus.testkit;
 import io.elanus.base.time.Clock;
 import java.time.Duration;
 
-/// A [io.elanus.base.time.Clock] that only the test advances.
+/// A [Clock] that only the test advances.
 ///
 /// Thread-safe: guarded by `this`.
 public final class ManualClock implements Clock {
