@@ -87,7 +87,8 @@ def main():
         servers = [Server(launcher, stack) for launcher in args.launchers]
         for server in servers:
             server.load(vectors)
-        rounds = [[server.microseconds_per_search(requests) for server in servers] for _ in range(args.warmup + args.rounds)]
+        rounds = [[server.microseconds_per_search(requests) for server in servers]
+                  for _ in range(args.warmup + args.rounds)]
     rounds = rounds[args.warmup:]
     for i, launcher in enumerate(args.launchers):
         low, median, high = statistics.quantiles(times[i] / times[0] for times in rounds)

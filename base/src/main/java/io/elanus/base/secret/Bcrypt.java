@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 ///
 /// Thread-safe.
 public final class Bcrypt {
-  /// The cost of new hashes: about 50 ms of one core. Each increment doubles the work.
+  /// The cost factor of new hashes. Each increment doubles the work.
   public static final int COST = 10;
 
   /// The lowest cost that the format allows.

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// or each element in an element-level search, only the best hit is kept. Among duplicates with
 /// equal scores, the newest row wins.
 ///
-/// Sources must be sorted in this order. Their heads are scanned linearly, which beats a heap below
-/// about 30 sources.
+/// Sources must be sorted in this order. Their heads are scanned linearly, because there are
+/// usually too few sources for a heap to pay off.
 ///
 /// The static methods are thread-safe.
 public final class HitMerge {

@@ -1,0 +1,1 @@
+"""Code shared by the Python benchmark drivers. See docs/benchmarks/reproducing.md."""
