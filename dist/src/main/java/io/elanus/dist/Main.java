@@ -48,7 +48,8 @@ public final class Main {
       case "settings" ->
           print(
               rest,
-              SettingsPage.render(UserSettings.records(ClusterEngines.RECORDS)).stripTrailing());
+              SettingsPage.render(UserSettings.configTypes(ClusterStorage.CONFIG_TYPES))
+                  .stripTrailing());
       case "version", "--version", "-V" -> print(rest, version());
       case "", "help", "--help", "-h" -> print(List.of(), resource("help.txt"));
 

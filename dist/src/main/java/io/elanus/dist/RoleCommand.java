@@ -44,19 +44,19 @@ final class RoleCommand {
 
   private static ClusterNode start(ServerKind kind, ServerOptions options) throws StartupException {
     Logging.allToConsole();
-    UserSettings settings = UserSettings.read(options, ClusterEngines.RECORDS);
+    UserSettings settings = UserSettings.read(options, ClusterStorage.CONFIG_TYPES);
     settings.warnIfExposed("elanus.management.bind");
     if (kind.hasClients()) {
       settings.warnIfExposed("proxy.bind");
     }
     settings.logIgnored();
-    ClusterEngines engines = new ClusterEngines(settings.settings());
+    ClusterStorage storage = new ClusterStorage(settings.settings());
     return ClusterNode.start(
         kind.roles(),
         settings.settings(),
         settings.tracer(kind),
-        engines.description(),
-        engines::open);
+        storage.description(),
+        storage::open);
   }
 
   private static String readyLine(ServerKind kind, ClusterNode node) {

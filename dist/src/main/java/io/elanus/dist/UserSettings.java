@@ -29,8 +29,8 @@ record UserSettings(Settings settings, Set<String> ignored) {
   private static final int SHOWN_KEYS = 10;
 
   /// Returns the configuration records of every server, followed by `additional`.
-  static List<Class<? extends Record>> records(List<Class<? extends Record>> additional) {
-    List<Class<? extends Record>> records = new ArrayList<>(NodeSettings.records());
+  static List<Class<? extends Record>> configTypes(List<Class<? extends Record>> additional) {
+    List<Class<? extends Record>> records = new ArrayList<>(NodeSettings.configTypes());
     records.add(TraceConfig.class);
     records.addAll(additional);
     return records;
@@ -42,7 +42,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
   /// @param additional configuration records specific to the command
   static UserSettings read(ServerOptions options, List<Class<? extends Record>> additional)
       throws StartupException {
-    Set<String> known = ConfigBinder.knownKeys(records(additional));
+    Set<String> known = ConfigBinder.knownKeys(configTypes(additional));
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config());
     Set<String> unknown = Settings.of(options.set()).unknownKeys(known);

@@ -1,6 +1,6 @@
 /// The command line behind `bin/elanus`.
 ///
-/// [Main] dispatches to [StandaloneCommand], [RoleCommand] and [BackupCommand]. [ClusterEngines]
+/// [Main] dispatches to [StandaloneCommand], [RoleCommand] and [BackupCommand]. [ClusterStorage]
 /// connects cluster roles to etcd, Kafka and S3.
 ///
 /// Only this module depends on the storage adapters, configures logging and installs a shutdown

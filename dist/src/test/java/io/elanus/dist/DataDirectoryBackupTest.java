@@ -94,15 +94,15 @@ class DataDirectoryBackupTest {
     Path disk = temp.resolve("disk");
     Files.move(data.resolve("objects"), disk);
     Files.createSymbolicLink(data.resolve("objects"), disk);
-    Path link = Files.createSymbolicLink(temp.resolve("link"), data);
+    Path connection = Files.createSymbolicLink(temp.resolve("link"), data);
 
-    assertThat(backup().create(link)).endsWith("3 files, 3 of them new");
+    assertThat(backup().create(connection)).endsWith("3 files, 3 of them new");
     assertThat(copy.resolve("files/objects/segments/1/manifest")).hasContent("two");
-    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(link))
+    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(connection))
         .hasMessageContaining("within");
 
     Files.move(disk, temp.resolve("away"));
-    assertThatThrownBy(() -> backup().create(link)).hasMessageContaining("objects");
+    assertThatThrownBy(() -> backup().create(connection)).hasMessageContaining("objects");
     assertThat(copy.resolve("files/objects/segments/1/manifest")).hasContent("two");
     assertThat(copy.resolve("SHA256SUMS")).exists();
   }

@@ -117,9 +117,9 @@ class ModuleGraphTest {
                   "adapter/s3",
                   "server")));
 
-  private static Set<String> roleDependencies(String... engines) {
+  private static Set<String> roleDependencies(String... storage) {
     Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core", "common/ingest"));
-    allowed.addAll(List.of(engines));
+    allowed.addAll(List.of(storage));
     return allowed;
   }
 

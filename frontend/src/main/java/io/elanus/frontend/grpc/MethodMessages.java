@@ -22,7 +22,7 @@ public final class MethodMessages {
 
   /// Estimates the heap, in bytes, that parsing `request` allocates in addition to the array
   /// itself.
-  public static long parsedBytes(MethodDescriptor<?, ?> method, byte[] request) {
+  public static long estimateHeapBytes(MethodDescriptor<?, ?> method, byte[] request) {
     return RequestHeapEstimator.estimate(request, schemaOf(method).getInputType());
   }
 

@@ -12,7 +12,7 @@ import io.elanus.role.coord.balance.ChannelAssignment;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,12 +25,12 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe: readers see immutable snapshots.
 public final class ChannelRouter implements StreamingService, AutoCloseable {
-  private final NodeLinks<StreamingService> nodes;
+  private final ServiceRegistry<StreamingService> nodes;
   private final PrefixWatcher watcher;
   private volatile Map<PChannel, ChannelAssignment> owners = Map.of();
 
   public ChannelRouter(
-      MetaStore meta, Threads threads, Loop loop, NodeLinks<StreamingService> nodes) {
+      MetaStore meta, Threads threads, Loop loop, ServiceRegistry<StreamingService> nodes) {
     this.nodes = nodes;
     this.watcher = new PrefixWatcher(meta, threads, loop, ChannelAssignment.PREFIX, this::onChange);
   }
@@ -58,7 +58,7 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
+  public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     try {
       return owner(request.vchannel().pchannel()).append(context, request);
     } catch (DbException e) {

@@ -8,7 +8,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.server.cluster.Session.Member;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -67,16 +67,16 @@ public final class Membership implements AutoCloseable {
   }
 
   /// Returns a live view of the members with `role`, with a `service` client for each.
-  public <S> NodeLinks<S> links(Role role, Class<S> service) {
-    return new Links<>(role, service);
+  public <S> ServiceRegistry<S> registry(Role role, Class<S> service) {
+    return new RemoteServiceRegistry<>(role, service);
   }
 
-  private final class Links<S> implements NodeLinks<S> {
+  private final class RemoteServiceRegistry<S> implements ServiceRegistry<S> {
     private final Role role;
     private final Class<S> service;
     private final ConcurrentSkipListMap<NodeId, S> clients = new ConcurrentSkipListMap<>();
 
-    Links(Role role, Class<S> service) {
+    RemoteServiceRegistry(Role role, Class<S> service) {
       this.role = role;
       this.service = service;
     }

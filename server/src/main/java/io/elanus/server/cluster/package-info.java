@@ -1,7 +1,7 @@
 /// Cluster membership, leader election and request routing.
 ///
 /// A process registers a [Session] and discovers its peers through [Membership]. Coordinators
-/// compete in a [LeaderElection]. [LeaderLink] routes calls to the active coordinator, and
+/// compete in a [LeaderElection]. [LeaderRouter] routes calls to the active coordinator, and
 /// [ChannelRouter] to the owner of a PChannel.
 ///
 /// Invariants:

@@ -67,7 +67,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
 
   /// Returns every configuration record type, for detecting unknown keys and generating the
   /// settings reference.
-  public static List<Class<? extends Record>> records() {
+  public static List<Class<? extends Record>> configTypes() {
     List<Class<? extends Record>> records = new ArrayList<>();
     records.add(ServerConfig.class);
     records.add(MemoryConfig.class);
@@ -83,7 +83,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(ProxyConfig.Timing.class);
     records.add(ProxyConfig.Rest.class);
     records.add(AccessConfig.class);
-    records.addAll(QuotaConfig.RECORDS);
+    records.addAll(QuotaConfig.CONFIG_TYPES);
     records.add(ModelConfig.class);
     records.add(CoordConfig.Channels.class);
     records.add(CoordConfig.Limits.class);
@@ -96,9 +96,9 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(DataCoordConfig.GarbageCollection.class);
     records.add(LoadConfig.class);
     records.add(ImportConfig.class);
-    records.addAll(StreamingConfig.RECORDS);
+    records.addAll(StreamingConfig.CONFIG_TYPES);
     records.add(QueryConfig.class);
-    records.addAll(LoadDefaults.RECORDS);
+    records.addAll(LoadDefaults.CONFIG_TYPES);
     records.add(DataConfig.class);
     return records;
   }

@@ -46,8 +46,8 @@ public final class ClusterNode implements AutoCloseable {
 
   /// Connects a process to its storage engines.
   @FunctionalInterface
-  public interface EngineOpener {
-    EngineSource open(Threads threads) throws StartupException;
+  public interface StorageOpener {
+    StorageBackends open(Threads threads) throws StartupException;
   }
 
   private final List<Role> roles;
@@ -71,12 +71,12 @@ public final class ClusterNode implements AutoCloseable {
   /// @param stores a description of the storage engines, for logs and the status page
   /// @throws StartupException if startup fails; all resources have been released
   public static ClusterNode start(
-      List<Role> roles, Settings settings, Tracer tracer, String stores, EngineOpener engines)
+      List<Role> roles, Settings settings, Tracer tracer, String stores, StorageOpener storage)
       throws StartupException {
     ClusterNode node = new ClusterNode(roles, NodeSettings.bind(settings), tracer);
     long startNanos = SystemClock.INSTANCE.nanoTime();
     try {
-      node.start(stores, engines);
+      node.start(stores, storage);
     } catch (StartupException | RuntimeException e) {
       node.runtime.close();
       throw e;
@@ -86,14 +86,14 @@ public final class ClusterNode implements AutoCloseable {
     return node;
   }
 
-  private void start(String stores, EngineOpener opener) throws StartupException {
+  private void start(String stores, StorageOpener opener) throws StartupException {
     ClusterConfig cluster = settings.frontend().cluster();
     InternalAuth auth = internalAuth(cluster);
     checkAddresses(cluster);
     SystemThreads threads = runtime.threads();
-    EngineSource engines = runtime.register(opener.open(threads));
-    engines.spillDirectory().ifPresent(runtime.memory()::spillTo);
-    NodeId id = await(Session.newNodeId(engines.meta()), "the metadata store");
+    StorageBackends storage = runtime.register(opener.open(threads));
+    storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
+    NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =
         runtime.register(
             new GrpcConnector(
@@ -108,7 +108,7 @@ public final class ClusterNode implements AutoCloseable {
                     runtime.metrics(),
                     runtime.tracer(),
                     runtime.memory()),
-                engines,
+                storage,
                 settings,
                 id,
                 roles,
@@ -121,7 +121,7 @@ public final class ClusterNode implements AutoCloseable {
     runtime.register(process::leave);
     process.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
     if (roles.contains(Role.STREAMING_NODE)) {
-      WalBackend wal = engines.wal();
+      WalBackend wal = storage.wal();
       await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
       runtime.monitorWal(wal);
     }

@@ -28,7 +28,7 @@ import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.cluster.ChannelRouter;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.LeaderElection;
-import io.elanus.server.cluster.LeaderLink;
+import io.elanus.server.cluster.LeaderRouter;
 import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
@@ -55,8 +55,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Wires a set of roles to the rest of the cluster. Membership, leadership and channel ownership
-/// come from the metadata store, and remote services from a [io.elanus.server.cluster.Connector].
-/// The class opens no ports, so the simulator runs it too.
+/// come from the metadata store, and remote services from a [Connector]. The class opens no ports,
+/// so the simulator runs it too.
 ///
 /// A coordinator is on standby until it is elected. When [#lost] fails, the process must exit,
 /// because its work is reassigned.
@@ -81,7 +81,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private final Host host;
-  private final EngineSource engines;
+  private final StorageBackends storage;
   private final NodeSettings settings;
   private final NodeId id;
   private final List<Role> roles;
@@ -89,7 +89,7 @@ public final class ClusterProcess implements AutoCloseable {
   private final Loop loop;
   private final Membership members;
   private final ChannelRouter router;
-  private final LeaderLink leader;
+  private final LeaderRouter leader;
   private final Map<Class<?>, Object> services = new LinkedHashMap<>();
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
@@ -102,40 +102,40 @@ public final class ClusterProcess implements AutoCloseable {
 
   /// Creates the roles without starting them.
   ///
-  /// @param id a node id from [io.elanus.server.cluster.Session#newNodeId]
+  /// @param id a node id from [Session#newNodeId]
   /// @param ttl the TTL of the session and leadership leases
   public ClusterProcess(
       Host host,
-      EngineSource engines,
+      StorageBackends storage,
       NodeSettings settings,
       NodeId id,
       List<Role> roles,
       Connector connector,
       Duration ttl) {
     this.host = host;
-    this.engines = engines;
+    this.storage = storage;
     this.settings = settings;
     this.id = id;
     this.roles = List.copyOf(roles);
     this.ttl = ttl;
     Threads threads = host.threads();
     this.loop = threads.loop("cluster", MAILBOX_CAPACITY);
-    this.members = register(new Membership(engines.meta(), threads, loop, connector));
+    this.members = register(new Membership(storage.meta(), threads, loop, connector));
     this.router =
         register(
             new ChannelRouter(
-                engines.meta(),
+                storage.meta(),
                 threads,
                 loop,
-                members.links(Role.STREAMING_NODE, StreamingService.class)));
-    this.leader = register(new LeaderLink(engines.meta(), threads, loop, members));
+                members.registry(Role.STREAMING_NODE, StreamingService.class)));
+    this.leader = register(new LeaderRouter(storage.meta(), threads, loop, members));
     this.election =
         roles.contains(Role.COORDINATOR)
-            ? register(new LeaderElection(engines.meta(), threads, loop, id, ttl))
+            ? register(new LeaderElection(storage.meta(), threads, loop, id, ttl))
             : null;
     this.coordinator = election == null ? null : createCoordinator(election);
     if (!roles.equals(List.of(Role.PROXY))) {
-      register(FileResourceCache.register(engines.objects()::get));
+      register(FileResourceCache.register(storage.objects()::get));
     }
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
       createQueryAndStreamingNodes();
@@ -146,7 +146,7 @@ public final class ClusterProcess implements AutoCloseable {
       DataNode node =
           register(
               StandaloneRoles.dataNode(
-                  threads, engines.objects(), settings, models, host.memory()));
+                  threads, storage.objects(), settings, models, host.memory()));
       serve(DataNodeService.class, node);
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
@@ -186,13 +186,13 @@ public final class ClusterProcess implements AutoCloseable {
                         host.rng(),
                         host.metrics(),
                         host.tracer()),
-                    new CoordinatorDeps.Stores(engines.meta(), engines.objects()),
+                    new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
                     new CoordinatorDeps.Nodes(
-                        members.links(Role.STREAMING_NODE, StreamingService.class),
-                        members.links(Role.STREAMING_NODE, DelegatorService.class),
-                        members.links(Role.QUERY_NODE, QueryNodeService.class),
-                        members.links(Role.DATA_NODE, DataNodeService.class),
-                        members.links(Role.PROXY, ProxyCacheService.class)),
+                        members.registry(Role.STREAMING_NODE, StreamingService.class),
+                        members.registry(Role.STREAMING_NODE, DelegatorService.class),
+                        members.registry(Role.QUERY_NODE, QueryNodeService.class),
+                        members.registry(Role.DATA_NODE, DataNodeService.class),
+                        members.registry(Role.PROXY, ProxyCacheService.class)),
                     router,
                     leadership,
                     settings.coord().coord()),
@@ -219,7 +219,7 @@ public final class ClusterProcess implements AutoCloseable {
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {
       SegmentLoader loader =
-          settings.workers().segmentLoader(engines.objects(), host.memory(), metrics);
+          settings.workers().segmentLoader(storage.objects(), host.memory(), metrics);
       QueryNode node = register(new QueryNode(loader, threads, pool, filters, metrics));
       serve(QueryNodeService.class, node);
     }
@@ -230,7 +230,7 @@ public final class ClusterProcess implements AutoCloseable {
         register(
             new StreamingNode(
                 new StreamingDeps(
-                    new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
+                    new StreamingDeps.Engines(storage.wal(), storage.meta(), storage.objects()),
                     new StreamingDeps.Coordinator(
                         leader.client(TsoService.class),
                         leader.client(DataCoordService.class),
@@ -244,7 +244,7 @@ public final class ClusterProcess implements AutoCloseable {
             new Delegators(
                 new DelegatorDeps(
                     streaming,
-                    members.links(Role.QUERY_NODE, QueryNodeService.class),
+                    members.registry(Role.QUERY_NODE, QueryNodeService.class),
                     threads,
                     pool,
                     filters,
@@ -264,7 +264,7 @@ public final class ClusterProcess implements AutoCloseable {
                     leader.client(DataCoordService.class),
                     leader.client(QueryCoordService.class),
                     router,
-                    members.links(Role.STREAMING_NODE, DelegatorService.class)),
+                    members.registry(Role.STREAMING_NODE, DelegatorService.class)),
                 new ProxyNode.Environment(
                     host.threads(), host.rng(), host.metrics(), models, host.memory()),
                 settings.frontend().proxy()));
@@ -314,7 +314,7 @@ public final class ClusterProcess implements AutoCloseable {
   public CompletableFuture<Void> start(String address) {
     Member member = new Member(id, roles, address);
     return CompletableFuture.allOf(members.start(), router.start(), leader.start())
-        .thenCompose(_ -> Session.open(engines.meta(), host.threads(), loop, member, ttl))
+        .thenCompose(_ -> Session.open(storage.meta(), host.threads(), loop, member, ttl))
         .thenAcceptAsync(this::onRegistered, loop);
   }
 

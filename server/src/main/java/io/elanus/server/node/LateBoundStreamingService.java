@@ -44,7 +44,7 @@ final class LateBoundStreamingService implements StreamingService {
   }
 
   @Override
-  public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
+  public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     return target().append(context, request);
   }
 

@@ -89,11 +89,11 @@ public final class StandaloneNode implements AutoCloseable {
     if (directory != null) {
       runtime.memory().spillTo(directory.spill());
     }
-    Engines engines =
+    OpenStorageBackends storage =
         runtime.register(
             directory == null
-                ? Engines.inMemory(threads)
-                : Engines.embedded(directory, threads, settings.frontend().server()));
+                ? OpenStorageBackends.inMemory(threads)
+                : OpenStorageBackends.embedded(directory, threads, settings.frontend().server()));
     StandaloneRoles roles =
         runtime.register(
             new StandaloneRoles(
@@ -104,7 +104,7 @@ public final class StandaloneNode implements AutoCloseable {
                     runtime.metrics(),
                     runtime.tracer(),
                     runtime.memory()),
-                engines,
+                storage,
                 settings));
     await(roles);
     runtime.openClientPort(roles.proxy().clientApi(), "STANDALONE", StandaloneRoles.NODE.value());

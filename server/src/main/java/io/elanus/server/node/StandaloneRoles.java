@@ -66,58 +66,62 @@ public final class StandaloneRoles implements AutoCloseable {
   private final ProxyNode proxy;
   private final FileResourceCache.Registration fileReading;
 
-  /// Creates the roles without starting them. The caller keeps ownership of `engines`.
-  public StandaloneRoles(Host host, Engines engines, NodeSettings settings) {
+  /// Creates the roles without starting them. The caller keeps ownership of `storage`.
+  public StandaloneRoles(Host host, OpenStorageBackends storage, NodeSettings settings) {
     Threads threads = host.threads();
-    LocalLinks<StreamingService> streamingLinks = new LocalLinks<>();
-    LocalLinks<DelegatorService> delegatorLinks = new LocalLinks<>();
-    LocalLinks<QueryNodeService> queryLinks = new LocalLinks<>();
-    LocalLinks<DataNodeService> dataLinks = new LocalLinks<>();
-    LocalLinks<ProxyCacheService> proxyLinks = new LocalLinks<>();
+    LocalServiceRegistry<StreamingService> streamingRegistry = new LocalServiceRegistry<>();
+    LocalServiceRegistry<DelegatorService> delegatorRegistry = new LocalServiceRegistry<>();
+    LocalServiceRegistry<QueryNodeService> queryRegistry = new LocalServiceRegistry<>();
+    LocalServiceRegistry<DataNodeService> dataRegistry = new LocalServiceRegistry<>();
+    LocalServiceRegistry<ProxyCacheService> proxyRegistry = new LocalServiceRegistry<>();
     LateBoundStreamingService wal = new LateBoundStreamingService();
-    fileReading = FileResourceCache.register(engines.objects()::get);
+    fileReading = FileResourceCache.register(storage.objects()::get);
 
     coordinator =
         new Coordinator(
             new CoordinatorDeps(
                 host.seams(),
-                new CoordinatorDeps.Stores(engines.meta(), engines.objects()),
+                new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
                 new CoordinatorDeps.Nodes(
-                    streamingLinks, delegatorLinks, queryLinks, dataLinks, proxyLinks),
+                    streamingRegistry,
+                    delegatorRegistry,
+                    queryRegistry,
+                    dataRegistry,
+                    proxyRegistry),
                 wal,
                 settings.coord().coord()),
             settings.coord().parts().withMemoryBudget(host.memory()));
     // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
-    streaming = streamingNode(host, engines, coordinator, settings);
+    streaming = streamingNode(host, storage, coordinator, settings);
     walFailures = new WalFailureDetector(streaming);
     wal.forwardTo(streaming);
-    streamingLinks.add(NODE, walFailures);
+    streamingRegistry.add(NODE, walFailures);
 
     FairPool readPool = readPool(threads);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
     SegmentLoader loader =
-        settings.workers().segmentLoader(engines.objects(), host.memory(), queryMetrics);
+        settings.workers().segmentLoader(storage.objects(), host.memory(), queryMetrics);
     for (int i = 0; i < settings.frontend().server().queryNodes(); i++) {
-      add(new QueryNode(loader, threads, readPool, filters, queryMetrics), queryLinks);
+      add(new QueryNode(loader, threads, readPool, filters, queryMetrics), queryRegistry);
     }
     delegators =
         new Delegators(
             new DelegatorDeps(
                 streaming,
-                queryLinks,
+                queryRegistry,
                 threads,
                 readPool,
                 filters,
                 settings.workers().query(),
                 queryMetrics,
                 host.memory()));
-    delegatorLinks.add(NODE, delegators);
+    delegatorRegistry.add(NODE, delegators);
 
     models = InferenceRuntime.create(settings.frontend().proxy().models(), threads);
-    dataNode = dataNode(threads, engines.objects(), settings, models, host.memory());
-    dataLinks.add(NODE, dataNode);
+    dataNode = dataNode(threads, storage.objects(), settings, models, host.memory());
+    dataRegistry.add(NODE, dataNode);
 
     proxy =
         new ProxyNode(
@@ -127,18 +131,18 @@ public final class StandaloneRoles implements AutoCloseable {
                 coordinator.dataCoord(),
                 coordinator.queryCoord(),
                 streaming,
-                delegatorLinks),
+                delegatorRegistry),
             new ProxyNode.Environment(threads, host.rng(), host.metrics(), models, host.memory()),
             settings.frontend().proxy());
-    proxyLinks.add(NODE, proxy);
+    proxyRegistry.add(NODE, proxy);
   }
 
   private static StreamingNode streamingNode(
-      Host host, Engines engines, Coordinator coordinator, NodeSettings settings) {
+      Host host, OpenStorageBackends storage, Coordinator coordinator, NodeSettings settings) {
     Threads threads = host.threads();
     return new StreamingNode(
         new StreamingDeps(
-            new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
+            new StreamingDeps.Engines(storage.wal(), storage.meta(), storage.objects()),
             new StreamingDeps.Coordinator(
                 coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
             new StreamingDeps.Process(
@@ -162,8 +166,8 @@ public final class StandaloneRoles implements AutoCloseable {
     return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY);
   }
 
-  private void add(QueryNode node, LocalLinks<QueryNodeService> links) {
-    links.add(new NodeId(NODE.value() + queryNodes.size()), node);
+  private void add(QueryNode node, LocalServiceRegistry<QueryNodeService> registry) {
+    registry.add(new NodeId(NODE.value() + queryNodes.size()), node);
     queryNodes.add(node);
   }
 

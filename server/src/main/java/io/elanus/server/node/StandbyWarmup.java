@@ -42,7 +42,7 @@ public final class StandbyWarmup {
     try (SystemThreads threads =
             new SystemThreads(
                 THREAD_PREFIX, (where, fault) -> log.atDebug().setCause(fault).log(where));
-        Engines engines = Engines.inMemory(threads)) {
+        OpenStorageBackends storage = OpenStorageBackends.inMemory(threads)) {
       for (int i = 0; i < TAKEOVERS; i++) {
         StandaloneRoles.Host host =
             new StandaloneRoles.Host(
@@ -52,7 +52,7 @@ public final class StandbyWarmup {
                 new SimpleMeterRegistry(),
                 Tracer.NONE,
                 MemoryBudget.unlimited());
-        try (StandaloneRoles roles = new StandaloneRoles(host, engines, settings)) {
+        try (StandaloneRoles roles = new StandaloneRoles(host, storage, settings)) {
           takeOver(roles.coordinator(), i);
         }
       }

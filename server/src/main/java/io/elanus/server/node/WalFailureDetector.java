@@ -54,7 +54,7 @@ final class WalFailureDetector implements StreamingService {
   }
 
   @Override
-  public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
+  public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     return node.append(context, request);
   }
 

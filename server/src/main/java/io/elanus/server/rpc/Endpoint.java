@@ -3,7 +3,7 @@ package io.elanus.server.rpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.QueryNodeService;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -18,13 +18,13 @@ import java.util.concurrent.CompletableFuture;
 record Endpoint<S, Q, R>(
     MethodDescriptor<byte[], byte[]> descriptor,
     Class<Q> request,
-    Class<R> reply,
+    Class<R> response,
     Call<S, Q, R> call) {
   static final String PREFIX = "elanus.internal.";
 
-  private static final Set<Class<?>> READ_REPLIES =
+  private static final Set<Class<?>> READ_RESPONSES =
       Set.of(
-          ReadReply.class,
+          ReadResponse.class,
           QueryNodeService.SegmentHits.class,
           QueryNodeService.SegmentRows.class,
           QueryNodeService.SegmentTerms.class,
@@ -56,7 +56,7 @@ record Endpoint<S, Q, R>(
   /// Creates a unary endpoint.
   ///
   /// @param name the interface and method name, such as `TsoService/allocTimestamp`
-  Endpoint(String name, Class<Q> request, Class<R> reply, Call<S, Q, R> call) {
+  Endpoint(String name, Class<Q> request, Class<R> response, Call<S, Q, R> call) {
     this(
         MethodDescriptor.<byte[], byte[]>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
@@ -65,7 +65,7 @@ record Endpoint<S, Q, R>(
             .setResponseMarshaller(BYTES)
             .build(),
         request,
-        reply,
+        response,
         call);
   }
 
@@ -75,7 +75,7 @@ record Endpoint<S, Q, R>(
 
   /// Returns whether the call reads rows for one client request.
   boolean isRead() {
-    return READ_REPLIES.contains(reply);
+    return READ_RESPONSES.contains(response);
   }
 
   /// Returns whether cancelling the caller's context cancels the call: reads and DataNode tasks.

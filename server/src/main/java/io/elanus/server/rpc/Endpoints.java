@@ -1,7 +1,7 @@
 package io.elanus.server.rpc;
 
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.BroadcastService;
@@ -14,8 +14,8 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import java.util.List;
@@ -43,7 +43,7 @@ final class Endpoints {
           new Endpoint<>(
               "CatalogService/ddl",
               DdlRequest.class,
-              CatalogService.DdlReply.class,
+              CatalogService.DdlResponse.class,
               CatalogService::ddl),
           new Endpoint<>(
               "CatalogService/collection",
@@ -73,7 +73,7 @@ final class Endpoints {
           new Endpoint<>(
               "CatalogService/access",
               CatalogService.FindAccess.class,
-              AccessMeta.class,
+              RbacMeta.class,
               CatalogService::access),
           new Endpoint<>(
               "CatalogService/resourceGroups",
@@ -162,7 +162,7 @@ final class Endpoints {
           new Endpoint<>(
               "StreamingService/append",
               StreamingService.AppendRequest.class,
-              StreamingService.AppendReply.class,
+              StreamingService.AppendResponse.class,
               StreamingService::append),
           new Endpoint<>(
               "StreamingService/unlockKeys",
@@ -193,7 +193,10 @@ final class Endpoints {
               Done.class,
               DelegatorService::updateView),
           new Endpoint<>(
-              "DelegatorService/read", ReadRequest.class, ReadReply.class, DelegatorService::read),
+              "DelegatorService/read",
+              ReadRequest.class,
+              ReadResponse.class,
+              DelegatorService::read),
           new Endpoint<>(
               "DelegatorService/status",
               DelegatorService.FindShardStatus.class,
@@ -251,7 +254,7 @@ final class Endpoints {
           new Endpoint<>(
               "DataCoordService/flush",
               DataCoordService.FlushCollection.class,
-              DataCoordService.FlushReply.class,
+              DataCoordService.FlushResponse.class,
               DataCoordService::flush),
           new Endpoint<>(
               "DataCoordService/flushState",

@@ -19,7 +19,7 @@ public final class GrpcConnector implements Connector, AutoCloseable {
   private final Clock clock;
   private final int maxReceiveBytes;
   private final InternalAuth auth;
-  private final ConcurrentHashMap<NodeId, RemoteLink> links = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<NodeId, RpcConnection> connections = new ConcurrentHashMap<>();
   private volatile Map<Class<?>, Object> localServices = Map.of();
 
   /// Creates a connector for node `self` that accepts responses of up to `maxReceiveBytes`.
@@ -43,27 +43,27 @@ public final class GrpcConnector implements Connector, AutoCloseable {
     if (local != null) {
       return service.cast(local);
     }
-    return links.computeIfAbsent(member.node(), _ -> open(member.address())).client(service);
+    return connections.computeIfAbsent(member.node(), _ -> open(member.address())).client(service);
   }
 
-  private RemoteLink open(String address) {
+  private RpcConnection open(String address) {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon);
     int port = Integer.parseInt(address.substring(colon + 1));
-    return new RemoteLink(host, port, loops, clock, maxReceiveBytes, auth);
+    return new RpcConnection(host, port, loops, clock, maxReceiveBytes, auth);
   }
 
   @Override
   public void disconnect(Member member) {
-    RemoteLink link = links.remove(member.node());
-    if (link != null) {
-      link.shutdownNow();
+    RpcConnection connection = connections.remove(member.node());
+    if (connection != null) {
+      connection.shutdownNow();
     }
   }
 
   @Override
   public void close() {
-    links.values().forEach(RemoteLink::shutdownNow);
-    links.values().forEach(RemoteLink::close);
+    connections.values().forEach(RpcConnection::shutdownNow);
+    connections.values().forEach(RpcConnection::close);
   }
 }

@@ -19,7 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// Encodes the requests and responses of internal RPC. Strings and blobs are length-prefixed, as
-/// written by [io.elanus.base.bytes.ByteWriter].
+/// written by [ByteWriter].
 ///
 /// ```text
 /// request: u8      version (4)
@@ -104,7 +104,7 @@ final class InternalFrames {
         body instanceof DdlRequest ? context.withCaller(readCaller(in)) : context, body);
   }
 
-  static byte[] reply(Object body, Class<?> type) {
+  static byte[] response(Object body, Class<?> type) {
     byte[] json = InternalJson.write(body, type);
     return new ByteWriter(json.length + 8).u8(0).blob(json).toArray();
   }
@@ -121,7 +121,7 @@ final class InternalFrames {
         .toArray();
   }
 
-  static <R> R readReply(byte[] frame, Class<R> type) {
+  static <R> R readResponse(byte[] frame, Class<R> type) {
     ByteReader in = new ByteReader(frame);
     if (in.u8() == 0) {
       return InternalJson.read(in.blob(), type);

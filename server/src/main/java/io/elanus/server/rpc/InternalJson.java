@@ -7,8 +7,8 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.DdlRequest;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -21,9 +21,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
 
-/// Serializes the bodies of internal RPC. Extends [io.elanus.wire.codec.WireJson] with WAL
-/// messages, written as base64 of their binary encoding, and sealed types, tagged with the
-/// subtype's simple name in `kind`.
+/// Serializes the bodies of internal RPC. Extends [WireJson] with WAL messages, written as base64
+/// of their binary encoding, and sealed types, tagged with the subtype's simple name in `kind`.
 ///
 /// Thread-safe.
 final class InternalJson {
@@ -54,7 +53,7 @@ final class InternalJson {
           }
         });
     JsonMapper.Builder builder = WireJson.builder().addModule(messages);
-    for (Class<?> family : List.of(DdlRequest.class, ReadRequest.class, ReadReply.class)) {
+    for (Class<?> family : List.of(DdlRequest.class, ReadRequest.class, ReadResponse.class)) {
       builder.addMixIn(family, Kinds.class);
       register(builder, family);
     }

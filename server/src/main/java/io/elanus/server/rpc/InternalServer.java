@@ -179,9 +179,9 @@ public final class InternalServer {
       return InternalFrames.failure(fault);
     }
     try {
-      return InternalFrames.reply(
+      return InternalFrames.response(
           Objects.requireNonNull(reply, () -> endpoint.name() + " returned null"),
-          endpoint.reply());
+          endpoint.response());
     } catch (RuntimeException e) {
       return InternalFrames.failure(
           DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));

@@ -222,7 +222,8 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
         scope
             .heap()
             .growWhenFree(
-                MethodMessages.parsedBytes(getMethodDescriptor(), message), scope.cancellation());
+                MethodMessages.estimateHeapBytes(getMethodDescriptor(), message),
+                scope.cancellation());
     return granted.thenRunAsync(
         () -> {
           scope.cancellation().check();

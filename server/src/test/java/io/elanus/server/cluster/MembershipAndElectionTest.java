@@ -15,9 +15,9 @@ import io.elanus.server.cluster.Session.Member;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import io.elanus.wire.service.ServiceRegistry;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,7 +130,7 @@ final class MembershipAndElectionTest {
   @Test
   void routesPendingCallToNextLeader() {
     Membership members = new Membership(meta, threads, loop, connector);
-    LeaderLink leader = new LeaderLink(meta, threads, loop, members);
+    LeaderRouter leader = new LeaderRouter(meta, threads, loop, members);
     threads.await(members.start());
     threads.await(leader.start());
     LeaderElection departed = candidate(7); // Holds the leader key but has no session.
@@ -161,7 +161,8 @@ final class MembershipAndElectionTest {
     Session proxy = register(7, Role.PROXY);
     victim.setLocalSession(proxy);
     threads.pump();
-    NodeLinks<ProxyCacheService> proxies = observer.links(Role.PROXY, ProxyCacheService.class);
+    ServiceRegistry<ProxyCacheService> proxies =
+        observer.registry(Role.PROXY, ProxyCacheService.class);
 
     proxies.evict(new NodeId(7));
     threads.pump();
@@ -174,7 +175,7 @@ final class MembershipAndElectionTest {
   @Test
   void retriesUnreachableLeaderBeyondSessionTtl() {
     Membership members = new Membership(meta, threads, loop, connector);
-    LeaderLink leader = new LeaderLink(meta, threads, loop, members);
+    LeaderRouter leader = new LeaderRouter(meta, threads, loop, members);
     threads.await(members.start());
     threads.await(leader.start());
     Session killed = register(7, Role.COORDINATOR);
@@ -204,7 +205,8 @@ final class MembershipAndElectionTest {
     Session proxy = register(7, Role.PROXY);
     register(8, Role.QUERY_NODE, Role.DATA_NODE);
     threads.pump();
-    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    ServiceRegistry<ProxyCacheService> proxies =
+        members.registry(Role.PROXY, ProxyCacheService.class);
 
     assertThat(proxies.nodes()).containsExactly(new NodeId(7));
     assertThat(members.withRole(Role.DATA_NODE))
@@ -228,7 +230,8 @@ final class MembershipAndElectionTest {
     Membership members = new Membership(meta, own, own.loop("members", 1_000), connector);
     own.await(members.start());
     register(7, Role.PROXY);
-    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    ServiceRegistry<ProxyCacheService> proxies =
+        members.registry(Role.PROXY, ProxyCacheService.class);
     assertThat(proxies.nodes()).isEmpty();
 
     own.await(proxies.refresh());
@@ -240,7 +243,8 @@ final class MembershipAndElectionTest {
   void coalescesPendingRefreshes() {
     Membership members = new Membership(meta, threads, loop, connector);
     threads.await(members.start());
-    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    ServiceRegistry<ProxyCacheService> proxies =
+        members.registry(Role.PROXY, ProxyCacheService.class);
     int before = meta.rangeCount();
 
     CompletableFuture<Void> first = proxies.refresh();
@@ -257,7 +261,8 @@ final class MembershipAndElectionTest {
     Loop small = threads.loop("members", 2);
     Membership members = new Membership(meta, threads, small, connector);
     threads.await(members.start());
-    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    ServiceRegistry<ProxyCacheService> proxies =
+        members.registry(Role.PROXY, ProxyCacheService.class);
     small.execute(() -> {});
     small.execute(() -> {});
     assertThat(proxies.refresh()).isCompletedExceptionally();

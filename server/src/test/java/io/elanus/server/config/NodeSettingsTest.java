@@ -21,7 +21,7 @@ final class NodeSettingsTest {
 
   @Test
   void rejectsEveryNumberBelowItsRange() {
-    for (Setting setting : ConfigBinder.settings(NodeSettings.records())) {
+    for (Setting setting : ConfigBinder.settings(NodeSettings.configTypes())) {
       if (setting.range().isEmpty() || setting.type() == boolean.class) {
         continue;
       }

@@ -35,7 +35,7 @@ class UnsupportedSettingsTest {
 
   @Test
   void noImplementedSettingIsRejected() {
-    assertThat(ConfigBinder.knownKeys(NodeSettings.records()))
+    assertThat(ConfigBinder.knownKeys(NodeSettings.configTypes()))
         .doesNotContainAnyElementsOf(UnsupportedSettings.keys());
   }
 }

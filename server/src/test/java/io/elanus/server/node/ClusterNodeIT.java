@@ -91,10 +91,10 @@ class ClusterNodeIT {
   }
 
   /// Exposes the shared stores to a node without closing them with it.
-  private final class SharedEngines implements EngineSource {
+  private final class SharedStorage implements StorageBackends {
     private final WalBackend wal;
 
-    SharedEngines(WalBackend wal) {
+    SharedStorage(WalBackend wal) {
       this.wal = wal;
     }
 
@@ -120,7 +120,7 @@ class ClusterNodeIT {
   private ClusterNode start(Role role) throws StartupException {
     return register(
         ClusterNode.start(
-            List.of(role), Settings.of(SETTINGS), traces, "memory", _ -> new SharedEngines(wal)));
+            List.of(role), Settings.of(SETTINGS), traces, "memory", _ -> new SharedStorage(wal)));
   }
 
   private @Nullable ClusterNode active;
@@ -417,18 +417,18 @@ class ClusterNodeIT {
   void unreachableWalFailsStartupAndHealthCheck() throws Exception {
     Map<String, String> settings = new TreeMap<>(SETTINGS);
     settings.put("common.http.managementPort", "0");
-    EngineSource engines = new SharedEngines(register(new UnreachableWal()));
+    StorageBackends storage = new SharedStorage(register(new UnreachableWal()));
     List<Role> roles = List.of(Role.STREAMING_NODE, Role.PROXY);
 
     ClusterNode node =
-        register(ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> engines));
+        register(ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> storage));
 
     URI health = URI.create("http://127.0.0.1:" + node.managementPort() + "/healthz");
     HttpResponse<String> response =
         client.send(HttpRequest.newBuilder(health).build(), HttpResponse.BodyHandlers.ofString());
     assertThat(response.statusCode()).isEqualTo(500);
     assertThatThrownBy(
-            () -> ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> engines))
+            () -> ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> storage))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot connect to the WAL")
         .hasMessageContaining("broker unreachable");
@@ -458,7 +458,7 @@ class ClusterNodeIT {
     ClusterNode node =
         register(
             ClusterNode.start(
-                List.of(Role.DATA_NODE), secured, traces, "memory", _ -> new SharedEngines(wal)));
+                List.of(Role.DATA_NODE), secured, traces, "memory", _ -> new SharedStorage(wal)));
     HttpRequest.Builder page =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + node.managementPort()));
     for (String password : List.of("wrong", "Milvus")) {
@@ -469,7 +469,7 @@ class ClusterNodeIT {
 
     int port = URI.create("//" + activeCoordinator().internalAddress()).getPort();
     CatalogService stranger =
-        register(new Loopback("stranger")).link(port).client(CatalogService.class);
+        register(new Loopback("stranger")).connect(port).client(CatalogService.class);
     assertThatThrownBy(() ->
             stranger.access(CallContext.background("test"), new CatalogService.FindAccess()).join())
         .hasMessageContaining("elanus.cluster.secret");
@@ -490,7 +490,7 @@ class ClusterNodeIT {
                     exposed,
                     traces,
                     "memory",
-                    _ -> new SharedEngines(wal))))
+                    _ -> new SharedStorage(wal))))
         .hasMessageContaining("internal RPC is not authenticated");
   }
 }

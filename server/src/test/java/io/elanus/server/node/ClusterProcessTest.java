@@ -53,7 +53,7 @@ final class ClusterProcessTest {
     return new ClusterProcess(
         new ClusterProcess.Host(
             threads, new Rng(1), (_, fault) -> faults.add(fault), new SimpleMeterRegistry()),
-        new Engines(store, new MemoryWal(), new MemoryObjectStore()),
+        new OpenStorageBackends(store, new MemoryWal(), new MemoryObjectStore()),
         NodeSettings.bind(Settings.EMPTY),
         new NodeId(1),
         List.of(roles),

@@ -59,13 +59,13 @@ class DdlRaceIT {
     private final SystemThreads threads =
         new SystemThreads("race", (where, fault) -> assertThat(fault).as(where).isNull());
     private final DataDirectory directory;
-    private final Engines engines;
+    private final OpenStorageBackends storage;
     private final StandaloneRoles roles;
 
     TestServer(Path path) throws Exception {
       NodeSettings settings = NodeSettings.bind(Settings.EMPTY);
       directory = DataDirectory.open(path);
-      engines = Engines.embedded(directory, threads, settings.frontend().server());
+      storage = OpenStorageBackends.embedded(directory, threads, settings.frontend().server());
       StandaloneRoles.Host host =
           new StandaloneRoles.Host(
               threads,
@@ -74,7 +74,7 @@ class DdlRaceIT {
               new SimpleMeterRegistry(),
               Tracer.NONE,
               MemoryBudget.unlimited());
-      roles = new StandaloneRoles(host, engines, settings);
+      roles = new StandaloneRoles(host, storage, settings);
       roles.coordinator().start().get();
       roles.coordinator().whenChannelsReady().get();
     }
@@ -90,7 +90,7 @@ class DdlRaceIT {
     @Override
     public void close() throws IOException {
       roles.close();
-      engines.close();
+      storage.close();
       directory.close();
       threads.close();
     }

@@ -65,7 +65,7 @@ class EndpointsTest {
   private static final RecordingService SERVICE = new RecordingService();
   private static final Loopback SERVING = new Loopback("serving");
   private static final Loopback CALLING = new Loopback("calling");
-  private static final RemoteLink LINK = CALLING.link(start().port());
+  private static final RpcConnection CONNECTION = CALLING.connect(start().port());
 
   private static PortServer start() {
     InternalServer server = SERVING.services();
@@ -122,11 +122,11 @@ class EndpointsTest {
   void roundTripsRequestAndResponse(Endpoint<?, ?, ?> endpoint, Class<?> service) throws Exception {
     String name = endpoint.name().substring(endpoint.name().indexOf('/') + 1);
     Method method = service.getMethod(name, CallContext.class, endpoint.request());
-    Object client = LINK.client(service);
+    Object client = CONNECTION.client(service);
     for (int seed = 0; seed < SEEDS; seed++) {
       RandomRecords samples = new RandomRecords(seed);
       for (Object request : samples.ofEachKind(endpoint.request())) {
-        for (Object reply : samples.ofEachKind(endpoint.reply())) {
+        for (Object reply : samples.ofEachKind(endpoint.response())) {
           SERVICE.reply = reply;
           CallContext context = CallContext.background("request " + seed);
 
@@ -161,7 +161,8 @@ class EndpointsTest {
     Deadline deadline = Deadline.after(SystemClock.INSTANCE, Duration.ofMinutes(10));
     long startNanos = SystemClock.INSTANCE.nanoTime();
 
-    LINK.client(TsoService.class)
+    CONNECTION
+        .client(TsoService.class)
         .allocId(new CallContext(deadline, "timed"), new TsoService.AllocId(1))
         .join();
 

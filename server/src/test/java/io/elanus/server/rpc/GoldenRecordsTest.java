@@ -172,7 +172,7 @@ class GoldenRecordsTest {
     for (List<? extends Endpoint<?, ?, ?>> service : Endpoints.ALL.values()) {
       for (Endpoint<?, ?, ?> call : service) {
         addInternal(formats, call.name() + " request", call.request());
-        addInternal(formats, call.name() + " response", call.reply());
+        addInternal(formats, call.name() + " response", call.response());
       }
     }
     return formats;

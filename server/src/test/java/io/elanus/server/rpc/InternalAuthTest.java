@@ -44,7 +44,7 @@ class InternalAuthTest {
       int port = serving.listen(serving.services().serve(TsoService.class, ids)).port();
       boolean succeeded =
           calling
-              .link(port)
+              .connect(port)
               .client(TsoService.class)
               .allocId(CallContext.background("test"), new TsoService.AllocId(1))
               .handle((_, failure) -> failure == null)

@@ -30,7 +30,7 @@ public final class Loopback implements AutoCloseable {
   final MemoryBudget memory = MemoryBudget.unlimited();
   private final InternalAuth auth;
   private final List<PortServer> servers = new ArrayList<>();
-  private final List<RemoteLink> links = new ArrayList<>();
+  private final List<RpcConnection> connections = new ArrayList<>();
 
   public Loopback(String node) {
     this(node, InternalAuth.NONE);
@@ -85,20 +85,20 @@ public final class Loopback implements AutoCloseable {
   }
 
   /// Connects to a port of another process.
-  public RemoteLink link(int port) {
-    return link(port, MAX_RECEIVE_BYTES);
+  public RpcConnection connect(int port) {
+    return connect(port, MAX_RECEIVE_BYTES);
   }
 
-  RemoteLink link(int port, int maxReceiveBytes) {
-    RemoteLink link =
-        new RemoteLink(HOST, port, loops, SystemClock.INSTANCE, maxReceiveBytes, auth);
-    links.add(link);
-    return link;
+  RpcConnection connect(int port, int maxReceiveBytes) {
+    RpcConnection connection =
+        new RpcConnection(HOST, port, loops, SystemClock.INSTANCE, maxReceiveBytes, auth);
+    connections.add(connection);
+    return connection;
   }
 
   @Override
   public void close() {
-    links.forEach(RemoteLink::close);
+    connections.forEach(RpcConnection::close);
     servers.forEach(PortServer::close);
     loops.close();
   }

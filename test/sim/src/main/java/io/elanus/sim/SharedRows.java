@@ -10,9 +10,9 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.ArrayOp;
-import io.elanus.role.proxy.api.QueryReply;
-import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -74,7 +74,7 @@ final class SharedRows {
     written.forEach(history -> history.recordInvocation(kind, element, scheduler.nowNanos()));
     List<NamedColumn> columns = new ArrayList<>(columns(keys));
     columns.add(arrays(keys.size(), element));
-    CompletableFuture<WriteReply> reply =
+    CompletableFuture<WriteResponse> reply =
         switch (kind) {
           case APPEND ->
               upsert(
@@ -97,7 +97,7 @@ final class SharedRows {
         () -> written.forEach(history -> history.recordAck(element, scheduler.nowNanos())));
   }
 
-  private static CompletableFuture<WriteReply> upsert(
+  private static CompletableFuture<WriteResponse> upsert(
       SimClient client,
       List<Long> keys,
       List<NamedColumn> columns,
@@ -146,7 +146,7 @@ final class SharedRows {
             }));
   }
 
-  private static List<Long> arrayOf(QueryReply reply, long key) {
+  private static List<Long> arrayOf(QueryResponse reply, long key) {
     Column ids = SimClient.column(reply, "id");
     Column arrays = SimClient.column(reply, ARRAY.name());
     List<Long> elements = new ArrayList<>();

@@ -12,11 +12,11 @@ import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.sim.KeyHistory.Level;
 import io.elanus.sim.KeyHistory.Read;
 import io.elanus.wire.service.CallContext;
@@ -206,7 +206,7 @@ final class SimClient {
     boolean deletes = delete && !isNew;
     long value = deletes ? KeyHistory.NONE : nextValue++;
     history.recordInvocation(value, ++writes);
-    CompletableFuture<WriteReply> reply =
+    CompletableFuture<WriteResponse> reply =
         deletes
             ? delete(history.key())
             : isNew ? insert(history.key(), value) : upsert(COLLECTION, history.key(), value);
@@ -226,7 +226,7 @@ final class SimClient {
     return pick(certain);
   }
 
-  private CompletableFuture<WriteReply> insert(long key, long value) {
+  private CompletableFuture<WriteResponse> insert(long key, long value) {
     return proxy()
         .insert(
             context(),
@@ -237,7 +237,7 @@ final class SimClient {
     return List.of(integers("id", key), integers("value", value), vector(key));
   }
 
-  CompletableFuture<WriteReply> upsert(String collection, long key, long value) {
+  CompletableFuture<WriteResponse> upsert(String collection, long key, long value) {
     List<NamedColumn> columns = columns(key, value);
     return proxy()
         .upsert(
@@ -246,7 +246,7 @@ final class SimClient {
                 DATABASE, collection, "", columns, 1, new WriteRequest.Upsert.Options(0, false)));
   }
 
-  private CompletableFuture<WriteReply> delete(long key) {
+  private CompletableFuture<WriteResponse> delete(long key) {
     return proxy()
         .delete(
             context(),
@@ -370,7 +370,7 @@ final class SimClient {
     return query(filter, level, outputFields()).thenApply(this::rows);
   }
 
-  CompletableFuture<QueryReply> query(String filter, Level level, List<String> outputs) {
+  CompletableFuture<QueryResponse> query(String filter, Level level, List<String> outputs) {
     return proxy()
         .query(
             context(),
@@ -394,7 +394,7 @@ final class SimClient {
     };
   }
 
-  private Map<Long, Long> rows(QueryReply reply) {
+  private Map<Long, Long> rows(QueryResponse reply) {
     TreeMap<Long, Long> rows = new TreeMap<>();
     Column ids = column(reply, "id");
     Column values = column(reply, "value");
@@ -410,7 +410,7 @@ final class SimClient {
     return rows;
   }
 
-  static Column column(QueryReply reply, String name) {
+  static Column column(QueryResponse reply, String name) {
     for (NamedColumn column : reply.columns()) {
       if (column.name().equals(name)) {
         return column.column();

@@ -15,7 +15,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
-import io.elanus.server.node.Engines;
+import io.elanus.server.node.OpenStorageBackends;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,8 +128,8 @@ final class SimCluster implements Deployment {
 
   private void run(Slot slot, SimMachine machine, MetaStore connection, NodeId id) {
     Rng rolesRng = rng.split(machine.name() + "/roles");
-    Engines engines =
-        new Engines(
+    OpenStorageBackends engines =
+        new OpenStorageBackends(
             connection,
             new SimWal(
                 wal, scheduler, network, machine, rng.split(machine.name() + "/wal"), mutation),

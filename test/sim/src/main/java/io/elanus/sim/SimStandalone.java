@@ -13,7 +13,7 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.config.NodeSettings;
-import io.elanus.server.node.Engines;
+import io.elanus.server.node.OpenStorageBackends;
 import io.elanus.server.node.StandaloneRoles;
 import io.elanus.testkit.FaultyDirectory;
 import io.elanus.testkit.FaultyDirectory.Crash;
@@ -93,7 +93,7 @@ final class SimStandalone implements Deployment {
                 new SimpleMeterRegistry(),
                 Tracer.NONE,
                 MemoryBudget.unlimited()),
-            new Engines(
+            new OpenStorageBackends(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
                 new EmbeddedWal(disk, started, walOptions),
                 objects),

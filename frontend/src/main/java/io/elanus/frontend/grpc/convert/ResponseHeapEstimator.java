@@ -4,8 +4,8 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.text.token.Token;
-import io.elanus.role.proxy.api.QueryReply;
-import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.QueryResponse;
+import io.elanus.role.proxy.api.SearchResponse;
 import java.util.List;
 
 /// Estimates the heap size in bytes of the protobuf response for a result, before it is built.
@@ -24,12 +24,12 @@ public final class ResponseHeapEstimator {
   private ResponseHeapEstimator() {}
 
   /// Returns the estimate for a Query response.
-  public static long estimate(QueryReply reply) {
+  public static long estimate(QueryResponse reply) {
     return estimateColumns(reply.columns());
   }
 
   /// Returns the estimate for a Search or HybridSearch response.
-  public static long estimate(SearchReply reply) {
+  public static long estimate(SearchResponse reply) {
     return (long) reply.scores().length * (Long.BYTES + Float.BYTES) * 2
         + estimateColumns(reply.fields().columns())
         + estimateColumns(reply.fields().groups());

@@ -3,9 +3,9 @@ package io.elanus.frontend.grpc.convert;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.elanus.base.column.Column;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.role.proxy.api.QueryReply;
-import io.elanus.role.proxy.api.SearchReply;
-import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.QueryResponse;
+import io.elanus.role.proxy.api.SearchResponse;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.wire.proto.common.HighlightData;
 import io.elanus.wire.proto.common.HighlightResult;
 import io.elanus.wire.proto.common.Status;
@@ -27,7 +27,7 @@ public final class ResultWriter {
 
   /// Returns the response to a successful write, which lists the offsets below `rows` in
   /// `succ_index`.
-  public static MutationResult toMutationResult(WriteReply reply, int rows) {
+  public static MutationResult toMutationResult(WriteResponse reply, int rows) {
     MutationResult.Builder out =
         MutationResult.newBuilder()
             .setStatus(WireStatus.success())
@@ -53,7 +53,7 @@ public final class ResultWriter {
   }
 
   /// Returns the response to a search or hybrid search.
-  public static SearchResults toSearchResults(SearchReply reply) {
+  public static SearchResults toSearchResults(SearchResponse reply) {
     SearchResultData.Builder data =
         SearchResultData.newBuilder()
             .setNumQueries(reply.counts().length)
@@ -114,7 +114,7 @@ public final class ResultWriter {
     }
   }
 
-  private static HighlightResult toHighlightResult(SearchReply.Highlight highlight) {
+  private static HighlightResult toHighlightResult(SearchResponse.Highlight highlight) {
     HighlightResult.Builder out = HighlightResult.newBuilder().setFieldName(highlight.field());
     for (List<String> fragments : highlight.fragments()) {
       out.addDatas(HighlightData.newBuilder().addAllFragments(fragments));
@@ -123,7 +123,7 @@ public final class ResultWriter {
   }
 
   /// Returns the response to a query.
-  public static QueryResults toQueryResults(QueryReply reply) {
+  public static QueryResults toQueryResults(QueryResponse reply) {
     QueryResults.Builder out =
         QueryResults.newBuilder()
             .setStatus(WireStatus.success())

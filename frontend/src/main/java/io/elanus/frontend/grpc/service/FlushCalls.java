@@ -22,7 +22,7 @@ import io.elanus.wire.proto.milvus.GetFlushStateResponse;
 import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
@@ -57,11 +57,11 @@ final class FlushCalls {
 
   /// Older clients read a single timestamp, which is set to the minimum time tick. It exceeds all
   /// earlier writes, and each shard's checkpoint passes it once the sealed segments are persisted.
-  private static FlushAllResponse toFlushAllResponse(DdlReply flushed) {
+  private static FlushAllResponse toFlushAllResponse(DdlResponse flushed) {
     HybridTs minTimeTick = flushed.effectiveTs();
     ClusterInfo.Builder cluster = ClusterInfo.newBuilder();
     FlushAllResponse.Builder out = FlushAllResponse.newBuilder().setStatus(WireStatus.success());
-    for (DdlReply.Copy copy : flushed.copies()) {
+    for (DdlResponse.Copy copy : flushed.copies()) {
       String pchannel = copy.vchannel().pchannel().name();
       minTimeTick = HybridTs.min(minTimeTick, copy.tick());
       out.putFlushAllMsgs(pchannel, toMessage(copy));
@@ -74,7 +74,7 @@ final class FlushCalls {
   }
 
   /// Uses Milvus's property names and its base-36 encoding of numbers.
-  private static ImmutableMessage toMessage(DdlReply.Copy copy) {
+  private static ImmutableMessage toMessage(DdlResponse.Copy copy) {
     return ImmutableMessage.newBuilder()
         .setId(MessageID.newBuilder().setId(copy.position().toString()))
         .putProperties("_vc", copy.vchannel().name())
@@ -138,7 +138,7 @@ final class FlushCalls {
         .thenApply(_ -> running.stream().map(CompletableFuture::join).toList());
   }
 
-  private record FlushedCollection(String collection, DataCoordService.FlushReply reply) {}
+  private record FlushedCollection(String collection, DataCoordService.FlushResponse reply) {}
 
   void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -182,7 +182,7 @@ final class FlushCalls {
     FlushResponse.Builder out =
         FlushResponse.newBuilder().setStatus(WireStatus.success()).setDbName(database);
     for (FlushedCollection result : flushed) {
-      DataCoordService.FlushReply reply = result.reply();
+      DataCoordService.FlushResponse reply = result.reply();
       out.putCollSegIDs(result.collection(), ids(reply.sealed()));
       out.putFlushCollSegIDs(result.collection(), ids(reply.flushed()));
       out.putCollSealTimes(result.collection(), reply.flushTs().physicalMs() / 1000);

@@ -4,9 +4,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.proto.common.ErrorCode;
@@ -47,7 +47,7 @@ final class RbacBackupCalls {
         status -> BackupRBACMetaResponse.newBuilder().setStatus(status).build());
   }
 
-  private static RBACMeta toProto(AccessMeta access) {
+  private static RBACMeta toProto(RbacMeta access) {
     RBACMeta.Builder backup = RBACMeta.newBuilder();
     for (UserMeta user : access.users().values()) {
       if (!user.name().equals(UserMeta.ROOT)) {

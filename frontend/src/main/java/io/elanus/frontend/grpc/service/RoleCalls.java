@@ -2,7 +2,7 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.proto.common.ErrorCode;
@@ -107,7 +107,7 @@ final class RoleCalls {
                 .build());
   }
 
-  private static RoleResult toResult(RoleMeta role, AccessMeta access, boolean withUsers) {
+  private static RoleResult toResult(RoleMeta role, RbacMeta access, boolean withUsers) {
     RoleResult.Builder result = RoleResult.newBuilder().setRole(toEntity(role));
     if (withUsers) {
       for (UserMeta user : access.users().values()) {

@@ -5,7 +5,7 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.Bucket;
 import io.elanus.role.proxy.api.BucketRequest;
-import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,7 +151,7 @@ public final class RestSearchAggregations {
 
   /// Returns the response: `data` holds one object with `buckets` per query, and `aggTopks` the
   /// bucket counts.
-  public static ObjectNode toResponse(SearchReply reply, boolean int64AsNumber) {
+  public static ObjectNode toResponse(SearchResponse reply, boolean int64AsNumber) {
     ArrayNode queries = NODES.arrayNode();
     ArrayNode counts = NODES.arrayNode();
     for (List<Bucket> buckets : reply.fields().buckets()) {

@@ -17,8 +17,8 @@ import io.elanus.frontend.rest.convert.RestReadOptions;
 import io.elanus.frontend.rest.convert.RestRowWriter;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import java.util.List;
@@ -114,7 +114,7 @@ final class EntityRoutes {
   }
 
   private static ObjectNode writeResponse(
-      boolean int64AsNumber, WriteReply reply, String countKey, long count, String idsKey) {
+      boolean int64AsNumber, WriteResponse reply, String countKey, long count, String idsKey) {
     ObjectNode data = NODES.objectNode();
     data.put(countKey, count);
     data.set(

@@ -26,8 +26,8 @@ import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.wire.access.Operation;
 import java.util.ArrayList;
 import java.util.List;
@@ -200,7 +200,7 @@ final class SearchRoutes {
   }
 
   /// Returns the hits of all queries as one flat array, with the count per query in `topks`.
-  private static ObjectNode searchResponse(RestCall call, SearchReply reply) {
+  private static ObjectNode searchResponse(RestCall call, SearchResponse reply) {
     RestRowWriter writer = new RestRowWriter(reply.fields().columns(), call.int64AsNumber());
     call.context().memory().grow(writer.largestRowBytes());
     JsonNode rows =

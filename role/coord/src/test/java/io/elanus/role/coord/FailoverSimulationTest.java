@@ -27,7 +27,7 @@ import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import java.time.Duration;
@@ -216,7 +216,7 @@ class FailoverSimulationTest {
       boolean retried = rng.nextInt(3) == 0 && !(request instanceof DdlRequest.CreateIndex);
       String key = retried ? "key-" + keyed.size() : "";
       CallContext context = new CallContext(Deadline.NONE, "sim", key);
-      CompletableFuture<DdlReply> reply =
+      CompletableFuture<DdlResponse> reply =
           primary.instance.coordinator.catalog().ddl(context, request);
       boolean changed = primary.runUntilDone(reply) && ddlOf(primary).size() == catalogs.size();
       if (changed) {
@@ -335,7 +335,7 @@ class FailoverSimulationTest {
       DdlRequest promotion =
           new DdlRequest.AlterReplication(
               new ReplicateConfig(List.of(cluster("s")), List.of()), true);
-      CompletableFuture<DdlReply> reply = secondary.instance.send(promotion);
+      CompletableFuture<DdlResponse> reply = secondary.instance.send(promotion);
       for (int crashes = rng.nextInt(4); crashes > 0; crashes--) {
         for (int steps = rng.nextInt(200); steps > 0; steps--) {
           step();

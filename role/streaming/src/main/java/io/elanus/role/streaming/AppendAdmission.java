@@ -14,8 +14,8 @@ import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ final class AppendAdmission {
 
   /// Appends once admitted. Fails with the retriable `RATE_LIMIT` shortly before the deadline, and
   /// with `MEMORY_LIMIT_EXCEEDED` if the append can never fit. Nothing is written in either case.
-  CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
+  CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     long bytes = request.messages().stream().mapToLong(WalMessage::heapBytes).sum();
     if (bytes > memory.maxAppendBytes()) {
       return CompletableFuture.failedFuture(

@@ -18,7 +18,7 @@ public record StreamingConfig(
     FlushConfig flush,
     RecoveryConfig recovery) {
   /// The setting records, used to generate the reference page and to detect unknown keys.
-  public static final List<Class<? extends Record>> RECORDS =
+  public static final List<Class<? extends Record>> CONFIG_TYPES =
       List.of(
           SequencerConfig.class,
           SealConfig.class,

@@ -196,7 +196,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   }
 
   @Override
-  public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
+  public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     Span span =
         context.span().child("wal.append").with("message.vchannel", request.vchannel().name());
     CallContext traced = context.withSpan(span);
@@ -252,7 +252,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   }
 
   @Override
-  public CompletableFuture<AppendReply> commitTxn(CallContext context, EndTxn request) {
+  public CompletableFuture<AppendResponse> commitTxn(CallContext context, EndTxn request) {
     return onChannel(
         request.vchannel(), channel -> channel.sequencer().txns().commitTxn(context, request));
   }

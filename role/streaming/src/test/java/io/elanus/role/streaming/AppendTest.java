@@ -24,8 +24,8 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.ForgetBroadcast;
 import io.elanus.wire.service.StreamingService.OpenChannel;
@@ -69,7 +69,7 @@ final class AppendTest {
     RecordingReader reader = harness.readAll(1);
     harness.log.holdCompletions();
 
-    CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
 
     assertThat(reply).isNotDone();
@@ -88,7 +88,7 @@ final class AppendTest {
     WalMessage message = insert(1, 1, 1);
     harness.log.holdCompletions();
 
-    CompletableFuture<AppendReply> reply =
+    CompletableFuture<AppendResponse> reply =
         harness.node.append(context, new AppendRequest(vchannel(1), List.of(message), false));
     harness.threads.pump();
 
@@ -107,7 +107,7 @@ final class AppendTest {
     harness.appendOne(insert(1, 0, 1));
     int before = harness.log.appendCount();
     harness.tso.hold();
-    List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
     replies.add(harness.append(false, insert(1, 1, 1)));
     harness.threads.pump();
     for (int i = 2; i < 10; i++) {
@@ -127,7 +127,7 @@ final class AppendTest {
   void broadcastsOfDifferentCollectionsShareLogAppends() {
     harness.open();
     harness.tso.hold();
-    List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
     for (int id = 1; id <= 16; id++) {
       WalMessage create = StreamingFixtures.create(collection(id));
       replies.add(harness.append(false, broadcast(id, create)));
@@ -163,12 +163,12 @@ final class AppendTest {
   void rejectsUnknownTargetsAndSystemMessages() {
     harness.open().createCollection(1);
 
-    CompletableFuture<AppendReply> noCollection = harness.append(false, insert(2, 1, 1));
-    CompletableFuture<AppendReply> noPartition =
+    CompletableFuture<AppendResponse> noCollection = harness.append(false, insert(2, 1, 1));
+    CompletableFuture<AppendResponse> noPartition =
         harness.append(false, insert(1, new PartitionId(99), 1, 1, 1));
-    CompletableFuture<AppendReply> oldSchema =
+    CompletableFuture<AppendResponse> oldSchema =
         harness.append(false, insert(1, StreamingFixtures.PARTITION, 7, 1, 1));
-    CompletableFuture<AppendReply> systemMessage =
+    CompletableFuture<AppendResponse> systemMessage =
         harness.append(false, WalMessage.of(vchannel(1), new Message.TimeTick()));
     harness.threads.pump();
 
@@ -180,7 +180,7 @@ final class AppendTest {
 
   @Test
   void rejectsAppendToUnopenedChannel() {
-    CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
 
     assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(((DbException) reply.exceptionNow()).isRetriable()).isTrue();
@@ -206,9 +206,9 @@ final class AppendTest {
   @Test
   void exclusiveMessageSeparatesSurroundingWrites() {
     harness.open().createCollection(1);
-    CompletableFuture<AppendReply> before = harness.append(false, insert(1, 1, 1));
-    CompletableFuture<AppendReply> exclusive = harness.append(false, drop(1));
-    CompletableFuture<AppendReply> after = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> before = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> exclusive = harness.append(false, drop(1));
+    CompletableFuture<AppendResponse> after = harness.append(false, insert(1, 2, 1));
 
     harness.threads.pump();
 
@@ -222,8 +222,8 @@ final class AppendTest {
     harness.open();
     WalMessage message = broadcast(77, StreamingFixtures.create(collection(1)));
     harness.log.holdCompletions();
-    CompletableFuture<AppendReply> first = harness.append(false, message);
-    CompletableFuture<AppendReply> whileInFlight = harness.append(false, message);
+    CompletableFuture<AppendResponse> first = harness.append(false, message);
+    CompletableFuture<AppendResponse> whileInFlight = harness.append(false, message);
     harness.threads.pump();
     assertThat(whileInFlight).isNotDone();
     harness.log.release();
@@ -257,7 +257,7 @@ final class AppendTest {
     harness.open().createCollection(1);
     harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
 
-    CompletableFuture<AppendReply> failed = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> failed = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
     harness.appendOne(insert(1, 2, 1));
 
@@ -271,9 +271,9 @@ final class AppendTest {
   void validatesAgainstConfirmedStateAfterFailedBatch() {
     harness.open();
     harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
-    CompletableFuture<AppendReply> create =
+    CompletableFuture<AppendResponse> create =
         harness.append(false, StreamingFixtures.create(collection(1)));
-    CompletableFuture<AppendReply> insert = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> insert = harness.append(false, insert(1, 1, 1));
 
     harness.threads.pump();
 
@@ -287,9 +287,9 @@ final class AppendTest {
     RecordingReader reader = harness.readAll(1);
     harness.wal.open(PCHANNEL, 9, WalOpenOptions.DEFAULT).join();
 
-    CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
-    CompletableFuture<AppendReply> next = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> next = harness.append(false, insert(1, 1, 1));
 
     assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(codeOf(next)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
@@ -316,7 +316,7 @@ final class AppendTest {
     harness.appendOne(insert(1, 1, 1));
     harness.tso.stepBack(1000);
 
-    CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 2, 1));
     harness.threads.pump();
 
     assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
@@ -331,7 +331,7 @@ final class AppendTest {
   void rejectsAppendsWhenQueueIsFull() {
     harness.with("elanus.streaming.maxQueuedAppends", "4").open().createCollection(1);
     harness.log.holdCompletions();
-    List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       replies.add(harness.append(false, insert(1, i, 1)));
     }
@@ -349,7 +349,7 @@ final class AppendTest {
   void tsoFailureFailsOnlyQueuedAppends() {
     harness.open().createCollection(1);
     harness.tso.failWith(DbException.of(ErrorCode.SERVICE_NOT_READY, "coordinator"));
-    CompletableFuture<AppendReply> failed = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> failed = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
     harness.tso.failWith(null);
 
@@ -385,13 +385,13 @@ final class AppendTest {
   void closeCompletesInFlightAppendsAndRejectsNewOnes() {
     harness.open().createCollection(1);
     harness.log.holdCompletions();
-    CompletableFuture<AppendReply> inFlight = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> inFlight = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
     var closing =
         harness.node.close(
             StreamingHarness.CONTEXT, new StreamingService.CloseChannel(PCHANNEL, harness.term));
     harness.threads.pump();
-    CompletableFuture<AppendReply> late = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> late = harness.append(false, insert(1, 2, 1));
 
     assertThat(codeOf(late)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(inFlight).isNotDone();
@@ -410,7 +410,7 @@ final class AppendTest {
             vchannel(1),
             new Message.DropPartition(new CollectionId(1), StreamingFixtures.OTHER_PARTITION)));
 
-    CompletableFuture<AppendReply> reply =
+    CompletableFuture<AppendResponse> reply =
         harness.append(false, insert(1, StreamingFixtures.OTHER_PARTITION, 1, 3, 1));
     harness.threads.pump();
 

@@ -12,8 +12,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.StreamingService;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.Precondition;
 import io.elanus.wire.service.StreamingService.UnlockKeys;
 import io.elanus.wire.status.WireStatus;
@@ -52,14 +52,14 @@ final class ConditionalAppendTest {
     return harness.readAll(1).tick;
   }
 
-  private CompletableFuture<AppendReply> update(
+  private CompletableFuture<AppendResponse> update(
       long writer, HybridTs readTs, long firstKey, int count) {
     List<WalMessage> messages =
         List.of(
             write(
                 header(writer), delete(1, LongStream.range(firstKey, firstKey + count).toArray())),
             write(header(writer), insert(1, firstKey, count)));
-    CompletableFuture<AppendReply> reply =
+    CompletableFuture<AppendResponse> reply =
         harness.node.append(
             StreamingHarness.CONTEXT,
             new AppendRequest(
@@ -71,13 +71,13 @@ final class ConditionalAppendTest {
     return reply;
   }
 
-  private CompletableFuture<AppendReply> plain(long writer, WalMessage message) {
-    CompletableFuture<AppendReply> reply = harness.append(false, write(header(writer), message));
+  private CompletableFuture<AppendResponse> plain(long writer, WalMessage message) {
+    CompletableFuture<AppendResponse> reply = harness.append(false, write(header(writer), message));
     harness.threads.pump();
     return reply;
   }
 
-  private static void assertConflict(CompletableFuture<AppendReply> reply) {
+  private static void assertConflict(CompletableFuture<AppendResponse> reply) {
     assertThat(reply).isCompletedExceptionally();
     assertThat(WireStatus.classify(reply.exceptionNow()).code())
         .isEqualTo(ErrorCode.INCONSISTENT_REQUERY);
@@ -127,7 +127,7 @@ final class ConditionalAppendTest {
   @Test
   void theNextOwnerRejectsStaleReadsAndRecognizesAppliedWrites() {
     HybridTs readTs = read();
-    AppendReply first = update(1, readTs, 1, 1).join();
+    AppendResponse first = update(1, readTs, 1, 1).join();
     harness.crash();
 
     assertConflict(update(2, readTs, 1, 1));
@@ -157,8 +157,8 @@ final class ConditionalAppendTest {
   @Test
   void writesOfLockedKeysWaitInOrderOfArrival() {
     lock(1, 1);
-    CompletableFuture<AppendReply> batch = update(2, read(), 1, 2);
-    CompletableFuture<AppendReply> behindBatch = plain(3, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> batch = update(2, read(), 1, 2);
+    CompletableFuture<AppendResponse> behindBatch = plain(3, insert(1, 2, 1));
     assertThat(plain(4, insert(1, 9, 1))).isCompleted();
     assertThat(batch).isNotDone();
 
@@ -175,7 +175,7 @@ final class ConditionalAppendTest {
   void expiredLockNeitherBlocksNorProtects() {
     lock(1, 1);
     HybridTs readTs = read();
-    CompletableFuture<AppendReply> waiting = plain(2, delete(1, 1));
+    CompletableFuture<AppendResponse> waiting = plain(2, delete(1, 1));
     assertThat(waiting).isNotDone();
 
     harness.threads.advance(LEASE.plusMillis(1));
@@ -188,8 +188,8 @@ final class ConditionalAppendTest {
   void unlockingAndClosingEndTheWait() {
     lock(1, 1);
     lock(2, 2);
-    CompletableFuture<AppendReply> first = plain(3, delete(1, 1));
-    CompletableFuture<AppendReply> second = plain(4, delete(1, 2));
+    CompletableFuture<AppendResponse> first = plain(3, delete(1, 1));
+    CompletableFuture<AppendResponse> second = plain(4, delete(1, 2));
 
     harness.threads.await(
         harness.node.unlockKeys(StreamingHarness.CONTEXT, new UnlockKeys(vchannel(1), header(1))));
@@ -211,7 +211,7 @@ final class ConditionalAppendTest {
     assertConflict(update(1, stale, 1, 10_000));
     HybridTs readTs = read();
     harness.memory.pool(MemoryUse.WAL).open("others").force(64 << 20);
-    CompletableFuture<AppendReply> waiting = plain(2, insert(1, 1, 10_000));
+    CompletableFuture<AppendResponse> waiting = plain(2, insert(1, 1, 10_000));
     assertThat(waiting).isNotDone();
 
     assertThat(update(1, readTs, 1, 10_000)).isCompleted();

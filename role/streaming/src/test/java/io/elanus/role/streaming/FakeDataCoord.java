@@ -169,7 +169,7 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
   }
 
   @Override
-  public CompletableFuture<FlushReply> flush(CallContext context, FlushCollection request) {
+  public CompletableFuture<FlushResponse> flush(CallContext context, FlushCollection request) {
     return unsupported();
   }
 

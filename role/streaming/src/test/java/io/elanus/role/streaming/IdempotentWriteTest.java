@@ -10,7 +10,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import java.time.Duration;
 import java.util.List;
@@ -37,8 +37,8 @@ final class IdempotentWriteTest {
   void retryReturnsOriginalResultOnceDurable() {
     harness.open().createCollection(1);
     harness.log.holdCompletions();
-    CompletableFuture<AppendReply> first = harness.append(true, upsert(FIRST, 1));
-    CompletableFuture<AppendReply> whileInFlight = harness.append(true, upsert(FIRST, 1));
+    CompletableFuture<AppendResponse> first = harness.append(true, upsert(FIRST, 1));
+    CompletableFuture<AppendResponse> whileInFlight = harness.append(true, upsert(FIRST, 1));
     harness.threads.pump();
     assertThat(whileInFlight).isNotDone();
     harness.log.release();
@@ -55,7 +55,7 @@ final class IdempotentWriteTest {
   void nextOwnerDeduplicatesFromLog() {
     harness.open().createCollection(1);
     harness.log.holdCompletions();
-    CompletableFuture<AppendReply> unacknowledged = harness.append(true, upsert(FIRST, 1));
+    CompletableFuture<AppendResponse> unacknowledged = harness.append(true, upsert(FIRST, 1));
     harness.threads.pump();
     assertThat(harness.log.heldCount()).isEqualTo(1);
 

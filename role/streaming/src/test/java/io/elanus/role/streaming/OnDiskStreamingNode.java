@@ -12,8 +12,8 @@ import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.ChannelOpened;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -63,7 +63,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
     return node.open(CONTEXT, new OpenChannel(pchannel, term));
   }
 
-  CompletableFuture<AppendReply> append(boolean atomic, WalMessage... messages) {
+  CompletableFuture<AppendResponse> append(boolean atomic, WalMessage... messages) {
     return node.append(
         CONTEXT, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
   }

@@ -11,7 +11,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.WalTail;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ final class StreamingConcurrencyTest {
       node.coord.add(StreamingFixtures.collection(1));
       node.append(false, StreamingFixtures.create(StreamingFixtures.collection(1)))
           .get(30, TimeUnit.SECONDS);
-      List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
+      List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
       CountDownLatch done = new CountDownLatch(writers);
       for (int w = 0; w < writers; w++) {
         long base = 1000L * w;

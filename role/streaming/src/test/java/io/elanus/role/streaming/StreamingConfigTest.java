@@ -18,7 +18,7 @@ final class StreamingConfigTest {
   @Test
   void documentedKeysHaveTheirDocumentedDefaults() {
     Map<String, String> defaults = new TreeMap<>();
-    for (Setting setting : ConfigBinder.settings(StreamingConfig.RECORDS)) {
+    for (Setting setting : ConfigBinder.settings(StreamingConfig.CONFIG_TYPES)) {
       Key key = setting.key();
       if (!key.value().startsWith("elanus.")) {
         defaults.put(key.value(), key.defaultValue());

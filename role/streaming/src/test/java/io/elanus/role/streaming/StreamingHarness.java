@@ -19,8 +19,8 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -126,7 +126,7 @@ final class StreamingHarness implements AutoCloseable {
     return collection;
   }
 
-  CompletableFuture<AppendReply> append(boolean atomic, WalMessage... messages) {
+  CompletableFuture<AppendResponse> append(boolean atomic, WalMessage... messages) {
     return node.append(
         CONTEXT, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
   }

@@ -18,7 +18,7 @@ import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -115,7 +115,7 @@ final class TimeTickTest {
       HybridTs target = harness.tso.now();
       harness.tso.hold();
       harness.node.demandTick(vchannel(1), target);
-      CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 1, 1));
+      CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
       harness.threads.pump();
 
       harness.tso.release();
@@ -171,7 +171,7 @@ final class TimeTickTest {
     Seeds.forEach("ticks", 60, TimeTickTest::randomRun);
   }
 
-  private record Sent(WalMessage message, CompletableFuture<AppendReply> reply) {}
+  private record Sent(WalMessage message, CompletableFuture<AppendResponse> reply) {}
 
   private static void randomRun(Rng rng) {
     try (StreamingHarness harness = new StreamingHarness(new MemoryWal(), rng.split("threads"))) {
@@ -230,7 +230,7 @@ final class TimeTickTest {
 
   private static void send(
       StreamingHarness harness, List<Sent> sent, boolean atomic, WalMessage... messages) {
-    CompletableFuture<AppendReply> reply = harness.append(atomic, messages);
+    CompletableFuture<AppendResponse> reply = harness.append(atomic, messages);
     for (WalMessage message : messages) {
       sent.add(new Sent(message, reply));
     }

@@ -22,7 +22,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.elanus.wire.service.TxnService.BeginTxn;
@@ -67,8 +67,8 @@ final class TxnTest {
         StreamingHarness.CONTEXT, new TxnMessages(vchannel(1), txn, List.of(messages)));
   }
 
-  private CompletableFuture<AppendReply> commit(long txn) {
-    CompletableFuture<AppendReply> reply =
+  private CompletableFuture<AppendResponse> commit(long txn) {
+    CompletableFuture<AppendResponse> reply =
         harness.node.commitTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(1), txn));
     harness.threads.pump();
     return reply;
@@ -184,7 +184,8 @@ final class TxnTest {
     harness.appendOne(message);
     List<Integer> committed = new ArrayList<>();
     open.forEach((id, end) -> {
-      CompletableFuture<AppendReply> reply = harness.node.commitTxn(StreamingHarness.CONTEXT, end);
+      CompletableFuture<AppendResponse> reply =
+          harness.node.commitTxn(StreamingHarness.CONTEXT, end);
       if (harness.threads.await(reply.handle((_, failure) -> failure == null))) {
         committed.add(id);
       } else {

@@ -8,13 +8,13 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.Consistency;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
-import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.QueryCoordService.LoadState;
@@ -94,7 +94,7 @@ final class BenchCollection {
   }
 
   /// Inserts rows with the keys `[first, first + count)`.
-  CompletableFuture<WriteReply> insert(long first, int count) {
+  CompletableFuture<WriteResponse> insert(long first, int count) {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, count);
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, count);
     for (int i = 0; i < count; i++) {
@@ -143,7 +143,7 @@ final class BenchCollection {
   }
 
   /// Searches for the neighbours of the vector generated from `key`.
-  SearchReply search(long key, ConsistencyLevel level, Map<String, String> params) {
+  SearchResponse search(long key, ConsistencyLevel level, Map<String, String> params) {
     ByteBuffer query = ByteBuffer.allocate(4 * dim).order(ByteOrder.LITTLE_ENDIAN);
     query.asFloatBuffer().put(vector(key));
     ReadTarget target = new ReadTarget(DB, name, List.of(), "", Map.of(), List.of());
@@ -160,7 +160,7 @@ final class BenchCollection {
   boolean contains(long key, ConsistencyLevel level) {
     ReadTarget target =
         new ReadTarget(DB, name, List.of(), "id in [" + key + "]", Map.of(), List.of("id"));
-    QueryReply reply =
+    QueryResponse reply =
         cluster
             .proxy()
             .query(

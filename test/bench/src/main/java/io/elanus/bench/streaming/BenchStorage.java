@@ -12,7 +12,7 @@ import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.server.node.Engines;
+import io.elanus.server.node.OpenStorageBackends;
 import io.elanus.testkit.EtcdServer;
 import io.elanus.testkit.KafkaBroker;
 import java.io.Closeable;
@@ -23,7 +23,7 @@ import java.util.List;
 
 /// The storage engines of a benchmark run and the external servers started for them. Closing it
 /// also stops the servers.
-record BenchStorage(Engines engines, List<Closeable> servers) implements AutoCloseable {
+record BenchStorage(OpenStorageBackends engines, List<Closeable> servers) implements AutoCloseable {
   /// The choice of metadata store and WAL.
   enum Kind {
     /// RocksDB and the embedded WAL.
@@ -42,7 +42,7 @@ record BenchStorage(Engines engines, List<Closeable> servers) implements AutoClo
 
   private static BenchStorage openEmbedded(Path directory, Threads threads) {
     return new BenchStorage(
-        new Engines(
+        new OpenStorageBackends(
             RocksMetaStore.open(directory.resolve("meta"), threads),
             new EmbeddedWal(directory.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT),
             new LocalObjectStore(directory.resolve("objects"))),
@@ -58,7 +58,7 @@ record BenchStorage(Engines engines, List<Closeable> servers) implements AutoClo
     KafkaConfig log =
         ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(kafka.address());
     return new BenchStorage(
-        new Engines(
+        new OpenStorageBackends(
             EtcdMetaStore.open(meta, threads, new Rng(1)),
             new KafkaWal(log, threads),
             new LocalObjectStore(directory.resolve("objects"))),

@@ -46,7 +46,7 @@ public final class BroadcastBench {
       for (int round = 0; round < WARM_UP_PASSES; round++) {
         measureThroughput(cluster, collections, broadcasts);
       }
-      UsageSnapshot before = UsageSnapshot.now();
+      ResourceUsage before = ResourceUsage.now();
       double rate = measureThroughput(cluster, collections, broadcasts);
       before.printPerOperation("per broadcast", broadcasts);
       double[] broadcastMs = new double[SEQUENTIAL_BROADCASTS];

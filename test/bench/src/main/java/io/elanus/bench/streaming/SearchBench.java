@@ -44,7 +44,7 @@ public final class SearchBench {
       }
       collection.flush();
       timeSearches(collection, searches, 0);
-      UsageSnapshot before = UsageSnapshot.now();
+      ResourceUsage before = ResourceUsage.now();
       timeSearches(collection, searches, 0);
       double allocated = before.allocatedBytesSince() / 1024.0 / searches;
       BenchReport.printAtMost("one search: allocated", allocated, "KB", 64);

@@ -58,7 +58,7 @@ public final class TombstoneBench {
         FencedStore store = new FencedStore(stores.engines().meta());
         store.acquireTerm().join();
         long before = usedHeapAfterGc();
-        UsageSnapshot usage = UsageSnapshot.now();
+        ResourceUsage usage = ResourceUsage.now();
         long start = System.nanoTime();
         try (Broadcaster broadcaster = newBroadcaster(cluster, threads, store)) {
           broadcaster.recover().join();

@@ -9,7 +9,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.server.node.Engines;
+import io.elanus.server.node.OpenStorageBackends;
 import io.elanus.testkit.EtcdServer;
 import io.elanus.testkit.KafkaBroker;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class ClusterCrashPointIT extends CrashPointSuite {
   private static @Nullable EtcdServer etcd;
   private static @Nullable KafkaBroker kafka;
   private static @Nullable SystemThreads threads;
-  private static @Nullable Engines engines;
+  private static @Nullable OpenStorageBackends engines;
 
   @BeforeAll
   static void open() throws IOException, InterruptedException {
@@ -47,7 +47,7 @@ final class ClusterCrashPointIT extends CrashPointSuite {
     SystemThreads storeThreads = new SystemThreads("stores", (_, _) -> {});
     threads = storeThreads;
     engines =
-        new Engines(
+        new OpenStorageBackends(
             EtcdMetaStore.open(
                 ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY)
                     .withLocation(meta.endpoint(), "crash"),
@@ -83,7 +83,7 @@ final class ClusterCrashPointIT extends CrashPointSuite {
   }
 
   @Override
-  Engines engines() {
+  OpenStorageBackends engines() {
     return Objects.requireNonNull(engines);
   }
 }

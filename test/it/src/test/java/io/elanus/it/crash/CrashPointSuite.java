@@ -25,14 +25,14 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
-import io.elanus.server.node.EngineSource;
-import io.elanus.server.node.Engines;
+import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.server.node.StorageBackends;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.CollectionView;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.CatalogService.ImportList;
@@ -81,7 +81,7 @@ abstract class CrashPointSuite {
       NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "2")));
 
   /// Returns the storage engines shared by all incarnations.
-  abstract Engines engines() throws Exception;
+  abstract OpenStorageBackends engines() throws Exception;
 
   /// Returns the operations to test. Subclasses with slow engines may return a subset.
   Set<Kind> kinds() {
@@ -187,15 +187,15 @@ abstract class CrashPointSuite {
 
   /// An in-process server with all roles, from startup until its simulated crash.
   static final class Incarnation implements AutoCloseable {
-    private final Engines engines;
+    private final OpenStorageBackends engines;
     private final CrashSwitch crashSwitch = new CrashSwitch();
     private final SystemThreads threads = new SystemThreads("life", (_, _) -> {});
     private final ClusterProcess process;
 
-    Incarnation(Engines engines) throws Exception {
+    Incarnation(OpenStorageBackends engines) throws Exception {
       this.engines = engines;
-      EngineSource wrapped =
-          new Engines(
+      StorageBackends wrapped =
+          new OpenStorageBackends(
               crashSwitch.wrap(engines.meta()), crashSwitch.wrap(engines.wal()), engines.objects());
       NodeId id = Session.newNodeId(wrapped.meta()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       LoopbackConnector connector = new LoopbackConnector();
@@ -238,11 +238,11 @@ abstract class CrashPointSuite {
       return new CallContext(Deadline.after(threads.clock(), TIMEOUT), "test", key);
     }
 
-    CompletableFuture<DdlReply> send(DdlRequest request, String key) {
+    CompletableFuture<DdlResponse> send(DdlRequest request, String key) {
       return coordinator().catalog().ddl(context(key), request);
     }
 
-    DdlReply ddl(DdlRequest request, String key) throws Exception {
+    DdlResponse ddl(DdlRequest request, String key) throws Exception {
       return send(request, key).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
@@ -431,7 +431,7 @@ abstract class CrashPointSuite {
       boolean stored = !crashed || !step.equals(new Step("before write of broadcast/task/", 1));
       assertThat(effect.test(second)).as("crash at %s", step).isEqualTo(stored);
 
-      DdlReply retried = second.ddl(request, "key-" + name);
+      DdlResponse retried = second.ddl(request, "key-" + name);
       assertThat(second.ddl(request, "key-" + name)).as("one result").isEqualTo(retried);
       second.awaitIdle();
       assertThat(effect.test(second)).as("after the retry, crash at %s", step).isTrue();

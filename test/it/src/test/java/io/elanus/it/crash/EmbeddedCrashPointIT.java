@@ -5,7 +5,7 @@ import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.server.node.Engines;
+import io.elanus.server.node.OpenStorageBackends;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -23,14 +23,14 @@ final class EmbeddedCrashPointIT extends CrashPointSuite {
   @TempDir static Path directory = Path.of("unset");
 
   private static @Nullable SystemThreads threads;
-  private static @Nullable Engines engines;
+  private static @Nullable OpenStorageBackends engines;
 
   @BeforeAll
   static void open() {
     SystemThreads storeThreads = new SystemThreads("stores", (_, _) -> {});
     threads = storeThreads;
     engines =
-        new Engines(
+        new OpenStorageBackends(
             RocksMetaStore.open(directory.resolve("meta"), storeThreads),
             new EmbeddedWal(directory.resolve("wal"), storeThreads, EmbeddedWalOptions.DEFAULT),
             new LocalObjectStore(directory.resolve("objects")));
@@ -43,7 +43,7 @@ final class EmbeddedCrashPointIT extends CrashPointSuite {
   }
 
   @Override
-  Engines engines() {
+  OpenStorageBackends engines() {
     return Objects.requireNonNull(engines);
   }
 }

@@ -1,5 +1,4 @@
-/// Immutable metadata records, such as [CollectionMeta], [SegmentMeta], [IndexMeta] and
-/// [AccessMeta].
+/// Immutable metadata records, such as [CollectionMeta], [SegmentMeta], [IndexMeta] and [RbacMeta].
 ///
 /// The same records are carried by WAL messages, persisted in the catalog and returned by services.
 /// Their component names and enum constants are therefore a storage format: a renamed component

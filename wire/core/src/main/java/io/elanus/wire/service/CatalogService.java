@@ -6,12 +6,12 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import java.util.Collections;
@@ -31,7 +31,7 @@ public interface CatalogService {
   /// @return completes once the change is applied and every proxy's cache is invalidated. Fails
   ///   with the request's validation error, or with `COLLECTION_SCHEMA_MISMATCH`, without effect,
   ///   if a name no longer resolves to the id that was authorized.
-  CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request);
+  CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request);
 
   /// Looks up a collection by name, alias or id. Fails with `DATABASE_NOT_FOUND` or
   /// `COLLECTION_NOT_FOUND`.
@@ -50,7 +50,7 @@ public interface CatalogService {
   CompletableFuture<AliasList> aliases(CallContext context, ListAliases request);
 
   /// Returns all RBAC metadata, including password hashes.
-  CompletableFuture<AccessMeta> access(CallContext context, FindAccess request);
+  CompletableFuture<RbacMeta> access(CallContext context, FindAccess request);
 
   /// Returns the replication topology without credentials.
   CompletableFuture<ReplicateConfig> replication(CallContext context, FindReplication request);
@@ -91,14 +91,14 @@ public interface CatalogService {
   /// @param copies the WAL position of each copy of the broadcast
   /// @param passwordHash the hash of the user that the broadcast stored, if it stored exactly one,
   ///   otherwise null. It is never sent to clients.
-  record DdlReply(
+  record DdlResponse(
       HybridTs effectiveTs, long jobId, List<Copy> copies, @Nullable String passwordHash) {
-    public DdlReply {
+    public DdlResponse {
       copies = List.copyOf(copies);
     }
 
     /// Creates the result of a request that needed no broadcast.
-    public DdlReply(HybridTs effectiveTs) {
+    public DdlResponse(HybridTs effectiveTs) {
       this(effectiveTs, 0, List.of(), null);
     }
 

@@ -22,7 +22,7 @@ public interface DataCoordService {
   /// Seals all growing segments of a collection.
   ///
   /// @return completes once they are sealed; poll [#flushState] to learn when they are persisted
-  CompletableFuture<FlushReply> flush(CallContext context, FlushCollection request);
+  CompletableFuture<FlushResponse> flush(CallContext context, FlushCollection request);
 
   /// Returns whether the segments are persisted and every shard's checkpoint has passed the flush
   /// timestamp.
@@ -100,13 +100,13 @@ public interface DataCoordService {
   /// @param sealed the segments that this call sealed
   /// @param flushed the other segments, which are already persisted
   /// @param flushTs the time tick of the flush
-  record FlushReply(List<SegmentId> sealed, List<SegmentId> flushed, HybridTs flushTs) {}
+  record FlushResponse(List<SegmentId> sealed, List<SegmentId> flushed, HybridTs flushTs) {}
 
   /// Requests the state of a flush.
   ///
   /// @param collectionId the flushed collection
-  /// @param segmentIds the segments to check, usually [FlushReply#sealed]
-  /// @param flushTs the tick that the checkpoints must reach, usually [FlushReply#flushTs]
+  /// @param segmentIds the segments to check, usually [FlushResponse#sealed]
+  /// @param flushTs the tick that the checkpoints must reach, usually [FlushResponse#flushTs]
   record FindFlushState(CollectionId collectionId, List<SegmentId> segmentIds, HybridTs flushTs) {}
 
   /// The state of a flush; `flushed` is true once all its data is persisted.

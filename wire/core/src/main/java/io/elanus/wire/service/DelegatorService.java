@@ -31,11 +31,11 @@ public interface DelegatorService {
 
   /// Executes a read once the shard has reached its guarantee timestamp.
   ///
-  /// @return the [ReadReply] variant that corresponds to the request. Fails with the retriable
+  /// @return the [ReadResponse] variant that corresponds to the request. Fails with the retriable
   ///   `CHANNEL_NOT_AVAILABLE` if the shard is not served here, with `DEADLINE_EXCEEDED` if the
   ///   guarantee is not reached in time, or with `PARAMETER_INVALID` for invalid search parameters
   ///   or a result above the output limit.
-  CompletableFuture<ReadReply> read(CallContext context, ReadRequest request);
+  CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request);
 
   /// Returns the state of a shard. Fails with `CHANNEL_NOT_AVAILABLE` if it is not served here.
   CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request);

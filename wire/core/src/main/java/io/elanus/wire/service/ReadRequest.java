@@ -59,7 +59,7 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// A vector search, which returns [ReadReply.Hits].
+  /// A vector search, which returns [ReadResponse.Hits].
   ///
   /// @param target the query vectors and search parameters
   /// @param outputs the fields to fetch for the shard's final hits
@@ -170,7 +170,7 @@ public sealed interface ReadRequest {
   /// A pseudorandom factor that is determined by `seed` and the row's value of `field`.
   record RandomScore(long seed, FieldSchema field) {}
 
-  /// A scalar query, which returns [ReadReply.Rows].
+  /// A scalar query, which returns [ReadResponse.Rows].
   ///
   /// @param outputs the fields to fetch for the returned rows
   /// @param limit returns at most this many rows, those with the lowest keys; -1 for no limit
@@ -210,7 +210,7 @@ public sealed interface ReadRequest {
     return limit == null ? OutputLimit.LARGEST : limit;
   }
 
-  /// A request for BM25 corpus statistics, which returns [ReadReply.TermCounts].
+  /// A request for BM25 corpus statistics, which returns [ReadResponse.TermCounts].
   ///
   /// @param field the sparse output field of the BM25 function
   /// @param terms the terms' sparse vector indices in ascending unsigned order
@@ -222,6 +222,6 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// A count of the matching rows, which returns [ReadReply.Counted].
+  /// A count of the matching rows, which returns [ReadResponse.Counted].
   record Count(Scope scope, Guarantee guarantee, String filter) implements ReadRequest {}
 }

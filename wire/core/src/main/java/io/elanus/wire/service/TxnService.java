@@ -2,7 +2,7 @@ package io.elanus.wire.service;
 
 import io.elanus.base.id.VChannel;
 import io.elanus.wire.message.WalMessage;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +30,7 @@ public interface TxnService {
   ///
   /// @return one result per message, once they are durable. Fails like [StreamingService#append],
   ///   or with `CANCELED` if the transaction is not open.
-  CompletableFuture<AppendReply> commitTxn(CallContext context, EndTxn request);
+  CompletableFuture<AppendResponse> commitTxn(CallContext context, EndTxn request);
 
   /// Discards a transaction. Succeeds even if it is not open.
   CompletableFuture<Done> rollbackTxn(CallContext context, EndTxn request);

@@ -20,7 +20,7 @@ import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.FindOpenChannels;
 import io.elanus.wire.service.StreamingService.OpenChannel;
@@ -114,7 +114,7 @@ public final class ChannelAssigner implements AutoCloseable {
   }
 
   private final CoordinatorDeps.Environment runtime;
-  private final NodeLinks<StreamingService> nodes;
+  private final ServiceRegistry<StreamingService> nodes;
   private final FencedStore store;
   private final ChannelTerms terms;
   private final Loop loop;

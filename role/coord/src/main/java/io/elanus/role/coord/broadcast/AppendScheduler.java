@@ -9,8 +9,8 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -111,7 +111,7 @@ final class AppendScheduler {
     countDown(task, outstanding);
   }
 
-  private CompletableFuture<AppendReply> append(
+  private CompletableFuture<AppendResponse> append(
       CallContext context, BroadcastTask task, BroadcastTask.Copy copy) {
     try {
       return wal.append(
@@ -124,7 +124,7 @@ final class AppendScheduler {
   private static void recordResponse(
       BroadcastTask task,
       BroadcastTask.Copy copy,
-      @Nullable AppendReply reply,
+      @Nullable AppendResponse reply,
       @Nullable Throwable failure) {
     if (reply == null || failure != null) {
       task.lastError = failure == null ? null : Futures.unwrap(failure);

@@ -8,9 +8,9 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,11 +37,11 @@ public final class ProxyInvalidator {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(500));
 
-  private final NodeLinks<ProxyCacheService> proxies;
+  private final ServiceRegistry<ProxyCacheService> proxies;
   private final Threads threads;
   private final Executor timeouts;
 
-  public ProxyInvalidator(NodeLinks<ProxyCacheService> proxies, Threads threads, Loop loop) {
+  public ProxyInvalidator(ServiceRegistry<ProxyCacheService> proxies, Threads threads, Loop loop) {
     this.proxies = proxies;
     this.threads = threads;
     this.timeouts = LoopTimeouts.unlessClosed(loop);

@@ -5,10 +5,10 @@ import io.elanus.wire.access.Privileges;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.util.ArrayList;
@@ -67,7 +67,7 @@ public final class RbacCatalog {
   /// Grants defined by the settings. Renames and drops leave them unchanged.
   private Set<String> builtInGrantKeys = Set.of();
 
-  private volatile AccessMeta current = AccessMeta.NONE;
+  private volatile RbacMeta current = RbacMeta.NONE;
 
   /// Loads a stored entry. Returns false if `key` is not an RBAC key.
   boolean loadEntry(String key, byte[] value) {
@@ -102,11 +102,11 @@ public final class RbacCatalog {
 
   private void publish() {
     current =
-        new AccessMeta(users.entries, roles.entries, grants.entries, groups.entries, builtInGroups);
+        new RbacMeta(users.entries, roles.entries, grants.entries, groups.entries, builtInGroups);
   }
 
   /// Returns an immutable snapshot of all RBAC metadata.
-  public AccessMeta current() {
+  public RbacMeta current() {
     return current;
   }
 

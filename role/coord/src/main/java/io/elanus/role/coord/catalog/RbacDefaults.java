@@ -7,10 +7,10 @@ import io.elanus.wire.access.Privileges;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.nio.charset.StandardCharsets;
@@ -84,7 +84,7 @@ public final class RbacDefaults {
   }
 
   /// Returns the defaults to persist on the first start. Later changes to them are not reverted.
-  AlterAccess missingDefaults(AccessMeta current) {
+  AlterAccess missingDefaults(RbacMeta current) {
     List<UserMeta> users =
         current.users().containsKey(UserMeta.ROOT) ? List.of() : List.of(root.get());
     if (current.roles().containsKey(RoleMeta.PUBLIC)) {

@@ -32,7 +32,7 @@ import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DataNodeService.Compact;
 import io.elanus.wire.service.DataNodeService.Compacted;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -107,7 +107,7 @@ public final class CompactionScheduler {
   private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
-  private final NodeLinks<DataNodeService> nodes;
+  private final ServiceRegistry<DataNodeService> nodes;
   private final IdPool ids;
   private final DataCoordConfig.Compaction config;
   private final Observer observer;

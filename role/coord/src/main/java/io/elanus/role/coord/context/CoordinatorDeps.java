@@ -8,9 +8,9 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.micrometer.core.instrument.MeterRegistry;
 
@@ -47,9 +47,9 @@ public record CoordinatorDeps(
 
   /// Clients for the nodes of the other roles.
   public record Nodes(
-      NodeLinks<StreamingService> streaming,
-      NodeLinks<DelegatorService> delegators,
-      NodeLinks<QueryNodeService> queryNodes,
-      NodeLinks<DataNodeService> dataNodes,
-      NodeLinks<ProxyCacheService> proxies) {}
+      ServiceRegistry<StreamingService> streaming,
+      ServiceRegistry<DelegatorService> delegators,
+      ServiceRegistry<QueryNodeService> queryNodes,
+      ServiceRegistry<DataNodeService> dataNodes,
+      ServiceRegistry<ProxyCacheService> proxies) {}
 }

@@ -358,14 +358,14 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   }
 
   @Override
-  public CompletableFuture<FlushReply> flush(CallContext context, FlushCollection request) {
+  public CompletableFuture<FlushResponse> flush(CallContext context, FlushCollection request) {
     return serve(() -> {
       CollectionMeta collection = queries.requireCollection(request.collectionId());
       return sealer
           .seal(context, collection)
           .thenCompose(sealed ->
               serveValue(() ->
-                  new FlushReply(
+                  new FlushResponse(
                       sealed.segments(),
                       queries.liveIdsExcept(collection.id(), sealed.segments()),
                       sealed.tick())));

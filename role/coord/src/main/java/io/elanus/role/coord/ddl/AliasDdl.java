@@ -9,7 +9,7 @@ import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterAlias;
 import io.elanus.wire.service.DdlRequest.CreateAlias;
 import io.elanus.wire.service.DdlRequest.DropAlias;
@@ -28,7 +28,7 @@ final class AliasDdl {
     this.runner = runner;
   }
 
-  CompletableFuture<DdlReply> create(CallContext context, CreateAlias request) {
+  CompletableFuture<DdlResponse> create(CallContext context, CreateAlias request) {
     return runner.run(
         context,
         request,
@@ -64,7 +64,7 @@ final class AliasDdl {
     return DdlPlan.change(runner.route(new Message.AlterAlias(meta)));
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, AlterAlias request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, AlterAlias request) {
     return runner.run(
         context,
         request,
@@ -86,7 +86,7 @@ final class AliasDdl {
         : planAlias(database, request.alias(), target);
   }
 
-  CompletableFuture<DdlReply> drop(CallContext context, DropAlias request) {
+  CompletableFuture<DdlResponse> drop(CallContext context, DropAlias request) {
     return runner.run(
         context,
         request,

@@ -17,7 +17,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AddField;
 import io.elanus.wire.service.DdlRequest.AddStruct;
 import io.elanus.wire.service.DdlRequest.AlterCollection;
@@ -70,7 +70,7 @@ final class AlterCollectionDdl {
     }
   }
 
-  CompletableFuture<DdlReply> alterProperties(CallContext context, AlterCollection request) {
+  CompletableFuture<DdlResponse> alterProperties(CallContext context, AlterCollection request) {
     return runner.runOnCollection(
         context,
         request,
@@ -144,7 +144,7 @@ final class AlterCollectionDdl {
     return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), field)), true);
   }
 
-  CompletableFuture<DdlReply> alterField(CallContext context, AlterField request) {
+  CompletableFuture<DdlResponse> alterField(CallContext context, AlterField request) {
     return runner.runOnCollection(
         context,
         request,
@@ -234,7 +234,7 @@ final class AlterCollectionDdl {
     }
   }
 
-  CompletableFuture<DdlReply> addField(CallContext context, AddField request) {
+  CompletableFuture<DdlResponse> addField(CallContext context, AddField request) {
     return runner.runOnCollection(
         context,
         request,
@@ -251,7 +251,7 @@ final class AlterCollectionDdl {
     return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), added)), true);
   }
 
-  CompletableFuture<DdlReply> addStruct(CallContext context, AddStruct request) {
+  CompletableFuture<DdlResponse> addStruct(CallContext context, AddStruct request) {
     return runner.runOnCollection(
         context,
         request,

@@ -11,10 +11,10 @@ import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -92,7 +92,7 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   @Override
-  public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+  public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
     if (!serving.getAsBoolean()) {
       return CompletableFuture.failedFuture(notServing());
     }
@@ -138,7 +138,8 @@ final class CatalogServiceImpl implements CatalogService {
     };
   }
 
-  private CompletableFuture<DdlReply> flushAll(CallContext context, DdlRequest.FlushAll request) {
+  private CompletableFuture<DdlResponse> flushAll(
+      CallContext context, DdlRequest.FlushAll request) {
     return runner.run(
         context,
         request,
@@ -273,7 +274,7 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   @Override
-  public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
+  public CompletableFuture<RbacMeta> access(CallContext context, FindAccess request) {
     return ifServing(catalog.rbac()::current);
   }
 

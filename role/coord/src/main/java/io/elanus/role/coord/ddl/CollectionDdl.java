@@ -24,7 +24,7 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.CreateCollection;
 import io.elanus.wire.service.DdlRequest.DropCollection;
 import io.elanus.wire.service.DdlRequest.RenameCollection;
@@ -67,7 +67,7 @@ final class CollectionDdl {
     this.config = config;
   }
 
-  CompletableFuture<DdlReply> create(CallContext context, CreateCollection request) {
+  CompletableFuture<DdlResponse> create(CallContext context, CreateCollection request) {
     String database = request.database();
     String name = request.schema().name();
     return runner.run(
@@ -307,7 +307,7 @@ final class CollectionDdl {
         source.exported() ? snapshot : null);
   }
 
-  CompletableFuture<DdlReply> drop(CallContext context, DropCollection request) {
+  CompletableFuture<DdlResponse> drop(CallContext context, DropCollection request) {
     String database = request.database();
     String name = request.name();
     return runner.run(
@@ -343,7 +343,7 @@ final class CollectionDdl {
         runner.route(new Message.DropCollection(database.id(), meta.id(), name), meta));
   }
 
-  CompletableFuture<DdlReply> truncate(CallContext context, TruncateCollection request) {
+  CompletableFuture<DdlResponse> truncate(CallContext context, TruncateCollection request) {
     return runner.runOnCollection(
         context,
         request,
@@ -356,7 +356,7 @@ final class CollectionDdl {
         });
   }
 
-  CompletableFuture<DdlReply> rename(CallContext context, RenameCollection request) {
+  CompletableFuture<DdlResponse> rename(CallContext context, RenameCollection request) {
     String source = request.database();
     String target = request.newDatabase().isEmpty() ? source : request.newDatabase();
     return runner.run(

@@ -11,7 +11,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterDatabase;
 import io.elanus.wire.service.DdlRequest.CreateDatabase;
 import io.elanus.wire.service.DdlRequest.DropDatabase;
@@ -36,7 +36,7 @@ final class DatabaseDdl {
     this.config = config;
   }
 
-  CompletableFuture<DdlReply> create(CallContext context, CreateDatabase request) {
+  CompletableFuture<DdlResponse> create(CallContext context, CreateDatabase request) {
     return runner.run(
         context,
         request,
@@ -65,7 +65,7 @@ final class DatabaseDdl {
         () -> reserved--);
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, AlterDatabase request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, AlterDatabase request) {
     return runner.run(
         context,
         request,
@@ -97,7 +97,7 @@ final class DatabaseDdl {
     return DdlPlan.change(runner.route(new Message.AlterDatabase(after)));
   }
 
-  CompletableFuture<DdlReply> drop(CallContext context, DropDatabase request) {
+  CompletableFuture<DdlResponse> drop(CallContext context, DropDatabase request) {
     return runner.run(
         context,
         request,

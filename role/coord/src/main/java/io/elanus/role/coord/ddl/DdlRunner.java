@@ -18,7 +18,7 @@ import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.TsoService.AllocId;
@@ -70,14 +70,14 @@ final class DdlRunner {
   /// @param check validates the request with the locks held; its exception fails the request
   /// @return completes when the change is visible on all proxies. Fails with DEADLINE_EXCEEDED at
   ///   the deadline, but a broadcast that has started still completes.
-  CompletableFuture<DdlReply> run(
+  CompletableFuture<DdlResponse> run(
       CallContext context,
       DdlRequest request,
       DdlLocks locks,
       DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {
     Ddl ddl = new Ddl(context, request, locks, idempotency, check);
-    CompletableFuture<DdlReply> reply =
+    CompletableFuture<DdlResponse> reply =
         run(ddl, 0).exceptionallyCompose(DdlRunner::translateFailure);
     return LoopTimeouts.withDeadline(
         context.deadline(), threads, LoopTimeouts.unlessClosed(broadcaster.executor()), reply);
@@ -85,7 +85,7 @@ final class DdlRunner {
 
   /// Runs the most common kind of operation: one that locks a single collection and scopes its
   /// idempotency keys to the database.
-  CompletableFuture<DdlReply> runOnCollection(
+  CompletableFuture<DdlResponse> runOnCollection(
       CallContext context,
       DdlRequest request,
       MessageType type,
@@ -101,7 +101,7 @@ final class DdlRunner {
   }
 
   /// Unwraps a failure and reports a rejection by the event loop as a closed coordinator.
-  private static CompletableFuture<DdlReply> translateFailure(Throwable failure) {
+  private static CompletableFuture<DdlResponse> translateFailure(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return CompletableFuture.failedFuture(
         cause instanceof RejectedExecutionException
@@ -117,7 +117,7 @@ final class DdlRunner {
       DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {}
 
-  private CompletableFuture<DdlReply> run(Ddl ddl, int relocks) {
+  private CompletableFuture<DdlResponse> run(Ddl ddl, int relocks) {
     List<ResourceKey> keys = ddl.locks().resolve(catalog);
     return lock(ddl, keys)
         .thenComposeAsync(
@@ -143,7 +143,7 @@ final class DdlRunner {
         : broadcaster.withResourceKeys(ddl.context(), keys);
   }
 
-  private CompletableFuture<DdlReply> execute(Ddl ddl, BroadcastHandle handle) {
+  private CompletableFuture<DdlResponse> execute(Ddl ddl, BroadcastHandle handle) {
     CallContext context = ddl.context();
     Map<String, String> properties = ddl.idempotency().properties(catalog, context, ddl.request());
     if (!properties.isEmpty()) {
@@ -161,7 +161,7 @@ final class DdlRunner {
         yield noOpReply(context);
       }
       case DdlPlan.Change change -> {
-        CompletableFuture<DdlReply> reply = broadcast(context, handle, change, properties);
+        CompletableFuture<DdlResponse> reply = broadcast(context, handle, change, properties);
         catalog.size().add(ddl.request()); // Count creations while they are in flight.
         yield reply.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
       }
@@ -196,12 +196,12 @@ final class DdlRunner {
   }
 
   /// Returns the response to a request that changes nothing.
-  CompletableFuture<DdlReply> noOpReply(CallContext context) {
+  CompletableFuture<DdlResponse> noOpReply(CallContext context) {
     return tso.allocTimestamp(context, new AllocTimestamp(1, null))
-        .thenApply(range -> new DdlReply(range.first()));
+        .thenApply(range -> new DdlResponse(range.first()));
   }
 
-  private CompletableFuture<DdlReply> broadcast(
+  private CompletableFuture<DdlResponse> broadcast(
       CallContext context,
       BroadcastHandle handle,
       DdlPlan.Change change,
@@ -227,11 +227,11 @@ final class DdlRunner {
   }
 
   /// Builds the response to a deduplicated request.
-  private static DdlReply replyOf(BroadcastResult original) {
+  private static DdlResponse replyOf(BroadcastResult original) {
     return replyOf(original, Objects.requireNonNull(original.duplicated()));
   }
 
-  private static DdlReply replyOf(BroadcastResult result, Message sent) {
+  private static DdlResponse replyOf(BroadcastResult result, Message sent) {
     Message first = result.duplicated() == null ? sent : result.duplicated();
     long jobId =
         switch (first) {
@@ -242,11 +242,11 @@ final class DdlRunner {
               created.restore().jobId();
           default -> 0;
         };
-    return new DdlReply(
+    return new DdlResponse(
         result.largestTick(),
         jobId,
         result.copies().stream()
-            .map(copy -> new DdlReply.Copy(copy.vchannel(), copy.position(), copy.tick()))
+            .map(copy -> new DdlResponse.Copy(copy.vchannel(), copy.position(), copy.tick()))
             .toList(),
         first instanceof Message.AlterAccess access && access.users().size() == 1
             ? access.users().getFirst().passwordHash()

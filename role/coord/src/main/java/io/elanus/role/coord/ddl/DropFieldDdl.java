@@ -10,7 +10,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ final class DropFieldDdl {
     this.runner = runner;
   }
 
-  CompletableFuture<DdlReply> drop(CallContext context, DdlRequest.FieldDrops request) {
+  CompletableFuture<DdlResponse> drop(CallContext context, DdlRequest.FieldDrops request) {
     return runner.runOnCollection(
         context,
         request,

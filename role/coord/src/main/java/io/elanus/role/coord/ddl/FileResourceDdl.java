@@ -15,7 +15,7 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FilePart;
 import io.elanus.wire.service.CatalogService.ReadFile;
 import io.elanus.wire.service.DdlRequest.AddFileResource;
@@ -63,7 +63,7 @@ final class FileResourceDdl {
     this.tso = tso;
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, FileResources request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, FileResources request) {
     return switch (request) {
       case AddFileResource r -> add(context, r);
       case RemoveFileResource r ->
@@ -76,7 +76,7 @@ final class FileResourceDdl {
     };
   }
 
-  private CompletableFuture<DdlReply> add(CallContext context, AddFileResource request) {
+  private CompletableFuture<DdlResponse> add(CallContext context, AddFileResource request) {
     FileResourceMeta existing = catalog.fileResource(request.name());
     if (existing != null && existing.path().equals(request.path())) {
       return runner.noOpReply(context);

@@ -13,7 +13,7 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class FunctionDdl {
     this.runner = runner;
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.Functions request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, DdlRequest.Functions request) {
     return runner.runOnCollection(
         context,
         request,

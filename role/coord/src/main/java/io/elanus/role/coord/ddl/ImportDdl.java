@@ -14,7 +14,7 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.EndImport;
 import io.elanus.wire.service.DdlRequest.Import;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +35,7 @@ final class ImportDdl {
     this.imports = imports;
   }
 
-  CompletableFuture<DdlReply> start(CallContext context, Import request) {
+  CompletableFuture<DdlResponse> start(CallContext context, Import request) {
     try {
       resolvePartition(
           catalog.requireCollection(request.database(), request.collection()), request.partition());
@@ -57,7 +57,7 @@ final class ImportDdl {
 
   /// Commits or aborts a job. Its state is checked again after the broadcast because the job may
   /// have failed concurrently.
-  CompletableFuture<DdlReply> end(CallContext context, EndImport request) {
+  CompletableFuture<DdlResponse> end(CallContext context, EndImport request) {
     return imports
         .validateEnd(request.jobId(), request.commit())
         .thenCompose(collectionId ->
@@ -70,7 +70,7 @@ final class ImportDdl {
                             .thenApply(_ -> reply)));
   }
 
-  private CompletableFuture<DdlReply> end(
+  private CompletableFuture<DdlResponse> end(
       CallContext context, EndImport request, CollectionId collection) {
     try {
       return runner.run(
@@ -98,7 +98,7 @@ final class ImportDdl {
     return meta;
   }
 
-  private CompletableFuture<DdlReply> run(
+  private CompletableFuture<DdlResponse> run(
       CallContext context, Import request, AtomicLong createdJobId) {
     try {
       return runner.run(

@@ -16,7 +16,7 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterIndex;
 import io.elanus.wire.service.DdlRequest.CreateIndex;
 import io.elanus.wire.service.DdlRequest.DropIndex;
@@ -45,7 +45,7 @@ final class IndexDdl {
     this.runner = runner;
   }
 
-  CompletableFuture<DdlReply> create(CallContext context, CreateIndex request) {
+  CompletableFuture<DdlResponse> create(CallContext context, CreateIndex request) {
     return runner.run(
         context,
         request,
@@ -142,7 +142,7 @@ final class IndexDdl {
     return remaining;
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, AlterIndex request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, AlterIndex request) {
     return runner.run(
         context,
         request,
@@ -214,7 +214,7 @@ final class IndexDdl {
     return null;
   }
 
-  CompletableFuture<DdlReply> drop(CallContext context, DropIndex request) {
+  CompletableFuture<DdlResponse> drop(CallContext context, DropIndex request) {
     return runner.run(
         context,
         request,

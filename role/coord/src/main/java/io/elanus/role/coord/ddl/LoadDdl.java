@@ -16,7 +16,7 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.Load;
 import io.elanus.wire.service.DdlRequest.Release;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class LoadDdl {
     this.runner = runner;
   }
 
-  CompletableFuture<DdlReply> load(CallContext context, Load request) {
+  CompletableFuture<DdlResponse> load(CallContext context, Load request) {
     return runner.runOnCollection(
         context,
         request,
@@ -195,7 +195,7 @@ final class LoadDdl {
     return value != null || database == null ? value : database.properties().get(databaseKey);
   }
 
-  CompletableFuture<DdlReply> release(CallContext context, Release request) {
+  CompletableFuture<DdlResponse> release(CallContext context, Release request) {
     return runner.runOnCollection(
         context,
         request,

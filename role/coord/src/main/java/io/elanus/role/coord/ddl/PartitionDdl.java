@@ -11,7 +11,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.CreatePartition;
 import io.elanus.wire.service.DdlRequest.DropPartition;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +37,7 @@ final class PartitionDdl {
     }
   }
 
-  CompletableFuture<DdlReply> create(CallContext context, CreatePartition request) {
+  CompletableFuture<DdlResponse> create(CallContext context, CreatePartition request) {
     return runner.runOnCollection(
         context,
         request,
@@ -74,7 +74,7 @@ final class PartitionDdl {
                 meta));
   }
 
-  CompletableFuture<DdlReply> drop(CallContext context, DropPartition request) {
+  CompletableFuture<DdlResponse> drop(CallContext context, DropPartition request) {
     return runner.runOnCollection(
         context,
         request,

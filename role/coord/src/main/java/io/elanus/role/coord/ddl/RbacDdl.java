@@ -8,9 +8,9 @@ import io.elanus.role.coord.rbac.RoleRules;
 import io.elanus.role.coord.rbac.UserRules;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.message.MessageType;
-import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +33,7 @@ final class RbacDdl {
     this.roles = new RoleRules(config.roles().maxRoles(), builtInRoles);
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.Access request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, DdlRequest.Access request) {
     return runner.run(
         context,
         request,
@@ -46,7 +46,7 @@ final class RbacDdl {
         });
   }
 
-  private @Nullable AlterAccess change(AccessMeta current, DdlRequest.Access request) {
+  private @Nullable AlterAccess change(RbacMeta current, DdlRequest.Access request) {
     return switch (request) {
       case DdlRequest.CreateCredential r -> users.create(current, r);
       case DdlRequest.UpdateCredential r -> users.update(current, r);

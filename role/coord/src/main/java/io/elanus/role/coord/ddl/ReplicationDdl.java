@@ -6,7 +6,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterReplication;
 import java.util.concurrent.CompletableFuture;
 
@@ -28,8 +28,8 @@ final class ReplicationDdl {
 
   /// Applies a topology. One that is already in effect succeeds even on a secondary, so a client
   /// can send the same request to all clusters and retry it.
-  CompletableFuture<DdlReply> alter(CallContext context, AlterReplication request) {
-    CompletableFuture<DdlReply> reply =
+  CompletableFuture<DdlResponse> alter(CallContext context, AlterReplication request) {
+    CompletableFuture<DdlResponse> reply =
         request.forcePromote()
             ? tso.advanceIdsToNow().thenCompose(_ -> run(context, request))
             : run(context, request);
@@ -39,7 +39,7 @@ final class ReplicationDdl {
             : CompletableFuture.failedFuture(failure));
   }
 
-  private CompletableFuture<DdlReply> run(CallContext context, AlterReplication request) {
+  private CompletableFuture<DdlResponse> run(CallContext context, AlterReplication request) {
     return runner.run(
         context,
         request,

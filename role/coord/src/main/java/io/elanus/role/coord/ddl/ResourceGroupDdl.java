@@ -12,7 +12,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,7 +37,7 @@ final class ResourceGroupDdl {
     this.maxGroups = maxGroups;
   }
 
-  CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.ResourceGroups request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, DdlRequest.ResourceGroups request) {
     return runner.run(
         context,
         request,
@@ -197,7 +197,7 @@ final class ResourceGroupDdl {
     }
   }
 
-  CompletableFuture<DdlReply> transfer(CallContext context, DdlRequest.TransferReplica request) {
+  CompletableFuture<DdlResponse> transfer(CallContext context, DdlRequest.TransferReplica request) {
     return runner.runOnCollection(
         context,
         request,

@@ -17,7 +17,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.ExportSnapshot;
 import io.elanus.wire.service.CatalogService.FindSnapshots;
 import io.elanus.wire.service.CatalogService.SnapshotExported;
@@ -89,7 +89,7 @@ final class SnapshotDdl {
   /// @param blocking runs object store I/O
   record Services(ObjectStore objects, Executor blocking, Tso tso, Clock clock) {}
 
-  CompletableFuture<DdlReply> alter(CallContext context, Snapshots request) {
+  CompletableFuture<DdlResponse> alter(CallContext context, Snapshots request) {
     try {
       return switch (request) {
         case CreateSnapshot r -> create(context, r);
@@ -104,7 +104,7 @@ final class SnapshotDdl {
     }
   }
 
-  private CompletableFuture<DdlReply> create(CallContext context, CreateSnapshot request) {
+  private CompletableFuture<DdlResponse> create(CallContext context, CreateSnapshot request) {
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
     if (context.idempotencyKey().isEmpty()) {
       checkNameUnused(collection, request.name());
@@ -174,7 +174,7 @@ final class SnapshotDdl {
   }
 
   /// Drops a snapshot. Succeeds if it does not exist.
-  private CompletableFuture<DdlReply> drop(CallContext context, DropSnapshot request) {
+  private CompletableFuture<DdlResponse> drop(CallContext context, DropSnapshot request) {
     return runner.run(
         context,
         request,
@@ -204,7 +204,7 @@ final class SnapshotDdl {
 
   /// Locks the source as well as the target, so the snapshot cannot be dropped before the job is
   /// registered.
-  private CompletableFuture<DdlReply> restore(CallContext context, RestoreSnapshot request) {
+  private CompletableFuture<DdlResponse> restore(CallContext context, RestoreSnapshot request) {
     return runner.run(
         context,
         request,
@@ -221,7 +221,7 @@ final class SnapshotDdl {
     return collections.restore(snapshot, false, request.targetDatabase(), request.target());
   }
 
-  private CompletableFuture<DdlReply> restore(
+  private CompletableFuture<DdlResponse> restore(
       CallContext context, RestoreExternalSnapshot request) {
     return runBlocking(() -> SnapshotDirectory.ofUri(objects, request.uri()).read())
         .thenCompose(snapshot -> {
@@ -230,7 +230,7 @@ final class SnapshotDdl {
         });
   }
 
-  private CompletableFuture<DdlReply> restore(
+  private CompletableFuture<DdlResponse> restore(
       CallContext context, RestoreExternalSnapshot request, SnapshotMeta snapshot) {
     return runner.run(
         context,

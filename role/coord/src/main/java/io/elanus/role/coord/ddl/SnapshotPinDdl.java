@@ -11,7 +11,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.meta.SnapshotMeta.Pin;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.PinSnapshotData;
 import io.elanus.wire.service.DdlRequest.UnpinSnapshotData;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class SnapshotPinDdl {
     return snapshot.pins().stream().filter(pin -> pin.isActiveAt(now)).toList();
   }
 
-  CompletableFuture<DdlReply> pin(CallContext context, PinSnapshotData request) {
+  CompletableFuture<DdlResponse> pin(CallContext context, PinSnapshotData request) {
     return runner.run(
         context,
         request,
@@ -77,7 +77,7 @@ final class SnapshotPinDdl {
   }
 
   /// Removes a pin. Succeeds if it does not exist.
-  CompletableFuture<DdlReply> unpin(CallContext context, UnpinSnapshotData request) {
+  CompletableFuture<DdlResponse> unpin(CallContext context, UnpinSnapshotData request) {
     SnapshotMeta pinned = catalog.pinnedSnapshot(request.pinId());
     if (pinned == null) {
       return runner.noOpReply(context);

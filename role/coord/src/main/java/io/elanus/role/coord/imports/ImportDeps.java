@@ -5,7 +5,7 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.DataNodeService;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.TsoService;
 
 /// The dependencies that all import jobs share.
@@ -18,4 +18,4 @@ record ImportDeps(
     TsoService tso,
     DataCoord dataCoord,
     QueryCoord queryCoord,
-    NodeLinks<DataNodeService> nodes) {}
+    ServiceRegistry<DataNodeService> nodes) {}

@@ -26,7 +26,7 @@ import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DataNodeService.BuildIndex;
 import io.elanus.wire.service.DataNodeService.IndexBuilt;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -82,7 +82,7 @@ public final class IndexScheduler {
   private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
-  private final NodeLinks<DataNodeService> nodes;
+  private final ServiceRegistry<DataNodeService> nodes;
   private final IdPool ids;
   private final DataCoordConfig.Indexing config;
   private final BiConsumer<CollectionId, SegmentRecord> onBuildFinished;

@@ -15,7 +15,7 @@ import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +65,7 @@ final class DelegatorSession {
   }
 
   private final DataLoop loop;
-  private final NodeLinks<DelegatorService> delegators;
+  private final ServiceRegistry<DelegatorService> delegators;
   private final Duration timeout;
   private final ExponentialBackoff backoff;
   private final VChannel vchannel;
@@ -91,7 +91,7 @@ final class DelegatorSession {
   /// @param onCallFinished runs after every call, once the state reflects its outcome
   DelegatorSession(
       DataLoop loop,
-      NodeLinks<DelegatorService> delegators,
+      ServiceRegistry<DelegatorService> delegators,
       LoadConfig config,
       VChannel vchannel,
       boolean mayBeServing,

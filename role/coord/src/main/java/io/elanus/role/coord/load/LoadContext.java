@@ -7,8 +7,8 @@ import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.DelegatorService;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ServiceRegistry;
 import java.util.function.Predicate;
 
 /// The dependencies, load slots and view version counter that all shards share.
@@ -18,8 +18,8 @@ final class LoadContext {
   final DataLoop loop;
   final CatalogView catalog;
   final DataCoord dataCoord;
-  final NodeLinks<DelegatorService> delegators;
-  final NodeLinks<QueryNodeService> queryNodes;
+  final ServiceRegistry<DelegatorService> delegators;
+  final ServiceRegistry<QueryNodeService> queryNodes;
   final ChannelOwners owners;
   final ReplicaNodes replicaNodes;
 

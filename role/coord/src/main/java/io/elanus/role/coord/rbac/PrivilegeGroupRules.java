@@ -4,9 +4,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.service.DdlRequest;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -22,7 +22,7 @@ public final class PrivilegeGroupRules {
   private PrivilegeGroupRules() {}
 
   /// Returns the change that creates an empty group with an unused name.
-  public static AlterAccess create(AccessMeta current, DdlRequest.CreatePrivilegeGroup request) {
+  public static AlterAccess create(RbacMeta current, DdlRequest.CreatePrivilegeGroup request) {
     String name = request.group();
     if (current.groups().containsKey(name)) {
       throw DbException.invalid("privilege group name [%s] is defined by users".formatted(name));
@@ -47,7 +47,7 @@ public final class PrivilegeGroupRules {
   /// Returns the change that drops a group, or null if it does not exist. The group must not be
   /// granted to any role.
   public static @Nullable AlterAccess drop(
-      AccessMeta current, DdlRequest.DropPrivilegeGroup request) {
+      RbacMeta current, DdlRequest.DropPrivilegeGroup request) {
     String name = request.group();
     if (!current.groups().containsKey(name)) {
       return null;
@@ -64,13 +64,13 @@ public final class PrivilegeGroupRules {
 
   /// Returns the first individual privilege that `name` expands to, which determines a group's
   /// level, or null for an empty group.
-  static @Nullable String firstPrivilegeOf(AccessMeta current, String name) {
+  static @Nullable String firstPrivilegeOf(RbacMeta current, String name) {
     return firstPrivilegeOf(current, name, new HashSet<>());
   }
 
   /// Tracks `visited` groups because groups may contain each other.
   private static @Nullable String firstPrivilegeOf(
-      AccessMeta current, String name, Set<String> visited) {
+      RbacMeta current, String name, Set<String> visited) {
     PrivilegeGroupMeta group = current.group(name);
     if (group == null) {
       return name;
@@ -86,7 +86,7 @@ public final class PrivilegeGroupRules {
     return null;
   }
 
-  private static int countLevels(AccessMeta current, Set<String> privileges) {
+  private static int countLevels(RbacMeta current, Set<String> privileges) {
     Set<Privileges.@Nullable Level> levels = new HashSet<>();
     for (String name : privileges) {
       String first = firstPrivilegeOf(current, name);
@@ -100,7 +100,7 @@ public final class PrivilegeGroupRules {
   /// Returns the change that adds or removes members, or null for a no-op. All members must have
   /// the same privilege level.
   public static @Nullable AlterAccess alter(
-      AccessMeta current, DdlRequest.OperatePrivilegeGroup request) {
+      RbacMeta current, DdlRequest.OperatePrivilegeGroup request) {
     PrivilegeGroupMeta group = current.groups().get(request.group());
     if (group == null) {
       throw DbException.invalid(

@@ -4,9 +4,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.DdlRequest;
@@ -24,7 +24,7 @@ public record RbacRestoreRules(UserRules users, RoleRules roles) {
   ///
   /// @throws DbException PARAMETER_INVALID if an entity exists or a reference is unknown,
   ///   QUOTA_EXCEEDED above the user or role limit
-  public @Nullable AlterAccess restore(AccessMeta current, DdlRequest.RestoreRBAC backup) {
+  public @Nullable AlterAccess restore(RbacMeta current, DdlRequest.RestoreRBAC backup) {
     if (backup.isEmpty()) {
       return null;
     }

@@ -5,9 +5,9 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.DdlRequest;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public record RoleRules(int maxRoles, Set<String> builtInRoles) {
   /// Returns the change that creates a role. Throws PARAMETER_INVALID if it exists, or
   /// QUOTA_EXCEEDED at the role limit.
-  public AlterAccess create(AccessMeta current, DdlRequest.CreateRole request) {
+  public AlterAccess create(RbacMeta current, DdlRequest.CreateRole request) {
     if (current.roles().containsKey(request.role())) {
       throw DbException.invalid("role [%s] already exists".formatted(formatRole(request)));
     }
@@ -42,7 +42,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
         : name + " description:\"" + request.description() + "\"";
   }
 
-  void checkLimit(AccessMeta current, int added) {
+  void checkLimit(RbacMeta current, int added) {
     if (current.roles().size() + added > maxRoles) {
       throw DbException.withFields(
           ErrorCode.QUOTA_EXCEEDED,
@@ -52,7 +52,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
   }
 
   /// Returns the change that sets the description of an existing role.
-  public AlterAccess alter(AccessMeta current, DdlRequest.AlterRole request) {
+  public AlterAccess alter(RbacMeta current, DdlRequest.AlterRole request) {
     checkMutable(request.role(), "altered");
     if (!current.roles().containsKey(request.role())) {
       throw DbException.verbatim(ErrorCode.UNEXPECTED, "role not exists").asInput();
@@ -62,7 +62,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
 
   /// Returns the change that drops a role and removes it from its users. A role with grants
   /// requires `force`.
-  public AlterAccess drop(AccessMeta current, DdlRequest.DropRole request) {
+  public AlterAccess drop(RbacMeta current, DdlRequest.DropRole request) {
     String role = request.role();
     checkMutable(role, "dropped");
     current.requireRole(role);
@@ -97,7 +97,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
 
   /// Returns the change that grants or revokes a privilege and its related privileges, or null for
   /// a no-op.
-  public @Nullable AlterAccess grant(AccessMeta current, DdlRequest.OperatePrivilege request) {
+  public @Nullable AlterAccess grant(RbacMeta current, DdlRequest.OperatePrivilege request) {
     GrantMeta requested = request.grant();
     current.requireRole(requested.role());
     if (!current.users().containsKey(requested.grantor())) {
@@ -131,7 +131,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
   }
 
   /// The v1 API accepts only an individual privilege that matches the object type.
-  private static void checkV1Grant(AccessMeta current, GrantMeta grant) {
+  private static void checkV1Grant(RbacMeta current, GrantMeta grant) {
     String privilege = grant.privilege();
     String type = grant.scope().objectType();
     if (privilege.equals(GrantMeta.ANY)) {
@@ -150,7 +150,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
   }
 
   /// The v2 API also accepts a group, whose level must match the grant's scope.
-  private static void checkV2Grant(AccessMeta current, GrantMeta grant) {
+  private static void checkV2Grant(RbacMeta current, GrantMeta grant) {
     String name = grant.privilege();
     PrivilegeGroupMeta group = current.group(name);
     if (group == null) {

@@ -4,7 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
-import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record UserRules(int maxUsers) {
   /// Returns the change that creates a user. Throws PARAMETER_INVALID if the user exists, or
   /// QUOTA_EXCEEDED at the user limit.
-  public AlterAccess create(AccessMeta current, DdlRequest.CreateCredential request) {
+  public AlterAccess create(RbacMeta current, DdlRequest.CreateCredential request) {
     if (current.users().containsKey(request.username())) {
       throw DbException.invalid("user already exists: " + request.username());
     }
@@ -30,7 +30,7 @@ public record UserRules(int maxUsers) {
     return AlterAccess.of(ChangeSet.of(user));
   }
 
-  void checkLimit(AccessMeta current, int added) {
+  void checkLimit(RbacMeta current, int added) {
     if (current.users().size() + added > maxUsers) {
       throw DbException.withFields(
           ErrorCode.QUOTA_EXCEEDED,
@@ -41,7 +41,7 @@ public record UserRules(int maxUsers) {
 
   /// Returns the change of a user's password or description, or null for a replay-only request.
   /// Throws PARAMETER_INVALID for an unknown user.
-  public @Nullable AlterAccess update(AccessMeta current, DdlRequest.UpdateCredential request) {
+  public @Nullable AlterAccess update(RbacMeta current, DdlRequest.UpdateCredential request) {
     if (request.equals(
         DdlRequest.UpdateCredential.replayOnly(request.username(), request.description()))) {
       return null;
@@ -62,7 +62,7 @@ public record UserRules(int maxUsers) {
 
   /// Returns the change that deletes a user, or null for an unknown user. Throws
   /// PRIVILEGE_NOT_PERMITTED for root.
-  public @Nullable AlterAccess delete(AccessMeta current, DdlRequest.DeleteCredential request) {
+  public @Nullable AlterAccess delete(RbacMeta current, DdlRequest.DeleteCredential request) {
     if (request.username().equals(UserMeta.ROOT)) {
       throw DbException.of(ErrorCode.PRIVILEGE_NOT_PERMITTED, "root user cannot be deleted");
     }
@@ -73,7 +73,7 @@ public record UserRules(int maxUsers) {
 
   /// Returns the change that adds a user to a role or removes the user from it, or null for a
   /// no-op.
-  public @Nullable AlterAccess operateRole(AccessMeta current, DdlRequest.OperateUserRole request) {
+  public @Nullable AlterAccess operateRole(RbacMeta current, DdlRequest.OperateUserRole request) {
     current.requireRole(request.role());
     if (!request.add() && !current.users().containsKey(request.username())) {
       return null;

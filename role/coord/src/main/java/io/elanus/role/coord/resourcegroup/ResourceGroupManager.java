@@ -10,7 +10,7 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -31,14 +31,14 @@ public final class ResourceGroupManager implements ReplicaNodes {
   private static final int MAX_REPLICAS = 1024;
 
   private final Catalog catalog;
-  private final NodeLinks<?> queryNodes;
+  private final ServiceRegistry<?> queryNodes;
   private final FencedStore store;
   private final AtomicReference<Membership> membership =
       new AtomicReference<>(Membership.restored(Map.of()));
   private final AtomicBoolean persisting = new AtomicBoolean();
   private volatile Map<String, List<NodeId>> persisted = Map.of();
 
-  public ResourceGroupManager(Catalog catalog, NodeLinks<?> queryNodes, FencedStore store) {
+  public ResourceGroupManager(Catalog catalog, ServiceRegistry<?> queryNodes, FencedStore store) {
     this.catalog = catalog;
     this.queryNodes = queryNodes;
     this.store = store;

@@ -4,7 +4,7 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.service.DataNodeService;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 
 /// The dependencies that index builds, compaction and garbage collection share.
 ///
@@ -13,5 +13,5 @@ public record SchedulerDeps(
     DataLoop loop,
     CatalogView catalog,
     SegmentCatalog segments,
-    NodeLinks<DataNodeService> nodes,
+    ServiceRegistry<DataNodeService> nodes,
     IdPool ids) {}

@@ -8,8 +8,8 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class SegmentSealer {
   /// @return the sealed segments and the smallest tick of the messages. Each shard's checkpoint
   ///   reaches that tick once its sealed segments are flushed, even without further writes.
   public CompletableFuture<Sealed> seal(CallContext context, CollectionMeta collection) {
-    List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
     for (VChannel vchannel : collection.vchannels()) {
       WalMessage message =
           WalMessage.of(vchannel, new Message.ManualFlush(collection.id(), List.of()));
@@ -46,7 +46,7 @@ public final class SegmentSealer {
         .thenApply(_ -> {
           TreeSet<SegmentId> sealed = new TreeSet<>();
           HybridTs tick = HybridTs.MAX;
-          for (CompletableFuture<AppendReply> reply : replies) {
+          for (CompletableFuture<AppendResponse> reply : replies) {
             for (AppendResult result : reply.join().results()) {
               sealed.addAll(result.sealed());
               tick = HybridTs.min(tick, result.timeTick());

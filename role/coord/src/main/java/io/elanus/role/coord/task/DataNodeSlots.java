@@ -3,7 +3,7 @@ package io.elanus.role.coord.task;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.time.Timers;
 import io.elanus.wire.service.DataNodeService;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -20,14 +20,14 @@ public final class DataNodeSlots {
   private static final Duration NO_NODE_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final DataLoop loop;
-  private final NodeLinks<DataNodeService> nodes;
+  private final ServiceRegistry<DataNodeService> nodes;
   private final Queue<Consumer<NodeId>> waiting = new ArrayDeque<>();
   private final TreeSet<NodeId> busy = new TreeSet<>();
   private Timers.@Nullable Cancellable retry;
   private boolean dispatching;
   private boolean closed;
 
-  public DataNodeSlots(DataLoop loop, NodeLinks<DataNodeService> nodes) {
+  public DataNodeSlots(DataLoop loop, ServiceRegistry<DataNodeService> nodes) {
     this.loop = loop;
     this.nodes = nodes;
   }

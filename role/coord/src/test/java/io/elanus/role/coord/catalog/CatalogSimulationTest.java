@@ -26,7 +26,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.UserMeta;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DdlRequest.AddFileResource;
 import io.elanus.wire.service.DdlRequest.AlterAlias;
@@ -58,7 +58,7 @@ class CatalogSimulationTest {
     private final int seed;
     private final Rng rng;
     private final CoordinatorFixture fixture = new CoordinatorFixture();
-    private final List<CompletableFuture<DdlReply>> sent = new ArrayList<>();
+    private final List<CompletableFuture<DdlResponse>> sent = new ArrayList<>();
     private CoordinatorFixture.Instance instance;
 
     Run(int seed) {
@@ -130,7 +130,7 @@ class CatalogSimulationTest {
     }
 
     private void check() {
-      for (CompletableFuture<DdlReply> future : sent) {
+      for (CompletableFuture<DdlResponse> future : sent) {
         assertThat(future).as("completed, seed %d", seed).isDone();
         if (future.isCompletedExceptionally()) {
           assertThat(future.exceptionNow()).isInstanceOf(DbException.class);

@@ -28,7 +28,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.FindFlushState;
 import io.elanus.wire.service.DataCoordService.FlushCollection;
-import io.elanus.wire.service.DataCoordService.FlushReply;
+import io.elanus.wire.service.DataCoordService.FlushResponse;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DataCoordService.ListIndexes;
 import java.nio.charset.StandardCharsets;
@@ -121,7 +121,7 @@ class DataCoordTest {
     fixture.wal.growing.put(V0, List.of(new SegmentId(5)));
     fixture.wal.growing.put(V1, List.of(new SegmentId(4)));
 
-    FlushReply reply = fixture.await(fixture.dataCoord.flush(CONTEXT, new FlushCollection(ID)));
+    FlushResponse reply = fixture.await(fixture.dataCoord.flush(CONTEXT, new FlushCollection(ID)));
 
     assertThat(reply.sealed()).containsExactly(new SegmentId(4), new SegmentId(5));
     assertThat(reply.flushed()).containsExactly(new SegmentId(1));
@@ -136,7 +136,7 @@ class DataCoordTest {
     assertThat(isFlushed(reply)).isTrue();
   }
 
-  private boolean isFlushed(FlushReply reply) {
+  private boolean isFlushed(FlushResponse reply) {
     return fixture
         .await(
             fixture.dataCoord.flushState(

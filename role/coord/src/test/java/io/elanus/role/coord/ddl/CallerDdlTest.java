@@ -18,7 +18,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import java.time.Duration;
 import java.util.Arrays;
@@ -38,7 +38,7 @@ final class CallerDdlTest {
         .withCaller(new Caller(user, Operation.UNKNOWN, DB));
   }
 
-  private DdlReply ddl(CallContext context, DdlRequest request) {
+  private DdlResponse ddl(CallContext context, DdlRequest request) {
     return instance.threads.await(
         instance.coordinator.catalog().ddl(context, request), Duration.ofSeconds(10));
   }
@@ -56,7 +56,7 @@ final class CallerDdlTest {
   /// for locks.
   private void assertRejected(CallContext context, DdlRequest request, DdlRequest... ahead) {
     var earlier = Arrays.stream(ahead).map(instance::send).toList();
-    CompletableFuture<DdlReply> reply = instance.coordinator.catalog().ddl(context, request);
+    CompletableFuture<DdlResponse> reply = instance.coordinator.catalog().ddl(context, request);
     assertThat(reply).isNotDone();
     assertThatThrownBy(() -> instance.threads.await(reply, Duration.ofSeconds(10)))
         .extracting("code")
@@ -106,8 +106,8 @@ final class CallerDdlTest {
 
   @Test
   void usersDoNotShareKeysEvenAfterARestart() {
-    DdlReply ann = ddl(context("ann", "k@/"), newCollection("a"));
-    DdlReply bob = ddl(context("bob", "k@/"), newCollection("b"));
+    DdlResponse ann = ddl(context("ann", "k@/"), newCollection("a"));
+    DdlResponse bob = ddl(context("bob", "k@/"), newCollection("b"));
     instance = fixture.start();
     assertThat(ddl(context("ann", "k@/"), newCollection("a"))).isEqualTo(ann);
     assertThat(ddl(context("bob", "k@/"), newCollection("b"))).isEqualTo(bob).isNotEqualTo(ann);
@@ -116,7 +116,7 @@ final class CallerDdlTest {
   @Test
   void keysStoredWithoutAUserStillProtectRetries() {
     instance.ddl(newCollection("a"));
-    DdlReply first = ddl(context("", "k"), drop("a"));
+    DdlResponse first = ddl(context("", "k"), drop("a"));
     instance.ddl(newCollection("a"));
     instance = fixture.start();
     assertThat(ddl(context("root", "k"), drop("a"))).isEqualTo(first);

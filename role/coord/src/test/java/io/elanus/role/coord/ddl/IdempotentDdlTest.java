@@ -14,7 +14,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import java.time.Duration;
@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Test;
 final class IdempotentDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
-  private static CompletableFuture<DdlReply> send(
+  private static CompletableFuture<DdlResponse> send(
       Instance instance, String key, DdlRequest request) {
     return instance.coordinator.catalog().ddl(new CallContext(Deadline.NONE, "test", key), request);
   }
 
-  private static DdlReply ddl(Instance instance, String key, DdlRequest request) {
+  private static DdlResponse ddl(Instance instance, String key, DdlRequest request) {
     return instance.threads.await(send(instance, key, request), Duration.ofSeconds(10));
   }
 
@@ -39,7 +39,7 @@ final class IdempotentDdlTest {
   void retriedRenameReturnsOriginalAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
-    DdlReply first = ddl(instance, "k", rename("a", "b"));
+    DdlResponse first = ddl(instance, "k", rename("a", "b"));
 
     assertThat(ddl(instance, "k", rename("a", "b"))).isEqualTo(first);
     assertThat(instance.expectFailure(rename("a", "b")))
@@ -56,7 +56,7 @@ final class IdempotentDdlTest {
     Instance first = fixture.start();
     first.ddl(newCollection("a"));
     first.proxies.unresponsive = true;
-    CompletableFuture<DdlReply> lost = send(first, "k", rename("a", "b"));
+    CompletableFuture<DdlResponse> lost = send(first, "k", rename("a", "b"));
     first.threads.pump();
     assertThat(first.find(DB, "b")).isNotNull();
     assertThat(lost).isNotDone();
@@ -64,7 +64,7 @@ final class IdempotentDdlTest {
     Instance next = fixture.new Instance();
     next.proxies.unresponsive = true;
     next.start();
-    CompletableFuture<DdlReply> retried = send(next, "k", rename("a", "b"));
+    CompletableFuture<DdlResponse> retried = send(next, "k", rename("a", "b"));
     next.threads.advance(Duration.ofSeconds(1));
     assertThat(retried).isNotDone();
 
@@ -78,7 +78,7 @@ final class IdempotentDdlTest {
   void retriedDropKeepsRecreatedCollection() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
-    DdlReply first = ddl(instance, "k", drop("a"));
+    DdlResponse first = ddl(instance, "k", drop("a"));
     instance.ddl(newCollection("a"));
 
     assertThat(ddl(instance, "k", drop("a"))).isEqualTo(first);
@@ -88,7 +88,7 @@ final class IdempotentDdlTest {
   @Test
   void retriedCreateDoesNotResurrectCollection() {
     Instance instance = fixture.start();
-    DdlReply first = ddl(instance, "k", newCollection("a"));
+    DdlResponse first = ddl(instance, "k", newCollection("a"));
     instance.ddl(drop("a"));
 
     assertThat(ddl(instance, "k", newCollection("a"))).isEqualTo(first);
@@ -113,10 +113,10 @@ final class IdempotentDdlTest {
   @Test
   void concurrentRequestsWithSameKeyRunOnce() {
     Instance instance = fixture.start();
-    CompletableFuture<DdlReply> first = send(instance, "k", newCollection("a"));
-    CompletableFuture<DdlReply> second = send(instance, "k", newCollection("a"));
+    CompletableFuture<DdlResponse> first = send(instance, "k", newCollection("a"));
+    CompletableFuture<DdlResponse> second = send(instance, "k", newCollection("a"));
 
-    DdlReply response = instance.threads.await(first, Duration.ofSeconds(10));
+    DdlResponse response = instance.threads.await(first, Duration.ofSeconds(10));
     assertThat(instance.threads.await(second, Duration.ofSeconds(10))).isEqualTo(response);
   }
 
@@ -137,7 +137,7 @@ final class IdempotentDdlTest {
     instance.ddl(newCollection("b"));
     instance.ddl(alias("b", "other"));
     ddl(instance, "k", index("a", "vec", ""));
-    DdlReply ofB = ddl(instance, "k", index("b", "vec", ""));
+    DdlResponse ofB = ddl(instance, "k", index("b", "vec", ""));
 
     assertThat(instance.coordinator.catalogView().indexes(instance.collection("b").id()))
         .hasSize(1);
@@ -148,7 +148,7 @@ final class IdempotentDdlTest {
   void databaseKeysAreScopedToCluster() {
     Instance instance = fixture.start();
     DdlRequest create = new DdlRequest.CreateDatabase("d", Map.of("a", "1", "b", "2"));
-    DdlReply first = ddl(instance, "k", create);
+    DdlResponse first = ddl(instance, "k", create);
 
     assertThat(ddl(instance, "k", create)).isEqualTo(first);
     assertThat(instance.expectFailure(create).getMessage()).contains("already exist");

@@ -21,7 +21,7 @@ import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DdlRequest;
 import java.time.Duration;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 final class IdempotentImportTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
-  private static DdlReply ddl(Instance instance, String key, DdlRequest request) {
+  private static DdlResponse ddl(Instance instance, String key, DdlRequest request) {
     return instance.threads.await(
         instance.coordinator.catalog().ddl(new CallContext(Deadline.NONE, "test", key), request),
         Duration.ofSeconds(10));
@@ -114,7 +114,7 @@ final class IdempotentImportTest {
   void deduplicatesCreateIndexAcrossRename() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
-    DdlReply first = ddl(instance, "k", index("a", "vec", "i"));
+    DdlResponse first = ddl(instance, "k", index("a", "vec", "i"));
     instance.ddl(rename("a", "b"));
 
     assertThat(ddl(instance, "k", index("b", "vec", "i"))).isEqualTo(first);

@@ -13,7 +13,7 @@ import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindReplication;
 import io.elanus.wire.service.DdlRequest.AlterReplication;
 import io.elanus.wire.service.TsoService.AllocId;
@@ -42,8 +42,9 @@ class ReplicationDdlTest {
         IntStream.range(0, channels).mapToObj(i -> PChannel.of(id + "-rootcoord-dml", i)).toList());
   }
 
-  private CompletableFuture<DdlReply> alter(ReplicateConfig config, boolean forcePromote) {
-    CompletableFuture<DdlReply> reply = instance.send(new AlterReplication(config, forcePromote));
+  private CompletableFuture<DdlResponse> alter(ReplicateConfig config, boolean forcePromote) {
+    CompletableFuture<DdlResponse> reply =
+        instance.send(new AlterReplication(config, forcePromote));
     for (int i = 0; i < 10 && !reply.isDone(); i++) {
       instance.threads.pump();
       OWN.pchannels()
@@ -53,7 +54,7 @@ class ReplicationDdlTest {
   }
 
   private void assertRejected(ReplicateConfig config, ErrorCode code, String reason) {
-    CompletableFuture<DdlReply> reply = alter(config, false);
+    CompletableFuture<DdlResponse> reply = alter(config, false);
     assertThat(reply).isCompletedExceptionally();
     assertThat(reply.exceptionNow())
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.code()).isEqualTo(code))
@@ -91,10 +92,10 @@ class ReplicationDdlTest {
 
   @Test
   void forcePromoteIsIdempotent() {
-    CompletableFuture<DdlReply> early = alter(ALONE, true);
+    CompletableFuture<DdlResponse> early = alter(ALONE, true);
     assertThat(early.exceptionNow()).hasMessageContaining("cluster is not secondary");
     alter(SECONDARY, false);
-    CompletableFuture<DdlReply> notAlone = alter(SECONDARY, true);
+    CompletableFuture<DdlResponse> notAlone = alter(SECONDARY, true);
     assertThat(notAlone.exceptionNow()).hasMessageContaining("only the local cluster");
 
     assertThat(alter(ALONE, true)).isCompleted();

@@ -15,12 +15,12 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.access.Privileges;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindAccess;
 import io.elanus.wire.service.DdlRequest.AlterRole;
 import io.elanus.wire.service.DdlRequest.CreateCredential;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 class RoleDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
-  private static AccessMeta access(Instance instance) {
+  private static RbacMeta access(Instance instance) {
     return instance.threads.await(instance.coordinator.catalog().access(CONTEXT, new FindAccess()));
   }
 
@@ -74,7 +74,7 @@ class RoleDdlTest {
 
   @Test
   void createsDefaultRolesOnFirstStart() {
-    AccessMeta access = access(fixture.start());
+    RbacMeta access = access(fixture.start());
 
     assertThat(access.roles()).containsOnlyKeys(RoleMeta.ADMIN, RoleMeta.PUBLIC);
     assertThat(access.grantsOf(RoleMeta.PUBLIC))
@@ -375,8 +375,8 @@ class RoleDdlTest {
     instance.ddl(grant("Search", "default", "c"));
 
     instance.proxies.unresponsive = true; // Keeps the rename in flight.
-    CompletableFuture<DdlReply> renamed = instance.send(rename("c", "d"));
-    CompletableFuture<DdlReply> dropped = instance.send(new DropRole("reader", true));
+    CompletableFuture<DdlResponse> renamed = instance.send(rename("c", "d"));
+    CompletableFuture<DdlResponse> dropped = instance.send(new DropRole("reader", true));
     instance.threads.pump();
     assertThat(renamed).isNotDone();
     assertThat(access(instance).roles()).containsKey("reader");
@@ -440,7 +440,7 @@ class RoleDdlTest {
       Instance first = fresh.start();
       first.ddl(newCollection("c"));
       first.ddl(largeBackup());
-      CompletableFuture<DdlReply> renamed = first.send(rename("c", "d"));
+      CompletableFuture<DdlResponse> renamed = first.send(rename("c", "d"));
       for (int i = 0; i < steps && !finished; i++) {
         finished = !first.threads.step();
       }

@@ -24,7 +24,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.ExportSnapshot;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.CatalogService.FindSnapshots;
@@ -51,8 +51,8 @@ class SnapshotDdlTest {
   }
 
   /// Creates a snapshot, reporting the flush checkpoints that it waits for.
-  private static DdlReply snapshot(Instance instance, String collection, String name) {
-    CompletableFuture<DdlReply> reply = instance.send(create(collection, name));
+  private static DdlResponse snapshot(Instance instance, String collection, String name) {
+    CompletableFuture<DdlResponse> reply = instance.send(create(collection, name));
     checkpointAllShards(instance, collection);
     return instance.threads.await(reply, Duration.ofSeconds(10));
   }
@@ -132,7 +132,7 @@ class SnapshotDdlTest {
   void rejectsOversizedSnapshotMetadata() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
-    CompletableFuture<DdlReply> reply =
+    CompletableFuture<DdlResponse> reply =
         instance.send(new DdlRequest.CreateSnapshot(DB, "a", "s", "x".repeat(600_000)));
     checkpointAllShards(instance, "a");
 

@@ -12,7 +12,7 @@ import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindAccess;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DdlRequest.CreateCredential;
@@ -66,7 +66,8 @@ class UserDdlTest {
     instance.proxies.invalidated.clear();
     instance.proxies.unresponsive = true;
 
-    CompletableFuture<DdlReply> reply = instance.send(new UpdateCredential("root", "hash", null));
+    CompletableFuture<DdlResponse> reply =
+        instance.send(new UpdateCredential("root", "hash", null));
     instance.threads.pump();
 
     assertThat(instance.proxies.invalidated).containsExactly(InvalidateCache.ACCESS);
@@ -113,13 +114,13 @@ class UserDdlTest {
     Instance instance = fixture.start();
     CallContext keyed = new CallContext(Deadline.NONE, "test", "k");
 
-    DdlReply first = send(instance, keyed, new CreateCredential("ann", "hash 1", ""));
+    DdlResponse first = send(instance, keyed, new CreateCredential("ann", "hash 1", ""));
 
     assertThat(send(instance, keyed, new CreateCredential("ann", "hash 2", ""))).isEqualTo(first);
     assertThat(users(instance)).containsEntry("ann", new UserMeta("ann", "hash 1", ""));
   }
 
-  private static DdlReply send(Instance instance, CallContext context, DdlRequest request) {
+  private static DdlResponse send(Instance instance, CallContext context, DdlRequest request) {
     return instance.threads.await(
         instance.coordinator.catalog().ddl(context, request), Duration.ofSeconds(10));
   }

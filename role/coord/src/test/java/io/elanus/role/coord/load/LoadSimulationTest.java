@@ -35,8 +35,8 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService.FindShards;
 import io.elanus.wire.service.QueryCoordService.LoadState;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -559,7 +559,7 @@ class LoadSimulationTest {
       }
 
       @Override
-      public CompletableFuture<ReadReply> read(CallContext context, ReadRequest request) {
+      public CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
         return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));
       }
 

@@ -13,7 +13,7 @@ import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +32,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
 
   private final PasswordVerifier passwords;
   private final CatalogService catalog;
-  private final BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl;
+  private final BiFunction<CallContext, DdlRequest, CompletableFuture<DdlResponse>> ddl;
 
   /// Creates the manager. It submits credential changes through `ddl`, which must not authorize
   /// them again.
@@ -41,7 +41,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
       Threads threads,
       MeterRegistry metrics,
       AccessConfig config,
-      BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl) {
+      BiFunction<CallContext, DdlRequest, CompletableFuture<DdlResponse>> ddl) {
     this.config = config;
     this.users = new AccessCache(catalog, threads.clock());
     this.passwords = new PasswordVerifier(threads, metrics);
@@ -76,7 +76,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   }
 
   /// Implements [io.elanus.role.proxy.api.AdminApi#createUser].
-  public CompletableFuture<DdlReply> createUser(
+  public CompletableFuture<DdlResponse> createUser(
       CallContext context, Credentials user, String description) {
     String name = user.user().strip();
     NameValidator.checkUser(name, config.maxNameLength());
@@ -89,7 +89,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   }
 
   /// Implements [io.elanus.role.proxy.api.AdminApi#updateUser].
-  public CompletableFuture<DdlReply> updateUser(CallContext context, UserUpdate update) {
+  public CompletableFuture<DdlResponse> updateUser(CallContext context, UserUpdate update) {
     String name = update.current().user().strip();
     String description = update.description();
     String password = update.newPassword();
@@ -112,7 +112,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
     // the original request has succeeded. It is checked again on failure, because the original may
     // have completed in between.
     DdlRequest replay = DdlRequest.UpdateCredential.replayOnly(name, description);
-    Supplier<CompletableFuture<DdlReply>> reject =
+    Supplier<CompletableFuture<DdlResponse>> reject =
         () ->
             CompletableFuture.failedFuture(
                 DbException.of(
@@ -130,11 +130,11 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   }
 
   /// Returns the response of an earlier request under the idempotency key, else runs `otherwise`.
-  private CompletableFuture<DdlReply> replayOr(
+  private CompletableFuture<DdlResponse> replayOr(
       CallContext context,
       DdlRequest replay,
       Credentials newCredentials,
-      Supplier<CompletableFuture<DdlReply>> otherwise) {
+      Supplier<CompletableFuture<DdlResponse>> otherwise) {
     return context.idempotencyKey().isEmpty()
         ? otherwise.get()
         : ddl.apply(context, replay)
@@ -144,7 +144,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
                     : requireSamePassword(context, reply, newCredentials));
   }
 
-  private CompletableFuture<DdlReply> store(
+  private CompletableFuture<DdlResponse> store(
       CallContext context, Credentials newCredentials, Function<String, DdlRequest> request) {
     return passwords
         .hash(newCredentials.password())
@@ -158,8 +158,8 @@ public final class AccessManager implements Authenticator, AutoCloseable {
 
   /// The request digest omits the password, which a fast hash would expose to offline guessing. A
   /// replayed response is therefore checked against the hash that the original request stored.
-  private CompletableFuture<DdlReply> requireSamePassword(
-      CallContext context, DdlReply reply, Credentials newCredentials) {
+  private CompletableFuture<DdlResponse> requireSamePassword(
+      CallContext context, DdlResponse reply, Credentials newCredentials) {
     String stored = reply.passwordHash();
     if (stored == null) {
       return CompletableFuture.completedFuture(reply);

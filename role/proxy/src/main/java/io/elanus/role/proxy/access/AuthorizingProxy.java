@@ -11,18 +11,18 @@ import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
-import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.api.UserUpdate;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.wire.access.Operation;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
@@ -65,7 +65,7 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.DdlReply> createUser(
+  public CompletableFuture<CatalogService.DdlResponse> createUser(
       CallContext context, Credentials user, String description) {
     return authorizer
         .requireCluster(context)
@@ -73,7 +73,7 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.DdlReply> updateUser(
+  public CompletableFuture<CatalogService.DdlResponse> updateUser(
       CallContext context, UserUpdate update) {
     return authorizer
         .requireUser(context, update.current().user().strip())
@@ -81,7 +81,8 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.DdlReply> ddl(CallContext context, DdlRequest request) {
+  public CompletableFuture<CatalogService.DdlResponse> ddl(
+      CallContext context, DdlRequest request) {
     return ddl.run(context, request);
   }
 
@@ -184,7 +185,7 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<AccessMeta> describeRbac(CallContext context) {
+  public CompletableFuture<RbacMeta> describeRbac(CallContext context) {
     return authorizer.requireCluster(context).thenCompose(_ -> delegate.describeRbac(context));
   }
 
@@ -313,7 +314,7 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<DataCoordService.FlushReply> flush(
+  public CompletableFuture<DataCoordService.FlushResponse> flush(
       CallContext context, String database, String collection) {
     return authorizer
         .requireCollection(context, database, collection)
@@ -409,35 +410,35 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<WriteReply> insert(CallContext context, WriteRequest.Insert request) {
+  public CompletableFuture<WriteResponse> insert(CallContext context, WriteRequest.Insert request) {
     return authorizer
         .requireCollection(context, request.database(), request.collection())
         .thenCompose(_ -> delegate.insert(context, request));
   }
 
   @Override
-  public CompletableFuture<WriteReply> upsert(CallContext context, WriteRequest.Upsert request) {
+  public CompletableFuture<WriteResponse> upsert(CallContext context, WriteRequest.Upsert request) {
     return authorizer
         .requireCollection(context, request.database(), request.collection())
         .thenCompose(_ -> delegate.upsert(context, request));
   }
 
   @Override
-  public CompletableFuture<WriteReply> delete(CallContext context, WriteRequest.Delete request) {
+  public CompletableFuture<WriteResponse> delete(CallContext context, WriteRequest.Delete request) {
     return authorizer
         .requireCollection(context, request.database(), request.collection())
         .thenCompose(_ -> delegate.delete(context, request));
   }
 
   @Override
-  public CompletableFuture<SearchReply> search(CallContext context, SearchRequest request) {
+  public CompletableFuture<SearchResponse> search(CallContext context, SearchRequest request) {
     return authorizer
         .requireCollection(context, request.target().database(), request.target().collection())
         .thenCompose(_ -> delegate.search(context, request));
   }
 
   @Override
-  public CompletableFuture<SearchReply> hybridSearch(
+  public CompletableFuture<SearchResponse> hybridSearch(
       CallContext context, HybridSearchRequest request) {
     return authorizer
         .requireCollection(context, request.target().database(), request.target().collection())
@@ -445,7 +446,7 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<QueryReply> query(CallContext context, QueryRequest request) {
+  public CompletableFuture<QueryResponse> query(CallContext context, QueryRequest request) {
     return authorizer
         .requireCollection(context, request.target().database(), request.target().collection())
         .thenCompose(_ -> delegate.query(context, request));

@@ -7,7 +7,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
@@ -20,14 +20,15 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   private static final int MAX_ATTEMPTS = 8;
   private static final String CREATE_COLLECTION = "CreateCollection";
 
-  CompletableFuture<DdlReply> run(CallContext context, DdlRequest request) {
+  CompletableFuture<DdlResponse> run(CallContext context, DdlRequest request) {
     return authorizer
         .privileges(context)
         .thenCompose(privileges ->
             privileges.isAdmin() ? proxy.ddl(context, request) : run(context, request, 1));
   }
 
-  private CompletableFuture<DdlReply> run(CallContext original, DdlRequest request, int attempt) {
+  private CompletableFuture<DdlResponse> run(
+      CallContext original, DdlRequest request, int attempt) {
     CallContext context = original.withCaller(original.caller().unbound());
     return authorize(context, request)
         .thenCompose(_ -> proxy.ddl(context, request))

@@ -2,10 +2,10 @@ package io.elanus.role.proxy.access;
 
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class EffectivePrivileges {
     this.roles = roles;
   }
 
-  static EffectivePrivileges of(UserMeta user, AccessMeta access) {
+  static EffectivePrivileges of(UserMeta user, RbacMeta access) {
     Set<String> roles = new TreeSet<>(user.roles());
     roles.add(RoleMeta.PUBLIC);
     EffectivePrivileges result = new EffectivePrivileges(roles);
@@ -83,7 +83,7 @@ final class EffectivePrivileges {
   /// Expands a grant. A cluster-wide privilege applies everywhere if it is granted by name, but not
   /// as part of `All` on one database. The default database is the exception: a grant without a
   /// database is stored there, and clients use it to mean the whole server.
-  private void add(GrantMeta grant, AccessMeta access) {
+  private void add(GrantMeta grant, RbacMeta access) {
     String name = grant.privilege();
     GrantMeta.Scope scope = grant.scope();
     if (name.equals(Privileges.ALL)) {
@@ -114,7 +114,7 @@ final class EffectivePrivileges {
   /// Expands a privilege group recursively; `visitedGroups` breaks cycles. If the group is granted
   /// on a collection, its database-level privileges apply to that collection's database.
   private void addMember(
-      String name, GrantMeta.Scope scope, AccessMeta access, Set<String> visitedGroups) {
+      String name, GrantMeta.Scope scope, RbacMeta access, Set<String> visitedGroups) {
     PrivilegeGroupMeta group = access.group(name);
     List<String> legacyMembers = Privileges.legacyGroup(name);
     if (group != null) {
@@ -131,7 +131,7 @@ final class EffectivePrivileges {
   }
 
   /// A collection is visible to users with a grant on it or on everything in its database.
-  private void addVisibility(GrantMeta grant, AccessMeta access) {
+  private void addVisibility(GrantMeta grant, RbacMeta access) {
     GrantMeta.Scope scope = grant.scope();
     String privilege = grant.privilege();
     visibleDatabases.add(scope.database());

@@ -1,7 +1,7 @@
 package io.elanus.role.proxy.access;
 
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class RbacSnapshot {
-  private final AccessMeta access;
+  private final RbacMeta access;
   private final ConcurrentMap<String, EffectivePrivileges> privilegesByUser =
       new ConcurrentHashMap<>();
 
-  RbacSnapshot(AccessMeta access) {
+  RbacSnapshot(RbacMeta access) {
     this.access = access;
   }
 

@@ -1,7 +1,7 @@
 package io.elanus.role.proxy.api;
 
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
@@ -24,7 +24,7 @@ public interface AdminApi {
   ///
   /// @throws io.elanus.base.error.DbException PARAMETER_INVALID for an invalid name, password or
   ///   description, unless the returned future reports it
-  CompletableFuture<CatalogService.DdlReply> createUser(
+  CompletableFuture<CatalogService.DdlResponse> createUser(
       CallContext context, Credentials user, String description);
 
   /// Changes the password or the description of a user. A password change fails with
@@ -33,10 +33,10 @@ public interface AdminApi {
   ///
   /// @throws io.elanus.base.error.DbException PARAMETER_INVALID for an invalid password or
   ///   description, unless the returned future reports it
-  CompletableFuture<CatalogService.DdlReply> updateUser(CallContext context, UserUpdate update);
+  CompletableFuture<CatalogService.DdlResponse> updateUser(CallContext context, UserUpdate update);
 
   /// Returns all users, roles, grants and privilege groups. The result includes password hashes.
-  CompletableFuture<AccessMeta> describeRbac(CallContext context);
+  CompletableFuture<RbacMeta> describeRbac(CallContext context);
 
   /// Returns a user, or an empty result if it does not exist. Callers may always read their own
   /// account.

@@ -26,7 +26,7 @@ public interface CatalogApi {
   /// @return the effective timestamp and, for imports and restores, the job id. Once the future
   ///   completes, no proxy uses the old metadata (rule R-11). Background work such as loading or
   ///   index building may still be running; see [JobApi].
-  CompletableFuture<CatalogService.DdlReply> ddl(CallContext context, DdlRequest request);
+  CompletableFuture<CatalogService.DdlResponse> ddl(CallContext context, DdlRequest request);
 
   /// Returns all databases with their properties.
   CompletableFuture<CatalogService.DatabaseList> listDatabases(CallContext context);

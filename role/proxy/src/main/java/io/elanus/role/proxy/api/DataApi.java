@@ -22,7 +22,7 @@ public interface DataApi {
   /// @return the primary keys in row order and the write timestamp, once the write is durable.
   ///   Fails with PARAMETER_TOO_LARGE above `maxInsertSize` bytes, with PARTITION_NOT_FOUND, or
   ///   with COLLECTION_SCHEMA_MISMATCH if `schemaTimestamp` is set and stale.
-  CompletableFuture<WriteReply> insert(CallContext context, WriteRequest.Insert request);
+  CompletableFuture<WriteResponse> insert(CallContext context, WriteRequest.Insert request);
 
   /// Replaces the rows that have the given primary keys, and inserts the others. With auto ids,
   /// every row receives a new key. A partial upsert first reads the stored rows and is linearizable
@@ -33,7 +33,7 @@ public interface DataApi {
   /// @return the primary keys of the new rows and the write timestamp, once the write is durable.
   ///   Fails as [#insert] does. A partial upsert also fails with COLLECTION_NOT_LOADED, or with
   ///   INCONSISTENT_REQUERY after repeated write conflicts.
-  CompletableFuture<WriteReply> upsert(CallContext context, WriteRequest.Upsert request);
+  CompletableFuture<WriteResponse> upsert(CallContext context, WriteRequest.Upsert request);
 
   /// Deletes the rows that match a filter. A filter that only lists primary keys is appended to the
   /// WAL directly. Any other filter is evaluated at a fresh timestamp (rule C-07).
@@ -42,7 +42,7 @@ public interface DataApi {
   /// @return the number of deleted keys and the write timestamp, once the write is durable. Listed
   ///   keys count even if they do not exist. A filter that has to be evaluated fails with
   ///   COLLECTION_NOT_LOADED, or with INCONSISTENT_REQUERY if matching rows keep changing.
-  CompletableFuture<WriteReply> delete(CallContext context, WriteRequest.Delete request);
+  CompletableFuture<WriteResponse> delete(CallContext context, WriteRequest.Delete request);
 
   /// Finds the nearest neighbors of each query in all shards. Each shard first waits until it has
   /// consumed the WAL up to the guarantee timestamp of the consistency level (rule C-01).
@@ -51,7 +51,7 @@ public interface DataApi {
   /// @return up to `topk` hits or groups per query, best first unless `order_by_fields` is set.
   ///   Fails with COLLECTION_NOT_LOADED or PARTITION_NOT_LOADED, with PARAMETER_INVALID above
   ///   `maxOutputSize` bytes, or with DEADLINE_EXCEEDED. A result never omits a shard.
-  CompletableFuture<SearchReply> search(CallContext context, SearchRequest request);
+  CompletableFuture<SearchResponse> search(CallContext context, SearchRequest request);
 
   /// Runs several searches of one collection with the same guarantee timestamp and fuses their hits
   /// into one ranking.
@@ -59,14 +59,14 @@ public interface DataApi {
   /// @param request 1 to 1,024 sub-searches with the same `nq`, and the reranker
   /// @return up to `limit` hits or groups per query, with the reranker's scores. Fails as [#search]
   ///   does.
-  CompletableFuture<SearchReply> hybridSearch(CallContext context, HybridSearchRequest request);
+  CompletableFuture<SearchResponse> hybridSearch(CallContext context, HybridSearchRequest request);
 
   /// Retrieves, counts or aggregates the rows that match a filter.
   ///
   /// @param request a request that has a filter, a `limit` or an aggregate
   /// @return the rows with their primary keys, in ascending key order unless `order_by_fields` is
   ///   set; for an aggregation, one row per group. Fails as [#search] does.
-  CompletableFuture<QueryReply> query(CallContext context, QueryRequest request);
+  CompletableFuture<QueryResponse> query(CallContext context, QueryRequest request);
 
   /// Tokenizes strings without storing them.
   ///

@@ -21,7 +21,7 @@ public interface JobApi {
   /// Seals all growing segments of a collection without waiting for them to be persisted.
   ///
   /// @return the sealed segments and the flush timestamp, to be passed to [#flushState]
-  CompletableFuture<DataCoordService.FlushReply> flush(
+  CompletableFuture<DataCoordService.FlushResponse> flush(
       CallContext context, String database, String collection);
 
   /// Seals all growing segments of a collection and waits until they are in the object store. Fails

@@ -3,8 +3,8 @@ package io.elanus.role.proxy.context;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DelegatorService;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 
@@ -20,4 +20,4 @@ public record ProxyServices(
     DataCoordService data,
     QueryCoordService query,
     StreamingService streaming,
-    NodeLinks<DelegatorService> delegators) {}
+    ServiceRegistry<DelegatorService> delegators) {}

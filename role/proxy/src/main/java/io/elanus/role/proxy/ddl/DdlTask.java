@@ -57,7 +57,8 @@ public final class DdlTask {
   }
 
   /// Implements [io.elanus.role.proxy.api.CatalogApi#ddl].
-  public CompletableFuture<CatalogService.DdlReply> run(CallContext context, DdlRequest request) {
+  public CompletableFuture<CatalogService.DdlResponse> run(
+      CallContext context, DdlRequest request) {
     if (context.idempotencyKey().length() > MAX_IDEMPOTENCY_KEY) {
       throw DbException.invalid(
           "length of the idempotency key",

@@ -4,7 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
@@ -111,7 +111,7 @@ final class ProxyMetrics {
   <T> CompletableFuture<T> measureRead(
       String operation,
       CallContext context,
-      Function<T, ReadReply.Wait> longestWait,
+      Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
     return measure(
         operation,
@@ -170,7 +170,7 @@ final class ProxyMetrics {
       String operation,
       CallContext context,
       Duration elapsed,
-      ReadReply.@Nullable Wait longestWait,
+      ReadResponse.@Nullable Wait longestWait,
       @Nullable Throwable failure) {
     registry.counter("milvus_proxy_slow_query_count", "function_name", operation).increment();
     LoggingEventBuilder line =

@@ -11,13 +11,13 @@ import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
-import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.api.UserUpdate;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.context.ProxyServices;
 import io.elanus.role.proxy.ddl.DdlTask;
@@ -32,9 +32,9 @@ import io.elanus.role.proxy.write.InsertTask;
 import io.elanus.role.proxy.write.UpsertTask;
 import io.elanus.role.proxy.write.WriteSteps;
 import io.elanus.wire.access.Operation;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -91,7 +91,8 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.DdlReply> ddl(CallContext context, DdlRequest request) {
+  public CompletableFuture<CatalogService.DdlResponse> ddl(
+      CallContext context, DdlRequest request) {
     return pipeline.runDdl(context, request, ddl);
   }
 
@@ -153,19 +154,19 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.DdlReply> createUser(
+  public CompletableFuture<CatalogService.DdlResponse> createUser(
       CallContext context, Credentials user, String description) {
     return access.createUser(context, user, description);
   }
 
   @Override
-  public CompletableFuture<CatalogService.DdlReply> updateUser(
+  public CompletableFuture<CatalogService.DdlResponse> updateUser(
       CallContext context, UserUpdate update) {
     return access.updateUser(context, update);
   }
 
   @Override
-  public CompletableFuture<AccessMeta> describeRbac(CallContext context) {
+  public CompletableFuture<RbacMeta> describeRbac(CallContext context) {
     return pipeline.run(
         Operation.LIST_CRED_USERS,
         context,
@@ -347,7 +348,7 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<DataCoordService.FlushReply> flush(
+  public CompletableFuture<DataCoordService.FlushResponse> flush(
       CallContext context, String database, String collection) {
     return onCollection(
         Operation.FLUSH,
@@ -467,7 +468,7 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<WriteReply> insert(CallContext context, WriteRequest.Insert request) {
+  public CompletableFuture<WriteResponse> insert(CallContext context, WriteRequest.Insert request) {
     long bytes = WriteSteps.sizeBytes(request.columns());
     return pipeline
         .runWrite(
@@ -476,7 +477,7 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<WriteReply> upsert(CallContext context, WriteRequest.Upsert request) {
+  public CompletableFuture<WriteResponse> upsert(CallContext context, WriteRequest.Upsert request) {
     long bytes = WriteSteps.sizeBytes(request.columns());
     return pipeline
         .runWrite(
@@ -485,7 +486,7 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<WriteReply> delete(CallContext context, WriteRequest.Delete request) {
+  public CompletableFuture<WriteResponse> delete(CallContext context, WriteRequest.Delete request) {
     long bytes = request.expression().length();
     return pipeline
         .runWrite(
@@ -494,7 +495,7 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<SearchReply> search(CallContext context, SearchRequest request) {
+  public CompletableFuture<SearchResponse> search(CallContext context, SearchRequest request) {
     metrics.recordRows("search_vectors_count", request.queries().values().size());
     return pipeline.runRead(
         Operation.SEARCH,
@@ -506,7 +507,7 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<SearchReply> hybridSearch(
+  public CompletableFuture<SearchResponse> hybridSearch(
       CallContext context, HybridSearchRequest request) {
     return pipeline.runRead(
         Operation.HYBRID_SEARCH,
@@ -518,13 +519,13 @@ final class RequestDispatcher implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<QueryReply> query(CallContext context, QueryRequest request) {
+  public CompletableFuture<QueryResponse> query(CallContext context, QueryRequest request) {
     return pipeline.runRead(
         Operation.QUERY,
         context,
         request.target(),
         1,
-        QueryReply::longestWait,
+        QueryResponse::longestWait,
         () -> tasks.query().run(context, request));
   }
 
@@ -554,7 +555,7 @@ final class RequestDispatcher implements ProxyApi {
     return Math.max(1, request.queries().values().size());
   }
 
-  private WriteReply recordRows(String meter, long rows, WriteReply reply) {
+  private WriteResponse recordRows(String meter, long rows, WriteResponse reply) {
     metrics.recordRows(meter, rows);
     return reply;
   }

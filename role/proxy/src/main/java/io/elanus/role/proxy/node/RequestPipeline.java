@@ -2,8 +2,8 @@ package io.elanus.role.proxy.node;
 
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.ddl.DdlTask;
@@ -13,7 +13,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,7 +43,7 @@ final class RequestPipeline {
   }
 
   /// Runs a DDL request, charging the quota of its operation if that has one.
-  CompletableFuture<CatalogService.DdlReply> runDdl(
+  CompletableFuture<CatalogService.DdlResponse> runDdl(
       CallContext context, DdlRequest request, DdlTask task) {
     DdlDescriptor descriptor = DdlDescriptor.of(request);
     Operation operation = descriptor.operation();
@@ -60,12 +60,12 @@ final class RequestPipeline {
   }
 
   /// Runs a write whose quota cost is `bytes`.
-  CompletableFuture<WriteReply> runWrite(
+  CompletableFuture<WriteResponse> runWrite(
       Operation operation,
       CallContext context,
       WriteRequest request,
       long bytes,
-      Supplier<CompletableFuture<WriteReply>> work) {
+      Supplier<CompletableFuture<WriteResponse>> work) {
     return run(
         operation,
         context,
@@ -81,7 +81,7 @@ final class RequestPipeline {
       CallContext context,
       ReadTarget target,
       int cost,
-      Function<T, ReadReply.Wait> longestWait,
+      Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
     return metrics.measureRead(
         operation.wireName(),

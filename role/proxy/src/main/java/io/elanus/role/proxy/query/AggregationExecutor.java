@@ -20,8 +20,8 @@ import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.role.proxy.reduce.RowOrder;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -55,7 +55,8 @@ final class AggregationExecutor {
       QueryTask.Page page) {}
 
   /// Merged rows and the shard responses that they came from.
-  record RowResult(RankedRows rows, List<ReadReply> replies) implements Requery.Result<RowResult> {
+  record RowResult(RankedRows rows, List<ReadResponse> replies)
+      implements Requery.Result<RowResult> {
     @Override
     public RowResult withRows(RankedRows newRows) {
       return new RowResult(newRows, replies);
@@ -63,7 +64,7 @@ final class AggregationExecutor {
   }
 
   /// Aggregated columns, in the order of the requested output fields.
-  record GroupResult(List<NamedColumn> columns, List<ReadReply> replies) {}
+  record GroupResult(List<NamedColumn> columns, List<ReadResponse> replies) {}
 
   private CompletableFuture<RowResult> read(
       CallContext context,

@@ -8,8 +8,8 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
@@ -24,8 +24,8 @@ import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryCoordService;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -69,7 +69,7 @@ public final class QueryTask {
   }
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#query].
-  public CompletableFuture<QueryReply> run(CallContext context, QueryRequest request) {
+  public CompletableFuture<QueryResponse> run(CallContext context, QueryRequest request) {
     NameValidator.checkCollection(request.target().collection());
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
@@ -84,7 +84,7 @@ public final class QueryTask {
                 .thenCompose(plan -> read(context, collection, plan, request)));
   }
 
-  private CompletableFuture<QueryReply> read(
+  private CompletableFuture<QueryResponse> read(
       CallContext context, CachedCollection collection, Plan plan, QueryRequest request) {
     return shardReader
         .guarantee(context, collection, request.consistency(), plan.page().iterating())
@@ -153,7 +153,7 @@ public final class QueryTask {
     }
   }
 
-  private CompletableFuture<QueryReply> aggregate(
+  private CompletableFuture<QueryResponse> aggregate(
       CallContext context,
       CachedCollection collection,
       Plan plan,
@@ -174,12 +174,12 @@ public final class QueryTask {
         .thenCompose(found -> respond(context, collection, plan, found, HybridTs.ZERO));
   }
 
-  private static QueryReply reply(
+  private static QueryResponse reply(
       CachedCollection collection,
       List<NamedColumn> columns,
       List<String> names,
-      List<ReadReply> replies) {
-    return new QueryReply(
+      List<ReadResponse> replies) {
+    return new QueryResponse(
         collection.meta().name(),
         columns,
         names,
@@ -208,7 +208,7 @@ public final class QueryTask {
         shard.vchannel(), collection.id(), plan.partitions(), plan.page().ignoreGrowing());
   }
 
-  private CompletableFuture<QueryReply> count(
+  private CompletableFuture<QueryResponse> count(
       CallContext context,
       CachedCollection collection,
       Plan plan,
@@ -223,14 +223,14 @@ public final class QueryTask {
                     scope(collection, plan, shard), guarantee, plan.filter().text()))
         .thenApply(replies -> {
           long total = 0;
-          for (ReadReply reply : replies) {
+          for (ReadResponse reply : replies) {
             Invariant.check(
-                reply instanceof ReadReply.Counted, "unexpected response to a count: %s", reply);
-            total += ((ReadReply.Counted) reply).rows();
+                reply instanceof ReadResponse.Counted, "unexpected response to a count: %s", reply);
+            total += ((ReadResponse.Counted) reply).rows();
           }
           ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
           column.addInteger(total);
-          return new QueryReply(
+          return new QueryResponse(
               collection.meta().name(),
               List.of(new NamedColumn(COUNT, false, column.build())),
               List.of(COUNT),
@@ -240,7 +240,7 @@ public final class QueryTask {
         });
   }
 
-  private CompletableFuture<QueryReply> retrieve(
+  private CompletableFuture<QueryResponse> retrieve(
       CallContext context,
       CachedCollection collection,
       Plan plan,
@@ -294,7 +294,7 @@ public final class QueryTask {
                 .thenApply(rows -> new AggregationExecutor.RowResult(rows, replies)));
   }
 
-  private CompletableFuture<QueryReply> respond(
+  private CompletableFuture<QueryResponse> respond(
       CallContext context,
       CachedCollection collection,
       Plan plan,
@@ -309,7 +309,7 @@ public final class QueryTask {
             found.rows(),
             plan.outputs(),
             () ->
-                new QueryReply(
+                new QueryResponse(
                     collection.meta().name(),
                     OutputColumns.build(
                         collection, plan.outputs(), plan.timeOptions(), found.rows()),

@@ -12,7 +12,7 @@ import java.util.List;
 public record QuotaConfig(
     Switches switches, Protection protection, DiskQuotas diskQuotas, RateTable rates) {
   /// All records that declare quota settings.
-  public static final List<Class<? extends Record>> RECORDS =
+  public static final List<Class<? extends Record>> CONFIG_TYPES =
       List.of(
           Switches.class,
           Protection.class,

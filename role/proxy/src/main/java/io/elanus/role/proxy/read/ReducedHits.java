@@ -2,7 +2,7 @@ package io.elanus.role.proxy.read;
 
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.reduce.RankedRows;
 import java.util.stream.IntStream;
 
@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 /// @param metric the metric of the searched index, which defines the order of the scores
 /// @param readTs the latest read timestamp of any shard
 public record ReducedHits(
-    RankedRows hits, MetricType metric, SearchReply.Stats stats, HybridTs readTs)
+    RankedRows hits, MetricType metric, SearchResponse.Stats stats, HybridTs readTs)
     implements Requery.Result<ReducedHits> {
   @Override
   public RankedRows rows() {

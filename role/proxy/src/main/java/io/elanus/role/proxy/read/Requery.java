@@ -10,8 +10,8 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -159,7 +159,7 @@ public record Requery(
                         isOneToOne(plan, replies)
                             ? Optional.of(
                                 rows.withFields(
-                                    replies.stream().map(ReadReply.Rows.class::cast).toList(),
+                                    replies.stream().map(ReadResponse.Rows.class::cast).toList(),
                                     plan.batchOf))
                             : Optional.empty()));
   }
@@ -170,7 +170,7 @@ public record Requery(
     Map<List<Object>, Batch> requested = new HashMap<>();
     int[] batchOf = new int[rows.keys().size()];
     for (int hit = 0; hit < batchOf.length; hit++) {
-      ReadReply.Cost cost = rows.originOf(hit);
+      ReadResponse.Cost cost = rows.originOf(hit);
       Origin origin = new Origin(cost.waited().vchannel(), cost.readTs());
       Object key = rows.keys().keyAt(hit);
       Batch batch = requested.get(List.of(origin, key));
@@ -199,9 +199,9 @@ public record Requery(
   }
 
   /// Reads `fields` for every batch, or only counts the rows if `fields` is null.
-  private CompletableFuture<List<ReadReply>> readBatches(
+  private CompletableFuture<List<ReadResponse>> readBatches(
       Plan plan, @Nullable List<FieldId> fields) {
-    List<CompletableFuture<ReadReply>> calls = new ArrayList<>();
+    List<CompletableFuture<ReadResponse>> calls = new ArrayList<>();
     for (Batch batch : plan.batches) {
       var scope = new ReadRequest.Scope(batch.origin.shard, collection.id(), partitions, false);
       var batchGuarantee = new ReadRequest.Guarantee(guarantee.guaranteeTs(), batch.origin.readTs);
@@ -219,14 +219,14 @@ public record Requery(
         .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());
   }
 
-  private static boolean isOneToOne(Plan plan, List<ReadReply> replies) {
+  private static boolean isOneToOne(Plan plan, List<ReadResponse> replies) {
     return plan.batches.stream()
         .allMatch(batch -> batch.hits.size() == rowsIn(replies.get(batch.index)));
   }
 
-  private static long rowsIn(ReadReply reply) {
-    return reply instanceof ReadReply.Counted counted
+  private static long rowsIn(ReadResponse reply) {
+    return reply instanceof ReadResponse.Counted counted
         ? counted.rows()
-        : ((ReadReply.Rows) reply).keys().size();
+        : ((ReadResponse.Rows) reply).keys().size();
   }
 }

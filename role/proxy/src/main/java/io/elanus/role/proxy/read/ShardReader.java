@@ -19,8 +19,8 @@ import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +114,7 @@ public final class ShardReader {
   /// @param request builds the request for one shard; called again on each attempt
   /// @return the responses in shard order. Fails with COLLECTION_NOT_LOADED or
   ///   PARTITION_NOT_LOADED.
-  public CompletableFuture<List<ReadReply>> readAll(
+  public CompletableFuture<List<ReadResponse>> readAll(
       CallContext context,
       CachedCollection collection,
       List<PartitionId> partitions,
@@ -125,7 +125,7 @@ public final class ShardReader {
   }
 
   /// Like [#readAll] for the one shard that `request` names.
-  CompletableFuture<ReadReply> readOne(
+  CompletableFuture<ReadResponse> readOne(
       CallContext context, CachedCollection collection, ReadRequest request) {
     ReadRequest.Scope scope = request.scope();
     return deps.retry()
@@ -169,21 +169,22 @@ public final class ShardReader {
   public CompletableFuture<RankedRows> mergeRows(
       CallContext context,
       CachedCollection collection,
-      List<ReadReply> replies,
+      List<ReadResponse> replies,
       long offset,
       long limit) {
-    List<ReadReply.Rows> rows = new ArrayList<>(replies.size());
+    List<ReadResponse.Rows> rows = new ArrayList<>(replies.size());
     long count = 0;
-    for (ReadReply reply : replies) {
-      Invariant.check(reply instanceof ReadReply.Rows, "unexpected response to a query: %s", reply);
-      ReadReply.Rows shard = (ReadReply.Rows) reply;
+    for (ReadResponse reply : replies) {
+      Invariant.check(
+          reply instanceof ReadResponse.Rows, "unexpected response to a query: %s", reply);
+      ReadResponse.Rows shard = (ReadResponse.Rows) reply;
       rows.add(shard);
       count += shard.keys().size();
     }
     return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
   }
 
-  private CompletableFuture<List<ReadReply>> readOnce(
+  private CompletableFuture<List<ReadResponse>> readOnce(
       CallContext context,
       CachedCollection collection,
       List<PartitionId> partitions,
@@ -192,7 +193,8 @@ public final class ShardReader {
     context.cancellation().check();
     return route(context, collection, partitions)
         .thenCompose(route -> {
-          CompletableFuture<List<ReadReply>> replies = send(context, route, shardFilter, request);
+          CompletableFuture<List<ReadResponse>> replies =
+              send(context, route, shardFilter, request);
           return replies.whenComplete((response, failure) -> {
             if (failure != null && RequestRetrier.isRoutingError(failure)) {
               deps.caches().routes().invalidateIfSame(collection.id(), route);
@@ -230,13 +232,13 @@ public final class ShardReader {
     return route;
   }
 
-  private CompletableFuture<List<ReadReply>> send(
+  private CompletableFuture<List<ReadResponse>> send(
       CallContext context,
       CollectionRoute route,
       Predicate<VChannel> shardFilter,
       BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
     List<QueryCoordService.Shard> shards = route.shards();
-    List<CompletableFuture<ReadReply>> calls = new ArrayList<>(shards.size());
+    List<CompletableFuture<ReadResponse>> calls = new ArrayList<>(shards.size());
     for (QueryCoordService.Shard shard : shards) {
       if (shardFilter.test(shard.vchannel())) {
         calls.add(send(context, shard, request.apply(route, shard)));
@@ -252,8 +254,8 @@ public final class ShardReader {
           }
         })
         .thenApply(done -> {
-          List<ReadReply> replies = new ArrayList<>(calls.size());
-          for (CompletableFuture<ReadReply> read : calls) {
+          List<ReadResponse> replies = new ArrayList<>(calls.size());
+          for (CompletableFuture<ReadResponse> read : calls) {
             replies.add(read.join());
           }
           return replies;
@@ -261,8 +263,8 @@ public final class ShardReader {
   }
 
   /// Releases the memory of the responses of a failed attempt, so that retries do not add up.
-  private static void discard(CallContext context, List<CompletableFuture<ReadReply>> calls) {
-    for (CompletableFuture<ReadReply> read : calls) {
+  private static void discard(CallContext context, List<CompletableFuture<ReadResponse>> calls) {
+    for (CompletableFuture<ReadResponse> read : calls) {
       if (!read.isCompletedExceptionally()) {
         context.memory().shrink(read.join().heapBytes());
       }
@@ -270,7 +272,7 @@ public final class ShardReader {
   }
 
   /// Reports an unknown leader as a failed future, so that the route is invalidated.
-  private CompletableFuture<ReadReply> send(
+  private CompletableFuture<ReadResponse> send(
       CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
 
     try {
@@ -281,25 +283,25 @@ public final class ShardReader {
   }
 
   /// Returns the latest read timestamp of any shard.
-  public static HybridTs latestReadTs(List<? extends ReadReply> replies) {
+  public static HybridTs latestReadTs(List<? extends ReadResponse> replies) {
     HybridTs latest = HybridTs.ZERO;
-    for (ReadReply reply : replies) {
+    for (ReadResponse reply : replies) {
       latest = HybridTs.max(latest, reply.cost().readTs());
     }
     return latest;
   }
 
   /// Returns the read timestamp of each shard, so that a later round can read the same snapshot.
-  public static Map<VChannel, HybridTs> readTimestamps(List<? extends ReadReply> replies) {
+  public static Map<VChannel, HybridTs> readTimestamps(List<? extends ReadResponse> replies) {
     Map<VChannel, HybridTs> readTimestamps = new TreeMap<>();
-    for (ReadReply reply : replies) {
+    for (ReadResponse reply : replies) {
       readTimestamps.put(reply.cost().waited().vchannel(), reply.cost().readTs());
     }
     return readTimestamps;
   }
 
   /// Returns the longest wait of any shard for its guarantee timestamp.
-  public static ReadReply.Wait longestWait(List<? extends ReadReply> replies) {
-    return ReadReply.Wait.longest(replies.stream().map(reply -> reply.cost().waited()).toList());
+  public static ReadResponse.Wait longestWait(List<? extends ReadResponse> replies) {
+    return ReadResponse.Wait.longest(replies.stream().map(reply -> reply.cost().waited()).toList());
   }
 }

@@ -8,7 +8,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -229,7 +229,7 @@ public final class Fusion {
   /// of a shard response.
   private static RankedRows.Source fields(List<Input> searches, RowReferences references) {
     List<ColumnBatch> batches = new ArrayList<>();
-    List<ReadReply.Cost> origins = new ArrayList<>();
+    List<ReadResponse.Cost> origins = new ArrayList<>();
     int[] firstBatch = new int[searches.size()];
     for (int s = 0; s < searches.size(); s++) {
       firstBatch[s] = batches.size();

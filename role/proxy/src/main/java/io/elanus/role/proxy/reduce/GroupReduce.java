@@ -5,7 +5,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -29,9 +29,9 @@ public final class GroupReduce {
   /// Merges the responses, each of which must have `nq` sorted hit lists and include the fields of
   /// `key`.
   public static RankedRows merge(
-      List<ReadReply.Hits> shards, MetricType metric, int nq, GroupKey key, Page page) {
+      List<ReadResponse.Hits> shards, MetricType metric, int nq, GroupKey key, Page page) {
     List<Object[]> groups = new ArrayList<>(shards.size());
-    for (ReadReply.Hits hits : shards) {
+    for (ReadResponse.Hits hits : shards) {
       Invariant.check(
           hits.counts().length == nq, "expected hits for %s queries from every shard", nq);
       groups.add(groupsOf(hits, key));
@@ -62,7 +62,7 @@ public final class GroupReduce {
     return SearchReduce.toRankedRows(shards, counts, references);
   }
 
-  private static Object[] groupsOf(ReadReply.Hits hits, GroupKey key) {
+  private static Object[] groupsOf(ReadResponse.Hits hits, GroupKey key) {
     Object[] groups = new Object[hits.scores().length];
     if (groups.length > 0) {
       Column values =
@@ -76,7 +76,7 @@ public final class GroupReduce {
   }
 
   private static Iterable<List<Hit>> group(
-      List<ReadReply.Hits> shards,
+      List<ReadResponse.Hits> shards,
       MetricType metric,
       int[] start,
       int[] end,

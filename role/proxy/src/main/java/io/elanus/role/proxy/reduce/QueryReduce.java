@@ -4,7 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.work.WorkScope;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,11 +18,11 @@ public final class QueryReduce {
   ///
   /// @param limit the maximum number of rows after `offset`, or -1 for all
   /// @return the rows in ascending key order, with a single count and no scores
-  public static RankedRows merge(List<ReadReply.Rows> shards, long offset, long limit) {
+  public static RankedRows merge(List<ReadResponse.Rows> shards, long offset, long limit) {
     long maxRows = limit < 0 ? Long.MAX_VALUE : limit;
     int[] cursors = new int[shards.size()];
     int total = 0;
-    for (ReadReply.Rows rows : shards) {
+    for (ReadResponse.Rows rows : shards) {
       total += rows.keys().size();
     }
     RowReferences references = new RowReferences((int) Math.min(total, maxRows));
@@ -55,8 +55,8 @@ public final class QueryReduce {
     }
     List<PrimaryKeys> keys = new ArrayList<>();
     List<ColumnBatch> fields = new ArrayList<>();
-    List<ReadReply.Cost> origins = new ArrayList<>();
-    for (ReadReply.Rows rows : shards) {
+    List<ReadResponse.Cost> origins = new ArrayList<>();
+    for (ReadResponse.Rows rows : shards) {
       keys.add(rows.keys());
       fields.add(rows.fields());
       origins.add(rows.cost());
@@ -68,7 +68,7 @@ public final class QueryReduce {
         new RankedRows.Source(references, fields, origins));
   }
 
-  private static int smallest(List<ReadReply.Rows> shards, int[] cursors) {
+  private static int smallest(List<ReadResponse.Rows> shards, int[] cursors) {
     int best = -1;
     for (int shard = 0; shard < cursors.length; shard++) {
       PrimaryKeys keys = shards.get(shard).keys();

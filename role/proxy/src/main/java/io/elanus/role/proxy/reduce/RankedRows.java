@@ -7,7 +7,7 @@ import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -27,20 +27,20 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     private final RowReferences references;
     private final List<ColumnBatch> fields;
 
-    private final List<ReadReply.Cost> origins;
+    private final List<ReadResponse.Cost> origins;
 
     /// The fields that were fetched after the ranking, if any.
     private final @Nullable Source deferred;
 
     /// Creates a source. `origins` holds the shard and read timestamp of each batch in `fields`.
-    Source(RowReferences references, List<ColumnBatch> fields, List<ReadReply.Cost> origins) {
+    Source(RowReferences references, List<ColumnBatch> fields, List<ReadResponse.Cost> origins) {
       this(references, fields, origins, null);
     }
 
     private Source(
         RowReferences references,
         List<ColumnBatch> fields,
-        List<ReadReply.Cost> origins,
+        List<ReadResponse.Cost> origins,
         @Nullable Source deferred) {
       this.references = references;
       this.fields = fields;
@@ -57,7 +57,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
       return deferred != null && deferred.fields.getFirst().column(field) != null ? deferred : this;
     }
 
-    List<ReadReply.Cost> origins() {
+    List<ReadResponse.Cost> origins() {
       return origins;
     }
 
@@ -141,19 +141,19 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
   }
 
   /// Returns the shard and the timestamp at which a hit was read.
-  public ReadReply.Cost originOf(int hit) {
+  public ReadResponse.Cost originOf(int hit) {
     return source.origins.get(source.references.sourceAt(hit));
   }
 
   /// Returns these hits with more fields. Hit `i` is the row with its key in
   /// `replies.get(replyOf[i])`; there is at least one reply.
-  public RankedRows withFields(List<ReadReply.Rows> replies, int[] replyOf) {
+  public RankedRows withFields(List<ReadResponse.Rows> replies, int[] replyOf) {
     RowReferences references = new RowReferences(replyOf.length);
     for (int hit = 0; hit < replyOf.length; hit++) {
       references.add(replyOf[hit], rowOf(hit, replies.get(replyOf[hit]).keys()));
     }
     Source deferred =
-        new Source(references, replies.stream().map(ReadReply.Rows::fields).toList(), List.of());
+        new Source(references, replies.stream().map(ReadResponse.Rows::fields).toList(), List.of());
     return new RankedRows(
         counts,
         keys,

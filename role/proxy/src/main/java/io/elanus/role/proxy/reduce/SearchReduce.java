@@ -7,7 +7,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -27,8 +27,8 @@ public final class SearchReduce {
   ///
   /// @param shards responses with `nq` hit lists each, sorted best first and free of duplicates
   public static RankedRows merge(
-      List<ReadReply.Hits> shards, MetricType metric, int nq, int offset, int limit) {
-    for (ReadReply.Hits hits : shards) {
+      List<ReadResponse.Hits> shards, MetricType metric, int nq, int offset, int limit) {
+    for (ReadResponse.Hits hits : shards) {
       Invariant.check(
           hits.counts().length == nq, "expected hits for %s queries from every shard", nq);
     }
@@ -49,9 +49,9 @@ public final class SearchReduce {
   }
 
   /// Returns the number of hits of all shards.
-  public static long count(List<ReadReply.Hits> shards) {
+  public static long count(List<ReadResponse.Hits> shards) {
     long count = 0;
-    for (ReadReply.Hits hits : shards) {
+    for (ReadResponse.Hits hits : shards) {
       count += hits.scores().length;
     }
     return count;
@@ -59,7 +59,7 @@ public final class SearchReduce {
 
   /// Returns the exclusive end offset of a query's hits in each shard, given the start offsets
   /// `next`.
-  static int[] ends(List<ReadReply.Hits> shards, int[] next, int query) {
+  static int[] ends(List<ReadResponse.Hits> shards, int[] next, int query) {
     int[] end = new int[next.length];
     for (int shard = 0; shard < end.length; shard++) {
       end[shard] = next[shard] + shards.get(shard).counts()[query];
@@ -68,12 +68,12 @@ public final class SearchReduce {
   }
 
   static RankedRows toRankedRows(
-      List<ReadReply.Hits> shards, int[] counts, RowReferences references) {
+      List<ReadResponse.Hits> shards, int[] counts, RowReferences references) {
     List<PrimaryKeys> keys = new ArrayList<>();
     List<float[]> scores = new ArrayList<>();
     List<ColumnBatch> fields = new ArrayList<>();
-    List<ReadReply.Cost> origins = new ArrayList<>();
-    for (ReadReply.Hits hits : shards) {
+    List<ReadResponse.Cost> origins = new ArrayList<>();
+    for (ReadResponse.Hits hits : shards) {
       keys.add(hits.keys());
       scores.add(hits.scores());
       fields.add(hits.fields());
@@ -87,7 +87,7 @@ public final class SearchReduce {
   }
 
   private static int mergeQuery(
-      List<ReadReply.Hits> shards,
+      List<ReadResponse.Hits> shards,
       MetricType metric,
       int[] start,
       int[] end,
@@ -119,14 +119,15 @@ public final class SearchReduce {
 
   /// Returns the deduplication key of a hit: its primary key and, in an element-level search, its
   /// element index.
-  static Object identity(ReadReply.Hits hits, int row) {
+  static Object identity(ReadResponse.Hits hits, int row) {
     Object key = hits.keys().keyAt(row);
     Column elements = hits.fields().column(CollectionSchema.ELEMENT.id());
     return elements == null ? key : List.of(key, elements.integerAt(row));
   }
 
   /// Returns the shard whose next hit is best, or -1 if all are exhausted.
-  static int bestShard(List<ReadReply.Hits> shards, MetricType metric, int[] cursors, int[] end) {
+  static int bestShard(
+      List<ReadResponse.Hits> shards, MetricType metric, int[] cursors, int[] end) {
     int best = -1;
     for (int shard = 0; shard < cursors.length; shard++) {
       if (cursors[shard] < end[shard]
@@ -138,7 +139,7 @@ public final class SearchReduce {
   }
 
   private static boolean isBetter(
-      List<ReadReply.Hits> shards, MetricType metric, int a, int i, int b, int j) {
+      List<ReadResponse.Hits> shards, MetricType metric, int a, int i, int b, int j) {
     float x = shards.get(a).scores()[i];
     float y = shards.get(b).scores()[j];
     if (x != y) {

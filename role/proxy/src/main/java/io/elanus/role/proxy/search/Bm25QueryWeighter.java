@@ -5,8 +5,8 @@ import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -49,12 +49,14 @@ final class Bm25QueryWeighter {
   }
 
   private static SearchPlan combineStatistics(
-      SearchPlan plan, int[] terms, List<ReadReply> replies) {
+      SearchPlan plan, int[] terms, List<ReadResponse> replies) {
     TermStatistics total = new TermStatistics(terms);
-    for (ReadReply reply : replies) {
+    for (ReadResponse reply : replies) {
       Invariant.check(
-          reply instanceof ReadReply.TermCounts, "unexpected response to a term count: %s", reply);
-      ReadReply.TermCounts counts = (ReadReply.TermCounts) reply;
+          reply instanceof ReadResponse.TermCounts,
+          "unexpected response to a term count: %s",
+          reply);
+      ReadResponse.TermCounts counts = (ReadResponse.TermCounts) reply;
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
     return plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength());

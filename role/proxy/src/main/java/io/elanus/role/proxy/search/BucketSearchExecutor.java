@@ -5,8 +5,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.read.OutputColumns;
@@ -33,7 +33,7 @@ final class BucketSearchExecutor {
   }
 
   /// Runs the aggregation on top of `plan`, whose own top-k and offset are ignored.
-  CompletableFuture<SearchReply> run(
+  CompletableFuture<SearchResponse> run(
       CallContext context,
       CachedCollection collection,
       SearchRequest request,
@@ -56,7 +56,7 @@ final class BucketSearchExecutor {
                 () -> buildReply(collection, request, plan, buckets, outputs, merged)));
   }
 
-  private static SearchReply buildReply(
+  private static SearchResponse buildReply(
       CachedCollection collection,
       SearchRequest request,
       SearchPlan plan,
@@ -73,12 +73,12 @@ final class BucketSearchExecutor {
             columns,
             collection.schema(),
             plan.window().roundDigits());
-    return new SearchReply(
+    return new SearchResponse(
         collection.meta().name(),
         new int[plan.nq()],
         PrimaryKeys.of(new long[0]),
         new float[0],
-        new SearchReply.Fields(
+        new SearchResponse.Fields(
             List.of(),
             outputs.names(),
             collection.primaryKey().name(),
@@ -88,7 +88,7 @@ final class BucketSearchExecutor {
             List.of(),
             tree.buckets(merged.metric())),
         merged.stats(),
-        new SearchReply.Paging(HybridTs.ZERO, null, 0));
+        new SearchResponse.Paging(HybridTs.ZERO, null, 0));
   }
 
   private static SearchPlan toGroupingSearch(SearchPlan plan, BucketPlan buckets) {

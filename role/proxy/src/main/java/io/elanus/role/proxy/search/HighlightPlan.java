@@ -13,8 +13,8 @@ import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.function.Bm25Function;
 import io.elanus.engine.text.highlight.Highlighter;
 import io.elanus.engine.text.token.Token;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.PrimaryKeyColumns;
 import io.elanus.role.proxy.reduce.RankedRows;
@@ -225,8 +225,8 @@ final class HighlightPlan {
   }
 
   /// Returns the fragments of every hit for each highlighted field.
-  List<SearchReply.Highlight> highlight(RankedRows hits) {
-    List<SearchReply.Highlight> out = new ArrayList<>();
+  List<SearchResponse.Highlight> highlight(RankedRows hits) {
+    List<SearchResponse.Highlight> out = new ArrayList<>();
     for (HighlightedField highlighted : fields) {
       Column values = column(hits, highlighted.field);
       Column names =
@@ -245,7 +245,7 @@ final class HighlightPlan {
                   terms));
         }
       }
-      out.add(new SearchReply.Highlight(highlighted.field.name(), fragments));
+      out.add(new SearchResponse.Highlight(highlighted.field.name(), fragments));
     }
     return out;
   }

@@ -8,8 +8,8 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
@@ -26,8 +26,8 @@ import io.elanus.role.proxy.rerank.ModelReranker;
 import io.elanus.role.proxy.rerank.RerankerParser;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +77,7 @@ public final class HybridSearchTask {
   }
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#hybridSearch].
-  public CompletableFuture<SearchReply> run(CallContext context, HybridSearchRequest request) {
+  public CompletableFuture<SearchResponse> run(CallContext context, HybridSearchRequest request) {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
         .thenCompose(collection ->
@@ -88,7 +88,7 @@ public final class HybridSearchTask {
                         context, collection, 0, () -> run(context, collection, prepared))));
   }
 
-  private CompletableFuture<SearchReply> run(
+  private CompletableFuture<SearchResponse> run(
       CallContext context, CachedCollection collection, HybridSearchRequest request) {
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
     RerankPlan rerank = planRerank(collection, request);
@@ -100,7 +100,7 @@ public final class HybridSearchTask {
         .thenCompose(searches -> read(context, collection, request, outputs, rerank, searches));
   }
 
-  private CompletableFuture<SearchReply> read(
+  private CompletableFuture<SearchResponse> read(
       CallContext context,
       CachedCollection collection,
       HybridSearchRequest request,
@@ -212,7 +212,8 @@ public final class HybridSearchTask {
         });
   }
 
-  private record Fused(RankedRows rows, SearchReply.Stats stats) implements Requery.Result<Fused> {
+  private record Fused(RankedRows rows, SearchResponse.Stats stats)
+      implements Requery.Result<Fused> {
     @Override
     public Fused withRows(RankedRows newRows) {
       return new Fused(newRows, stats);
@@ -244,7 +245,7 @@ public final class HybridSearchTask {
       RerankPlan rerank,
       List<ReducedHits> merged) {
     List<Fusion.Input> inputs = new ArrayList<>();
-    List<ReadReply.Wait> waits = new ArrayList<>();
+    List<ReadResponse.Wait> waits = new ArrayList<>();
     long rows = 0;
     boolean elementLevel = isElementLevel(collection, searches);
     for (int i = 0; i < merged.size(); i++) {
@@ -258,10 +259,10 @@ public final class HybridSearchTask {
     }
     return new Fused(
         rerank.fuse(inputs, searches.get(0).nq()),
-        new SearchReply.Stats(rows, ReadReply.Wait.longest(waits)));
+        new SearchResponse.Stats(rows, ReadResponse.Wait.longest(waits)));
   }
 
-  private static SearchReply buildReply(
+  private static SearchResponse buildReply(
       CachedCollection collection,
       List<SearchPlan> searches,
       OutputPlan outputs,
@@ -271,12 +272,12 @@ public final class HybridSearchTask {
     RankedRows fused = result.rows();
     boolean elementLevel = isElementLevel(collection, searches);
     SearchReduce.round(fused.scores(), rerank.roundDigits());
-    return new SearchReply(
+    return new SearchResponse(
         collection.meta().name(),
         fused.counts(),
         fused.keys(),
         fused.scores(),
-        new SearchReply.Fields(
+        new SearchResponse.Fields(
             OutputColumns.build(collection, outputs, timeOptions, fused),
             outputs.names(),
             collection.primaryKey().name(),
@@ -286,7 +287,7 @@ public final class HybridSearchTask {
             List.of(),
             List.of()),
         result.stats(),
-        new SearchReply.Paging(HybridTs.ZERO, null, 0));
+        new SearchResponse.Paging(HybridTs.ZERO, null, 0));
   }
 
   /// Returns whether all sub-searches target elements of the same struct array. If so, elements are

@@ -9,8 +9,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.function.TextFunction;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.KeyFilter;
@@ -18,8 +18,8 @@ import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,19 +45,19 @@ final class SearchByPrimaryKey {
   ///
   /// @param hasVector for each key, whether its row has a non-null vector
   /// @param longestWait the longest wait of a shard during the lookup
-  record Resolved(SearchRequest request, boolean[] hasVector, ReadReply.Wait longestWait) {
+  record Resolved(SearchRequest request, boolean[] hasVector, ReadResponse.Wait longestWait) {
     boolean isEmpty() {
       return request.queries().values().isEmpty();
     }
 
     /// Returns the response for the case that all vectors are null.
-    SearchReply emptyReply(CachedCollection collection) {
-      return new SearchReply(
+    SearchResponse emptyReply(CachedCollection collection) {
+      return new SearchResponse(
           collection.meta().name(),
           new int[hasVector.length],
           PrimaryKeys.of(new long[0]),
           new float[0],
-          new SearchReply.Fields(
+          new SearchResponse.Fields(
               List.of(),
               SearchPlanner.outputs(collection, request.target()).names(),
               collection.primaryKey().name(),
@@ -66,12 +66,12 @@ final class SearchByPrimaryKey {
               null,
               List.of(),
               List.of()),
-          new SearchReply.Stats(0, longestWait),
-          new SearchReply.Paging(HybridTs.ZERO, null, 0));
+          new SearchResponse.Stats(0, longestWait),
+          new SearchResponse.Paging(HybridTs.ZERO, null, 0));
     }
 
     /// Returns the response with one hit count per key; a key with a null vector has no hits.
-    SearchReply alignWithKeys(SearchReply reply) {
+    SearchResponse alignWithKeys(SearchResponse reply) {
       int[] counts = new int[hasVector.length];
       int next = 0;
       for (int i = 0; i < counts.length; i++) {
@@ -142,7 +142,7 @@ final class SearchByPrimaryKey {
       FieldSchema field,
       int keys,
       Map<Integer, byte[]> vectors,
-      ReadReply.Wait longestWait) {
+      ReadResponse.Wait longestWait) {
     boolean[] hasVector = new boolean[keys];
     vectors.keySet().forEach(key -> hasVector[key] = true);
     return new Resolved(

@@ -10,8 +10,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.FunctionScore;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
@@ -58,7 +58,7 @@ public final class SearchTask {
   }
 
   /// Makes one attempt at [io.elanus.role.proxy.api.DataApi#search].
-  public CompletableFuture<SearchReply> run(CallContext context, SearchRequest request) {
+  public CompletableFuture<SearchResponse> run(CallContext context, SearchRequest request) {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
         .thenCompose(collection -> {
@@ -75,7 +75,7 @@ public final class SearchTask {
         });
   }
 
-  private CompletableFuture<SearchReply> embedAndRun(
+  private CompletableFuture<SearchResponse> embedAndRun(
       CallContext context, CachedCollection collection, SearchRequest request) {
     return QueryEmbedder.embed(deps, collection, request, context.deadline())
         .thenCompose(prepared ->
@@ -83,7 +83,7 @@ public final class SearchTask {
                 context, collection, 0, () -> run(context, collection, prepared)));
   }
 
-  private CompletableFuture<SearchReply> run(
+  private CompletableFuture<SearchResponse> run(
       CallContext context, CachedCollection collection, SearchRequest request) {
     if (request.buckets() != null) {
       return runAggregation(context, collection, request);
@@ -111,7 +111,7 @@ public final class SearchTask {
             execute(context, collection, request, outputs, planned.highlights(), planned.plan()));
   }
 
-  private CompletableFuture<SearchReply> execute(
+  private CompletableFuture<SearchResponse> execute(
       CallContext context,
       CachedCollection collection,
       SearchRequest request,
@@ -185,7 +185,7 @@ public final class SearchTask {
                     () -> rerankAndOrder(plan, scorer, order, scored.getFirst())));
   }
 
-  private CompletableFuture<SearchReply> runAggregation(
+  private CompletableFuture<SearchResponse> runAggregation(
       CallContext context, CachedCollection collection, SearchRequest request) {
     int nq = request.queries().values().size();
     BucketPlan buckets = Objects.requireNonNull(BucketPlan.parse(request, collection.schema(), nq));
@@ -246,7 +246,7 @@ public final class SearchTask {
     return new ReducedHits(hits, merged.metric(), merged.stats(), merged.readTs());
   }
 
-  private static SearchReply buildReply(
+  private static SearchResponse buildReply(
       CachedCollection collection,
       SearchPlan plan,
       OutputPlan outputs,
@@ -260,12 +260,12 @@ public final class SearchTask {
     SearchReduce.round(hits.scores(), plan.window().roundDigits());
     boolean firstPage =
         plan.options().iterating() && GuaranteeTs.isFirstPage(request.consistency());
-    return new SearchReply(
+    return new SearchResponse(
         collection.meta().name(),
         hits.counts(),
         hits.keys(),
         hits.scores(),
-        new SearchReply.Fields(
+        new SearchResponse.Fields(
             OutputColumns.build(collection, outputs, timeOptions, hits),
             outputs.names(),
             collection.primaryKey().name(),
@@ -275,7 +275,7 @@ public final class SearchTask {
             highlights.highlight(hits),
             List.of()),
         merged.stats(),
-        new SearchReply.Paging(
+        new SearchResponse.Paging(
             firstPage ? merged.readTs() : HybridTs.ZERO,
             iterator == null ? null : iterator.token(),
             bound));

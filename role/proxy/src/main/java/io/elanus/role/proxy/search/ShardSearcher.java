@@ -10,7 +10,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.IndexFamilies;
 import io.elanus.engine.index.vector.IndexType;
-import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
 import io.elanus.role.proxy.read.ReducedHits;
@@ -19,8 +19,8 @@ import io.elanus.role.proxy.reduce.RankedRows;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,16 +48,16 @@ final class ShardSearcher {
   }
 
   /// The responses of all shards.
-  record Responses(List<ReadReply.Hits> hits, MetricType metric) {
+  record Responses(List<ReadResponse.Hits> hits, MetricType metric) {
     ReducedHits toReducedHits(RankedRows ranked) {
       long searched = 0;
-      for (ReadReply.Hits shard : hits) {
+      for (ReadResponse.Hits shard : hits) {
         searched += shard.searchedRows();
       }
       return new ReducedHits(
           ranked,
           metric,
-          new SearchReply.Stats(searched, ShardReader.longestWait(hits)),
+          new SearchResponse.Stats(searched, ShardReader.longestWait(hits)),
           ShardReader.latestReadTs(hits));
     }
   }
@@ -165,12 +165,12 @@ final class ShardSearcher {
     }
   }
 
-  private static List<ReadReply.Hits> hits(List<ReadReply> replies) {
-    List<ReadReply.Hits> hits = new ArrayList<>(replies.size());
-    for (ReadReply reply : replies) {
+  private static List<ReadResponse.Hits> hits(List<ReadResponse> replies) {
+    List<ReadResponse.Hits> hits = new ArrayList<>(replies.size());
+    for (ReadResponse reply : replies) {
       Invariant.check(
-          reply instanceof ReadReply.Hits, "unexpected response to a search: %s", reply);
-      hits.add((ReadReply.Hits) reply);
+          reply instanceof ReadResponse.Hits, "unexpected response to a search: %s", reply);
+      hits.add((ReadResponse.Hits) reply);
     }
     return hits;
   }

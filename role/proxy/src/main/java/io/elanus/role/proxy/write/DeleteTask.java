@@ -8,8 +8,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.FilterPlan;
@@ -41,14 +41,14 @@ public final class DeleteTask {
   }
 
   /// Implements [io.elanus.role.proxy.api.DataApi#delete].
-  public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Delete request) {
+  public CompletableFuture<WriteResponse> run(CallContext context, WriteRequest.Delete request) {
     NameValidator.checkCollection(request.collection());
     WalWriter.Write write = writer.begin(context);
     return steps.withFreshSchema(
         write, request, 0, collection -> delete(write, collection, request));
   }
 
-  private CompletableFuture<WriteReply> delete(
+  private CompletableFuture<WriteResponse> delete(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Delete request) {
     return shardReader
         .steps()
@@ -60,7 +60,7 @@ public final class DeleteTask {
         .thenCompose(filter -> delete(write, collection, request, filter));
   }
 
-  private CompletableFuture<WriteReply> delete(
+  private CompletableFuture<WriteResponse> delete(
       WalWriter.Write write,
       CachedCollection collection,
       WriteRequest.Delete request,
@@ -78,7 +78,7 @@ public final class DeleteTask {
 
   /// With auto ids, an upsert gives its row a new key, so a skipped row may still match the filter.
   /// Another pass finds it.
-  private CompletableFuture<WriteReply> deleteMatches(
+  private CompletableFuture<WriteResponse> deleteMatches(
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
@@ -105,7 +105,7 @@ public final class DeleteTask {
         });
   }
 
-  private CompletableFuture<WriteReply> append(
+  private CompletableFuture<WriteResponse> append(
       WalWriter.Write write, CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
     if (keys.size() == 0) {
       return deps.timestamps().next(write.context()).thenApply(now -> reply(collection, 0, now));
@@ -118,11 +118,11 @@ public final class DeleteTask {
         .thenApply(timeTick -> reply(collection, keys.size(), timeTick));
   }
 
-  private static WriteReply reply(CachedCollection collection, int deleted, HybridTs timeTick) {
+  private static WriteResponse reply(CachedCollection collection, int deleted, HybridTs timeTick) {
     PrimaryKeys none =
         collection.primaryKey().type() == DataType.INT64
             ? PrimaryKeys.of(new long[0])
             : PrimaryKeys.of(new String[0]);
-    return new WriteReply(none, 0, deleted, 0, timeTick);
+    return new WriteResponse(none, 0, deleted, 0, timeTick);
   }
 }

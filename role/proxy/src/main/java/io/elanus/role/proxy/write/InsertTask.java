@@ -7,8 +7,8 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.RowAssembler;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.NameValidator;
@@ -32,7 +32,7 @@ public final class InsertTask {
   }
 
   /// Implements [io.elanus.role.proxy.api.DataApi#insert].
-  public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Insert request) {
+  public CompletableFuture<WriteResponse> run(CallContext context, WriteRequest.Insert request) {
     NameValidator.checkCollection(request.collection());
     steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
@@ -53,7 +53,7 @@ public final class InsertTask {
                         () -> insert(write, collection, request))));
   }
 
-  private CompletableFuture<WriteReply> insert(
+  private CompletableFuture<WriteResponse> insert(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
     RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
@@ -77,7 +77,7 @@ public final class InsertTask {
         });
   }
 
-  private CompletableFuture<WriteReply> append(
+  private CompletableFuture<WriteResponse> append(
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
@@ -91,7 +91,7 @@ public final class InsertTask {
               .exceptionally(failure -> {
                 throw toClientError(write, WireStatus.classify(failure));
               })
-              .thenApply(timeTick -> new WriteReply(keys, batch.rows(), 0, 0, timeTick));
+              .thenApply(timeTick -> new WriteResponse(keys, batch.rows(), 0, 0, timeTick));
         });
   }
 

@@ -8,8 +8,8 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.api.ArrayOp;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.PrimaryKeyColumns;
@@ -51,7 +51,7 @@ final class PartialUpsert {
     this.update = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
-  CompletableFuture<WriteReply> run(Input input) {
+  CompletableFuture<WriteResponse> run(Input input) {
     CachedCollection collection = input.collection();
     if (newKeys == null) {
       newKeys =
@@ -73,7 +73,7 @@ final class PartialUpsert {
       return update
           .run(collection, RowRouter.shardsOf(collection, keys), step)
           .thenApply(
-              timeTick -> new WriteReply(keys, keys.size(), keys.size(), keys.size(), timeTick));
+              timeTick -> new WriteResponse(keys, keys.size(), keys.size(), keys.size(), timeTick));
     });
   }
 

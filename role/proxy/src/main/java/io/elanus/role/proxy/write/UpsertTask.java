@@ -9,8 +9,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.api.ArrayOp;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.read.ShardReader;
@@ -40,13 +40,13 @@ public final class UpsertTask {
   }
 
   /// Implements [io.elanus.role.proxy.api.DataApi#upsert].
-  public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Upsert request) {
+  public CompletableFuture<WriteResponse> run(CallContext context, WriteRequest.Upsert request) {
     NameValidator.checkCollection(request.collection());
     steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
     PartialUpsert partial =
         request.options().partial() ? new PartialUpsert(deps, shardReader, write, request) : null;
-    CompletableFuture<WriteReply> reply =
+    CompletableFuture<WriteResponse> reply =
         steps.withFreshSchema(
             write,
             request,
@@ -69,7 +69,7 @@ public final class UpsertTask {
             failure -> CompletableFuture.failedFuture(partial.toClientError(failure)));
   }
 
-  private CompletableFuture<WriteReply> upsert(
+  private CompletableFuture<WriteResponse> upsert(
       WalWriter.Write write,
       CachedCollection collection,
       WriteRequest.Upsert request,
@@ -129,7 +129,7 @@ public final class UpsertTask {
     }
   }
 
-  private CompletableFuture<WriteReply> append(
+  private CompletableFuture<WriteResponse> append(
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
@@ -140,7 +140,7 @@ public final class UpsertTask {
         .thenCompose(batch -> append(write, collection, partition, batch, oldKeys));
   }
 
-  private CompletableFuture<WriteReply> append(
+  private CompletableFuture<WriteResponse> append(
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
@@ -150,6 +150,6 @@ public final class UpsertTask {
     int count = batch.rows();
     return write
         .append(RowRouter.upserts(collection, partition, oldKeys, batch))
-        .thenApply(timeTick -> new WriteReply(keys, count, count, count, timeTick));
+        .thenApply(timeTick -> new WriteResponse(keys, count, count, count, timeTick));
   }
 }

@@ -6,7 +6,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
-import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
@@ -114,10 +114,10 @@ public final class WalWriter {
     }
 
     /// Runs `work`, retrying `retriable` errors within the deadline, and then settles the write.
-    CompletableFuture<WriteReply> execute(
-        Predicate<DbException> retriable, Supplier<CompletableFuture<WriteReply>> work) {
+    CompletableFuture<WriteResponse> execute(
+        Predicate<DbException> retriable, Supplier<CompletableFuture<WriteResponse>> work) {
       long before = context.memory().bytes();
-      Supplier<CompletableFuture<WriteReply>> attempt =
+      Supplier<CompletableFuture<WriteResponse>> attempt =
           () -> {
             // The previous attempt's rows are garbage by now.
             context.memory().shrink(Math.max(0, context.memory().bytes() - before));
@@ -170,7 +170,7 @@ public final class WalWriter {
           });
     }
 
-    private CompletableFuture<StreamingService.AppendReply> send(
+    private CompletableFuture<StreamingService.AppendResponse> send(
         CallContext traced, StreamingService.AppendRequest request) {
       return streaming
           .append(traced, request)
@@ -217,7 +217,7 @@ public final class WalWriter {
         header.vchannel(), messages, messages.size() > 1, precondition);
   }
 
-  private static HybridTs lastTick(StreamingService.AppendReply reply) {
+  private static HybridTs lastTick(StreamingService.AppendResponse reply) {
     HybridTs last = HybridTs.ZERO;
     for (StreamingService.AppendResult result : reply.results()) {
       last = HybridTs.max(last, result.timeTick());

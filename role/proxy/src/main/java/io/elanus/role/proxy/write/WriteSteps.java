@@ -10,8 +10,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowAssembler;
 import io.elanus.common.ingest.RowPartitioner;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.validation.NameValidator;
@@ -56,11 +56,11 @@ public final class WriteSteps {
   ///
   /// If the client set `schemaTimestamp`, it receives the error instead, unless a shard has already
   /// applied its part of the write.
-  CompletableFuture<WriteReply> withFreshSchema(
+  CompletableFuture<WriteResponse> withFreshSchema(
       WalWriter.Write write,
       WriteRequest request,
       long schemaTimestamp,
-      Function<CachedCollection, CompletableFuture<WriteReply>> work) {
+      Function<CachedCollection, CompletableFuture<WriteResponse>> work) {
     return write.execute(
         error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
         () ->

@@ -16,10 +16,10 @@ import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
-import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -36,7 +36,7 @@ class AccessManagerTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
   private final TestThreads threads = new TestThreads();
-  private final List<CompletableFuture<AccessMeta>> loads = new ArrayList<>();
+  private final List<CompletableFuture<RbacMeta>> loads = new ArrayList<>();
   private final List<DdlRequest> sent = new ArrayList<>();
   private final AccessManager access =
       new AccessManager(
@@ -53,29 +53,29 @@ class AccessManagerTest {
                       "true"))),
           (_, request) -> {
             sent.add(request);
-            return CompletableFuture.completedFuture(new DdlReply(HybridTs.ZERO));
+            return CompletableFuture.completedFuture(new DdlResponse(HybridTs.ZERO));
           });
 
   private final class Catalog extends FakeCluster.EmptyCatalog {
     @Override
-    public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
-      CompletableFuture<AccessMeta> response = new CompletableFuture<>();
+    public CompletableFuture<RbacMeta> access(CallContext context, FindAccess request) {
+      CompletableFuture<RbacMeta> response = new CompletableFuture<>();
       loads.add(response);
       return response;
     }
   }
 
-  private static AccessMeta ann(String password) {
+  private static RbacMeta ann(String password) {
     return users(Map.of("ann", password));
   }
 
-  private static AccessMeta users(Map<String, String> passwords) {
+  private static RbacMeta users(Map<String, String> passwords) {
     Map<String, UserMeta> users = new TreeMap<>();
     passwords.forEach((name, password) -> {
       String hash = Bcrypt.hash(password, Bcrypt.MIN_COST);
       users.put(name, new UserMeta(name, hash, ""));
     });
-    return new AccessMeta(users, Map.of(), new TreeMap<>(), Map.of(), List.of());
+    return new RbacMeta(users, Map.of(), new TreeMap<>(), Map.of(), List.of());
   }
 
   private CompletableFuture<Boolean> authenticate(String user, String password) {
@@ -194,10 +194,10 @@ class AccessManagerTest {
     assertThat(Bcrypt.matches("secret", create.passwordHash())).isTrue();
   }
 
-  private CompletableFuture<DdlReply> update(
+  private CompletableFuture<DdlResponse> update(
       String caller, String old, @Nullable String password, @Nullable String description) {
     UserUpdate update = new UserUpdate(new Credentials("ann", old), password, description);
-    CompletableFuture<DdlReply> reply =
+    CompletableFuture<DdlResponse> reply =
         access.updateUser(
             CONTEXT.withCaller(new Caller(caller, Operation.of("UpdateCredential"), "default")),
             update);

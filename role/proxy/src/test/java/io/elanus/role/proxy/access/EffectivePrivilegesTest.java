@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.util.List;
@@ -32,7 +32,7 @@ class EffectivePrivilegesTest {
   private EffectivePrivileges privilegesOf(String... roles) {
     return EffectivePrivileges.of(
         new UserMeta("ann", "", "", List.of(roles)),
-        new AccessMeta(Map.of(), Map.of(), grants, groups, Privileges.BUILT_IN));
+        new RbacMeta(Map.of(), Map.of(), grants, groups, Privileges.BUILT_IN));
   }
 
   private static boolean permits(

@@ -19,8 +19,8 @@ import io.elanus.role.proxy.access.AccessConfig;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.context.ProxyConfig;
@@ -29,14 +29,14 @@ import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.CatalogService.DatabaseList;
-import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindAccess;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.CatalogService.ListDatabases;
@@ -72,9 +72,9 @@ final class AuthorizationTest {
 
   private final class Catalog extends FakeCluster.EmptyCatalog {
     @Override
-    public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
+    public CompletableFuture<RbacMeta> access(CallContext context, FindAccess request) {
       return CompletableFuture.completedFuture(
-          new AccessMeta(
+          new RbacMeta(
               Map.of("ann", new UserMeta("ann", "", "", List.of("r"))),
               Map.of(),
               grants,
@@ -105,13 +105,13 @@ final class AuthorizationTest {
     }
 
     @Override
-    public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+    public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
       Long bound = context.caller().boundId(DB, "alias");
       if (bound != null && bound != Objects.requireNonNull(names.get("alias")).id().value()) {
         return CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
       }
       ddls.add(context.caller().bindings());
-      return CompletableFuture.completedFuture(new DdlReply(HybridTs.ZERO));
+      return CompletableFuture.completedFuture(new DdlResponse(HybridTs.ZERO));
     }
   }
 
@@ -179,7 +179,7 @@ final class AuthorizationTest {
         .withCaller(new Caller("ann", Operation.of(operation), DB));
   }
 
-  private CompletableFuture<QueryReply> query(String name) {
+  private CompletableFuture<QueryResponse> query(String name) {
     return proxy.query(
         asAnn("Query"),
         new QueryRequest(

@@ -28,11 +28,11 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
-import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.service.CallContext;
@@ -41,10 +41,10 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryCoordService;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -85,7 +85,7 @@ public final class FakeCluster {
   /// Errors to return after applying an append, which simulates a lost response.
   public final Deque<DbException> lostAppendResponses = new ArrayDeque<>();
 
-  private final Map<List<Object>, StreamingService.AppendReply> written = new HashMap<>();
+  private final Map<List<Object>, StreamingService.AppendResponse> written = new HashMap<>();
   public final Deque<DbException> readFailures = new ArrayDeque<>();
   public final Set<NodeId> offlineNodes = new TreeSet<>();
   public NodeId leader = new NodeId(1);
@@ -110,7 +110,7 @@ public final class FakeCluster {
   /// The clock time until which the collection is reported as loading.
   public long loadingUntilNanos;
 
-  public Function<ReadRequest, ReadReply> reader = FakeCluster::empty;
+  public Function<ReadRequest, ReadResponse> reader = FakeCluster::empty;
 
   public FakeCluster(CollectionMeta meta) {
     this.meta = meta;
@@ -185,20 +185,20 @@ public final class FakeCluster {
     return new ProxyServices(tso(), new Catalog(), data(), query(), streaming(), new Delegators());
   }
 
-  public static ReadReply.Cost cost(ReadRequest request) {
+  public static ReadResponse.Cost cost(ReadRequest request) {
     HybridTs readTs = request.guarantee().readTs();
     HybridTs guarantee = request.guarantee().guaranteeTs();
-    return new ReadReply.Cost(
+    return new ReadResponse.Cost(
         readTs == null ? guarantee : readTs,
         0,
-        new ReadReply.Wait(request.scope().vchannel(), guarantee, 0),
+        new ReadResponse.Wait(request.scope().vchannel(), guarantee, 0),
         0);
   }
 
-  public static ReadReply empty(ReadRequest request) {
+  public static ReadResponse empty(ReadRequest request) {
     return switch (request) {
       case ReadRequest.Search search ->
-          new ReadReply.Hits(
+          new ReadResponse.Hits(
               new int[search.target().queries().rows()],
               PrimaryKeys.of(new long[0]),
               new float[0],
@@ -206,10 +206,10 @@ public final class FakeCluster {
               0,
               cost(request));
       case ReadRequest.Query query ->
-          new ReadReply.Rows(PrimaryKeys.of(new long[0]), ColumnBatch.EMPTY, cost(request));
-      case ReadRequest.Count count -> new ReadReply.Counted(0, cost(request));
+          new ReadResponse.Rows(PrimaryKeys.of(new long[0]), ColumnBatch.EMPTY, cost(request));
+      case ReadRequest.Count count -> new ReadResponse.Counted(0, cost(request));
       case ReadRequest.CountTerms count ->
-          new ReadReply.TermCounts(0, 0, new long[count.terms().length], cost(request));
+          new ReadResponse.TermCounts(0, 0, new long[count.terms().length], cost(request));
     };
   }
 
@@ -320,7 +320,7 @@ public final class FakeCluster {
             });
   }
 
-  private CompletableFuture<StreamingService.AppendReply> append(
+  private CompletableFuture<StreamingService.AppendResponse> append(
       StreamingService.AppendRequest request) {
     DbException failure = appendFailures.poll();
     if (failure != null) {
@@ -329,7 +329,7 @@ public final class FakeCluster {
     WriteHeader write =
         Objects.requireNonNull(
             request.messages().getFirst().header().write(), "missing write header");
-    StreamingService.AppendReply reply =
+    StreamingService.AppendResponse reply =
         written.computeIfAbsent(List.of(request.vchannel(), write), _ -> apply(request));
     DbException lost = lostAppendResponses.poll();
     return lost == null
@@ -337,7 +337,7 @@ public final class FakeCluster {
         : CompletableFuture.failedFuture(lost);
   }
 
-  private StreamingService.AppendReply apply(StreamingService.AppendRequest request) {
+  private StreamingService.AppendResponse apply(StreamingService.AppendRequest request) {
     appends.add(request);
     appended.addAll(request.messages());
     HybridTs timeTick =
@@ -348,7 +348,7 @@ public final class FakeCluster {
           new StreamingService.AppendResult(
               message.vchannel(), new MessageId(appended.size()), timeTick, List.of()));
     }
-    return new StreamingService.AppendReply(results);
+    return new StreamingService.AppendResponse(results);
   }
 
   public <M extends Message> List<M> bodies(Class<M> type) {
@@ -359,7 +359,7 @@ public final class FakeCluster {
         .toList();
   }
 
-  private final class Delegators implements NodeLinks<DelegatorService> {
+  private final class Delegators implements ServiceRegistry<DelegatorService> {
     @Override
     public List<NodeId> nodes() {
       return List.of(new NodeId(1));
@@ -424,9 +424,9 @@ public final class FakeCluster {
     }
 
     @Override
-    public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+    public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
       ddls.add(request);
-      return CompletableFuture.completedFuture(new DdlReply(new HybridTs(nextTs++)));
+      return CompletableFuture.completedFuture(new DdlResponse(new HybridTs(nextTs++)));
     }
   }
 
@@ -437,7 +437,7 @@ public final class FakeCluster {
     }
 
     @Override
-    public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+    public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
       return unexpectedCall();
     }
 
@@ -469,7 +469,7 @@ public final class FakeCluster {
     }
 
     @Override
-    public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
+    public CompletableFuture<RbacMeta> access(CallContext context, FindAccess request) {
       return unexpectedCall();
     }
 

@@ -14,14 +14,14 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -80,7 +80,7 @@ class QueryAggregationProperties {
               .contains(Long.toString(row.id));
     }
 
-    private static ReadReply toReply(ReadRequest.Query query, List<Row> found) {
+    private static ReadResponse toReply(ReadRequest.Query query, List<Row> found) {
       Map<FieldId, Column> columns = new TreeMap<>();
       for (FieldId field : query.outputs()) {
         DataType type =
@@ -101,13 +101,13 @@ class QueryAggregationProperties {
         }
         columns.put(field, column.build());
       }
-      return new ReadReply.Rows(
+      return new ReadResponse.Rows(
           PrimaryKeys.of(found.stream().mapToLong(Row::id).toArray()),
           new ColumnBatch(found.size(), columns),
           FakeCluster.cost(query));
     }
 
-    private QueryReply query(Map<String, String> params, String... outputs) {
+    private QueryResponse query(Map<String, String> params, String... outputs) {
       return cluster
           .proxy()
           .query(
@@ -120,7 +120,7 @@ class QueryAggregationProperties {
     }
 
     /// Formats each row of the response as a string.
-    private static List<String> formattedRows(QueryReply reply) {
+    private static List<String> formattedRows(QueryResponse reply) {
       List<String> formattedRows = new ArrayList<>();
       for (int i = 0; i < reply.columns().get(0).column().rows(); i++) {
         StringBuilder text = new StringBuilder();
@@ -158,7 +158,7 @@ class QueryAggregationProperties {
               .map(row -> row.id + " " + row.d + " ")
               .toList();
 
-      QueryReply reply =
+      QueryResponse reply =
           query(
               Map.of(
                   "limit", Integer.toString(limit),
@@ -200,7 +200,7 @@ class QueryAggregationProperties {
                 + " ");
       });
 
-      QueryReply reply =
+      QueryResponse reply =
           query(
               Map.of("group_by_fields", "s", "order_by_fields", "s", "limit", "100"),
               "s",

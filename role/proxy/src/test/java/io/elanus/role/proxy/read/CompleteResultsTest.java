@@ -19,15 +19,15 @@ import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -59,7 +59,7 @@ class CompleteResultsTest {
     cluster.reader = this::read;
   }
 
-  private ReadReply read(ReadRequest request) {
+  private ReadResponse read(ReadRequest request) {
     int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
     LongStream stored =
         request.filter().startsWith("id in")
@@ -76,10 +76,10 @@ class CompleteResultsTest {
           default -> ROWS;
         };
     long[] keys = stored.filter(key -> key % 2 == shard).limit(limit).toArray();
-    ReadReply.Cost cost = FakeCluster.cost(request);
+    ReadResponse.Cost cost = FakeCluster.cost(request);
     return switch (request) {
       case ReadRequest.Search search ->
-          new ReadReply.Hits(
+          new ReadResponse.Hits(
               new int[] {keys.length},
               PrimaryKeys.of(keys),
               new float[keys.length],
@@ -87,8 +87,8 @@ class CompleteResultsTest {
               ROWS,
               cost);
       case ReadRequest.Query query ->
-          new ReadReply.Rows(PrimaryKeys.of(keys), fields(keys, query.outputs()), cost);
-      default -> new ReadReply.Counted((long) copiesPerKey * keys.length, cost);
+          new ReadResponse.Rows(PrimaryKeys.of(keys), fields(keys, query.outputs()), cost);
+      default -> new ReadResponse.Counted((long) copiesPerKey * keys.length, cost);
     };
   }
 
@@ -131,7 +131,7 @@ class CompleteResultsTest {
             Map.of("limit", "5", "strategy", "rrf", "params", "{\"k\":60}"),
             EVENTUALLY);
 
-    SearchReply reply = cluster.threads.await(proxy.hybridSearch(CONTEXT, request));
+    SearchResponse reply = cluster.threads.await(proxy.hybridSearch(CONTEXT, request));
 
     assertRows(reply.fields().columns(), 0, 5);
     assertThat(fetchedRows).isEqualTo(5);
@@ -141,9 +141,9 @@ class CompleteResultsTest {
 
   @Test
   void rowsBeforeTheOffsetAreNotFetched() {
-    SearchReply hits =
+    SearchResponse hits =
         cluster.threads.await(proxy.search(CONTEXT, search(Map.of("topk", "3", "offset", "2000"))));
-    QueryReply rows =
+    QueryResponse rows =
         cluster.threads.await(
             proxy.query(
                 CONTEXT,
@@ -158,7 +158,7 @@ class CompleteResultsTest {
   void fieldsOfDuplicateKeysComeFromTheRankedRows() {
     copiesPerKey = 2;
 
-    SearchReply hits =
+    SearchResponse hits =
         cluster.threads.await(proxy.search(CONTEXT, search(Map.of("topk", "3", "offset", "2000"))));
 
     assertRows(hits.fields().columns(), 2000, 3);
@@ -185,7 +185,7 @@ class CompleteResultsTest {
             "search_iter_batch_size",
             "10");
 
-    SearchReply page = cluster.threads.await(proxy.search(CONTEXT, search(params)));
+    SearchResponse page = cluster.threads.await(proxy.search(CONTEXT, search(params)));
 
     assertRows(page.fields().columns(), 0, ROWS);
     assertThat(cluster.reads)
@@ -211,7 +211,7 @@ class CompleteResultsTest {
   void retriesReadAfterMemoryContention() {
     cluster.readFailures.add(DbException.of(ErrorCode.RATE_LIMIT));
 
-    SearchReply hits =
+    SearchResponse hits =
         cluster.threads.await(
             proxy.search(CONTEXT, search(Map.of("topk", "3"))), Duration.ofSeconds(1));
 

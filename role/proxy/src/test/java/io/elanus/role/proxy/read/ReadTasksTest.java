@@ -18,17 +18,17 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.QueryResponse;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ProxyCacheService;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -74,14 +74,14 @@ class ReadTasksTest {
     return new SearchRequest(target(""), queries(1), params, STRONG);
   }
 
-  private static ReadReply hits(ReadRequest request, long[] keys, float... scores) {
+  private static ReadResponse hits(ReadRequest request, long[] keys, float... scores) {
     ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, 0, keys.length);
     ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, keys.length);
     for (long key : keys) {
       numbers.addInteger(key * 10);
       dynamic.addString("{\"color\":\"c" + key + "\",\"size\":" + key + "}");
     }
-    return new ReadReply.Hits(
+    return new ReadResponse.Hits(
         new int[] {keys.length},
         PrimaryKeys.of(keys),
         scores,
@@ -149,7 +149,7 @@ class ReadTasksTest {
         new SearchRequest(
             target("", "n", "id", "color"), queries(1), params("topk", "2", "offset", "1"), STRONG);
 
-    SearchReply reply = sharded.proxy().search(CONTEXT, request).join();
+    SearchResponse reply = sharded.proxy().search(CONTEXT, request).join();
 
     assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(3L, 4L));
     assertThat(reply.scores()).containsExactly(0.2f, 0.3f);
@@ -166,7 +166,7 @@ class ReadTasksTest {
 
   @Test
   void returnsTypedEmptyColumnsWithoutHits() {
-    SearchReply reply =
+    SearchResponse reply =
         proxy
             .search(CONTEXT, new SearchRequest(target("", "*"), queries(3), params(), STRONG))
             .join();
@@ -365,7 +365,7 @@ class ReadTasksTest {
   void refreshesRouteWhenShardMoves() {
     cluster.readFailures.add(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
 
-    CompletableFuture<SearchReply> response = proxy.search(CONTEXT, search(params()));
+    CompletableFuture<SearchResponse> response = proxy.search(CONTEXT, search(params()));
     cluster.threads.await(response, Duration.ofSeconds(1));
 
     assertThat(cluster.routeLookups).isEqualTo(2);
@@ -376,7 +376,7 @@ class ReadTasksTest {
   void waitsBrieflyForLoadingCollection() {
     cluster.loadingUntilNanos =
         cluster.threads.clock().nanoTime() + Duration.ofSeconds(5).toNanos();
-    CompletableFuture<SearchReply> response = proxy.search(CONTEXT, search(params()));
+    CompletableFuture<SearchResponse> response = proxy.search(CONTEXT, search(params()));
     cluster.threads.await(response, Duration.ofSeconds(6));
     assertThat(cluster.reads).hasSize(1);
 
@@ -393,7 +393,7 @@ class ReadTasksTest {
     cluster.offlineNodes.add(cluster.leader);
     cluster.leader = new NodeId(2);
 
-    CompletableFuture<SearchReply> response = proxy.search(CONTEXT, search(params()));
+    CompletableFuture<SearchResponse> response = proxy.search(CONTEXT, search(params()));
     cluster.threads.await(response, Duration.ofSeconds(1));
 
     assertThat(cluster.routeLookups).isEqualTo(2);
@@ -428,7 +428,7 @@ class ReadTasksTest {
     Map<String, String> first =
         params("iterator", "True", "search_iter_v2", "True", "search_iter_batch_size", "2");
 
-    SearchReply page = proxy.search(CONTEXT, search(first)).join();
+    SearchResponse page = proxy.search(CONTEXT, search(first)).join();
 
     assertThat(page.paging().sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
     assertThat(page.paging().token()).hasSize(36);
@@ -440,7 +440,7 @@ class ReadTasksTest {
     Consistency session =
         new Consistency(true, ConsistencyLevel.STRONG, page.paging().sessionTs().value());
     cluster.reader = FakeCluster::empty;
-    SearchReply end =
+    SearchResponse end =
         proxy.search(CONTEXT, new SearchRequest(target(""), queries(1), next, session)).join();
 
     ReadRequest.Search read = (ReadRequest.Search) cluster.reads.get(1);
@@ -461,7 +461,7 @@ class ReadTasksTest {
     params.put("params", "{\"ef\": 2}");
     cluster.reader = request -> hits(request, keys(1, 2, 3), 0.5f, 0.75f, 0.75f);
 
-    SearchReply shorter = proxy.search(CONTEXT, search(params)).join();
+    SearchResponse shorter = proxy.search(CONTEXT, search(params)).join();
 
     assertThat(shorter.keys()).isEqualTo(PrimaryKeys.of(1L));
     assertThat(shorter.paging().lastBound()).isEqualTo(0.5f);
@@ -473,7 +473,7 @@ class ReadTasksTest {
                 ? hits(request, keys(2, 3, 4), 0.75f, 0.75f, 0.75f)
                 : hits(request, keys(2, 3, 4, 5), 0.75f, 0.75f, 0.75f, 0.75f);
 
-    SearchReply longer = proxy.search(CONTEXT, search(params)).join();
+    SearchResponse longer = proxy.search(CONTEXT, search(params)).join();
 
     assertThat(longer.keys()).isEqualTo(PrimaryKeys.of(2L, 3L, 4L, 5L));
     assertThat(longer.paging().lastBound()).isEqualTo(0.75f);
@@ -520,7 +520,7 @@ class ReadTasksTest {
             Map.of("limit", "2", "strategy", "rrf", "params", "{\"k\":60}"),
             STRONG);
 
-    SearchReply reply = proxy.hybridSearch(CONTEXT, request).join();
+    SearchResponse reply = proxy.hybridSearch(CONTEXT, request).join();
 
     assertThat(filters).containsExactly("n > 1", "n > 2");
     assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
@@ -565,7 +565,7 @@ class ReadTasksTest {
         List.of(new FunctionScore.Function("Rerank", inputs, List.of(), pairs)), Map.of());
   }
 
-  private CompletableFuture<SearchReply> reranked(FunctionScore score, String... params) {
+  private CompletableFuture<SearchResponse> reranked(FunctionScore score, String... params) {
     return proxy.search(
         CONTEXT,
         new SearchRequest(target(""), queries(1), params(params), STRONG, score, null, null, null));
@@ -678,7 +678,7 @@ class ReadTasksTest {
         PrimaryKeys.of(4L), "some of the provided primary key IDs do not exist: missing IDs = [4]");
   }
 
-  private QueryReply query(ReadTarget target, Map<String, String> params) {
+  private QueryResponse query(ReadTarget target, Map<String, String> params) {
     return proxy.query(CONTEXT, new QueryRequest(target, params, STRONG)).join();
   }
 
@@ -688,12 +688,12 @@ class ReadTasksTest {
     sharded.reader =
         request -> {
           boolean first = request.scope().vchannel().equals(sharded.meta.vchannels().get(0));
-          ReadReply.Hits rows =
-              (ReadReply.Hits) hits(request, first ? keys(1, 5) : keys(2, 3), 0, 0);
-          return new ReadReply.Rows(rows.keys(), rows.fields(), rows.cost());
+          ReadResponse.Hits rows =
+              (ReadResponse.Hits) hits(request, first ? keys(1, 5) : keys(2, 3), 0, 0);
+          return new ReadResponse.Rows(rows.keys(), rows.fields(), rows.cost());
         };
 
-    QueryReply reply =
+    QueryResponse reply =
         sharded
             .proxy()
             .query(
@@ -713,9 +713,9 @@ class ReadTasksTest {
   @Test
   void countsRowsOfAllShards() {
     FakeCluster sharded = new FakeCluster(FakeCluster.collection(0, 3));
-    sharded.reader = request -> new ReadReply.Counted(5, FakeCluster.cost(request));
+    sharded.reader = request -> new ReadResponse.Counted(5, FakeCluster.cost(request));
 
-    QueryReply reply =
+    QueryResponse reply =
         sharded
             .proxy()
             .query(CONTEXT, new QueryRequest(target("", "Count(*)"), Map.of(), STRONG))
@@ -729,7 +729,7 @@ class ReadTasksTest {
   void queryIteratorFixesItsReadTimestampWithTheFirstPage() {
     Map<String, String> page = Map.of("limit", "10", "iterator", "True");
 
-    QueryReply reply = query(target("id > 3"), page);
+    QueryResponse reply = query(target("id > 3"), page);
 
     assertThat(reply.sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
   }

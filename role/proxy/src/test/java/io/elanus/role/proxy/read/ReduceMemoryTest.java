@@ -18,8 +18,8 @@ import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
 import java.util.Collections;
 import java.util.List;
@@ -39,15 +39,15 @@ class ReduceMemoryTest {
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
 
-  private ReadReply shardReply(ReadRequest request) {
+  private ReadResponse shardReply(ReadRequest request) {
     int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
     PrimaryKeys keys =
         PrimaryKeys.of(LongStream.range(0, ROWS).map(row -> 2 * row + shard).toArray());
     ColumnBatch fields = new ColumnBatch(ROWS, Map.of());
     return request instanceof ReadRequest.Search
-        ? new ReadReply.Hits(
+        ? new ReadResponse.Hits(
             new int[] {ROWS}, keys, new float[ROWS], fields, ROWS, FakeCluster.cost(request))
-        : new ReadReply.Rows(keys, fields, FakeCluster.cost(request));
+        : new ReadResponse.Rows(keys, fields, FakeCluster.cost(request));
   }
 
   private void read(String kind, MemoryBudget budget) {

@@ -13,7 +13,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Bucket;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -45,11 +45,11 @@ class BucketTreeTest {
       sizes.addInteger((int) row[1]);
       prices.addDouble((double) row[2]);
     }
-    ReadReply.Cost cost =
-        new ReadReply.Cost(
-            HybridTs.ZERO, 0, new ReadReply.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
-    ReadReply.Hits hits =
-        new ReadReply.Hits(
+    ReadResponse.Cost cost =
+        new ReadResponse.Cost(
+            HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
+    ReadResponse.Hits hits =
+        new ReadResponse.Hits(
             new int[] {6},
             PrimaryKeys.of(1, 2, 3, 4, 5, 6),
             new float[] {0.11f, 0.2f, 0.3f, 0.4f, 0.5f, 0.6f},

@@ -12,7 +12,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -25,17 +25,17 @@ import org.junit.jupiter.api.Test;
 class FusionTest {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
 
-  private static final ReadReply.Cost COST =
-      new ReadReply.Cost(
-          HybridTs.ZERO, 0, new ReadReply.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
+  private static final ReadResponse.Cost COST =
+      new ReadResponse.Cost(
+          HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
 
   private static Fusion.Input input(MetricType metric, long[] keys, float... scores) {
     ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, keys.length);
     for (long key : keys) {
       column.addInteger(key * 100);
     }
-    ReadReply.Hits hits =
-        new ReadReply.Hits(
+    ReadResponse.Hits hits =
+        new ReadResponse.Hits(
             new int[] {keys.length},
             PrimaryKeys.of(keys),
             scores,
@@ -167,8 +167,8 @@ class FusionTest {
       documents.addString("{\"g\":" + key % 4 + "}");
     }
     FieldSchema field = FieldSchema.of(103, "doc", DataType.JSON);
-    ReadReply.Hits hits =
-        new ReadReply.Hits(
+    ReadResponse.Hits hits =
+        new ReadResponse.Hits(
             new int[] {keys.length},
             PrimaryKeys.of(keys),
             new float[] {10, 9, 8, 7, 1},

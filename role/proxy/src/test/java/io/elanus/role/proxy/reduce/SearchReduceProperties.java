@@ -13,7 +13,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.testkit.Seeds;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 /// Compares merging random shard responses with sorting all their rows (rule R-12).
 class SearchReduceProperties {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
-  private static final ReadReply.Cost COST =
-      new ReadReply.Cost(
-          HybridTs.ZERO, 0, new ReadReply.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
+  private static final ReadResponse.Cost COST =
+      new ReadResponse.Cost(
+          HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
 
   private record Hit(long key, float score, long value) {}
 
@@ -52,7 +52,7 @@ class SearchReduceProperties {
     return hits;
   }
 
-  private static ReadReply.Hits reply(List<List<Hit>> perQuery) {
+  private static ReadResponse.Hits reply(List<List<Hit>> perQuery) {
     int[] counts = new int[perQuery.size()];
     List<Hit> all = new ArrayList<>();
     for (int i = 0; i < counts.length; i++) {
@@ -68,7 +68,7 @@ class SearchReduceProperties {
       values.addInteger(all.get(i).value());
     }
     ColumnBatch fields = new ColumnBatch(all.size(), Map.of(FIELD.id(), values.build()));
-    return new ReadReply.Hits(counts, PrimaryKeys.of(keys), scores, fields, all.size(), COST);
+    return new ReadResponse.Hits(counts, PrimaryKeys.of(keys), scores, fields, all.size(), COST);
   }
 
   private static List<Hit> naive(List<List<Hit>> shards, MetricType metric, int offset, int limit) {
@@ -93,7 +93,7 @@ class SearchReduceProperties {
           int offset = rng.nextInt(4);
           int limit = 1 + rng.nextInt(6);
           List<List<List<Hit>>> shards = new ArrayList<>();
-          List<ReadReply.Hits> replies = new ArrayList<>();
+          List<ReadResponse.Hits> replies = new ArrayList<>();
           for (int s = 0; s < shardCount; s++) {
             List<List<Hit>> perQuery = new ArrayList<>();
             for (int q = 0; q < nq; q++) {
@@ -132,7 +132,7 @@ class SearchReduceProperties {
         "queryReduce",
         500,
         rng -> {
-          List<ReadReply.Rows> shards = new ArrayList<>();
+          List<ReadResponse.Rows> shards = new ArrayList<>();
           Set<Long> all = new TreeSet<>();
           for (int s = 0; s < 1 + rng.nextInt(4); s++) {
             Set<Long> keys = new TreeSet<>();
@@ -146,7 +146,7 @@ class SearchReduceProperties {
               column.addInteger(key * 10);
             }
             shards.add(
-                new ReadReply.Rows(
+                new ReadResponse.Rows(
                     PrimaryKeys.of(values),
                     new ColumnBatch(values.length, Map.of(FIELD.id(), column.build())),
                     COST));

@@ -13,13 +13,13 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ReadTarget;
-import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -71,7 +71,7 @@ class GroupingProperties {
     return groups;
   }
 
-  private static ReadReply searchShard(List<Row> shard, ReadRequest.Search search) {
+  private static ReadResponse searchShard(List<Row> shard, ReadRequest.Search search) {
     ReadRequest.Grouping grouping = Objects.requireNonNull(search.grouping());
     ReadRequest.Groups requested = grouping.selectedGroups();
     int nq = search.target().queries().rows();
@@ -110,7 +110,7 @@ class GroupingProperties {
         numbers.addNull();
       }
     }
-    return new ReadReply.Hits(
+    return new ReadResponse.Hits(
         counts,
         PrimaryKeys.of(hits.stream().mapToLong(Row::key).toArray()),
         values,
@@ -139,7 +139,7 @@ class GroupingProperties {
     int size = 1 + rng.nextInt(4);
     List<byte[]> queries = Collections.nCopies(nq, new byte[8]);
 
-    SearchReply reply =
+    SearchResponse reply =
         cluster
             .proxy()
             .search(

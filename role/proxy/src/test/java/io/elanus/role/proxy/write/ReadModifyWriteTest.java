@@ -21,13 +21,13 @@ import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.api.ArrayOp;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.role.proxy.read.PrimaryKeyColumns;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ final class ReadModifyWriteTest {
     cluster.appendFailures.add(DbException.of(code));
   }
 
-  private WriteReply upsert(long[] keys, Map<String, ArrayOp> ops, NamedColumn... more) {
+  private WriteResponse upsert(long[] keys, Map<String, ArrayOp> ops, NamedColumn... more) {
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, keys.length);
     for (long key : keys) {
       vectors.addFloatVector(new float[] {key, 0}, 0);
@@ -164,7 +164,7 @@ final class ReadModifyWriteTest {
                 json("{\"n\":1}"),
                 FakeCluster.number().id(),
                 PrimaryKeyColumns.of(FakeCluster.number(), PrimaryKeys.of(5L))));
-    cluster.reader = read -> new ReadReply.Rows(PrimaryKeys.of(1L), row, FakeCluster.cost(read));
+    cluster.reader = read -> new ReadResponse.Rows(PrimaryKeys.of(1L), row, FakeCluster.cost(read));
 
     upsert(new long[] {1}, Map.of(), NamedColumn.of(dynamic, json("{\"a\":2}")));
 
@@ -177,16 +177,16 @@ final class ReadModifyWriteTest {
         .hasMessageContaining("static field name");
   }
 
-  private WriteReply deleteAfterConflict(PrimaryKeys before, PrimaryKeys after) {
+  private WriteResponse deleteAfterConflict(PrimaryKeys before, PrimaryKeys after) {
     cluster.meta = FakeCluster.collection(0, 1);
     return deleteWithOneConflict(before, after);
   }
 
-  private WriteReply deleteWithOneConflict(PrimaryKeys before, PrimaryKeys after) {
+  private WriteResponse deleteWithOneConflict(PrimaryKeys before, PrimaryKeys after) {
     cluster.reader =
         read -> {
           PrimaryKeys keys = cluster.reads.size() == 1 ? before : after;
-          return new ReadReply.Rows(
+          return new ReadResponse.Rows(
               keys, new ColumnBatch(keys.size(), Map.of()), FakeCluster.cost(read));
         };
     rejectNext(ErrorCode.INCONSISTENT_REQUERY);
@@ -221,7 +221,7 @@ final class ReadModifyWriteTest {
           if (key % 2 == 1) {
             rejectNext(ErrorCode.INCONSISTENT_REQUERY);
           }
-          return new ReadReply.Rows(
+          return new ReadResponse.Rows(
               PrimaryKeys.of(key), new ColumnBatch(1, Map.of()), FakeCluster.cost(read));
         };
     WriteRequest.Delete delete = new WriteRequest.Delete("default", "c", "", "n > 3", Map.of());

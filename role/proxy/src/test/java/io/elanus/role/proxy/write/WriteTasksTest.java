@@ -24,8 +24,8 @@ import io.elanus.base.trace.Span;
 import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.message.Message;
@@ -33,8 +33,8 @@ import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
@@ -118,7 +118,7 @@ class WriteTasksTest {
   void sendsEveryRowToTheShardOfItsKey() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
 
-    WriteReply reply =
+    WriteResponse reply =
         cluster.proxy().insert(CONTEXT, insert(50, ids(range(50)), vectors(50))).join();
 
     int rows = 0;
@@ -166,7 +166,7 @@ class WriteTasksTest {
     cluster.tsoCalls = 0;
     long first = cluster.nextId;
 
-    WriteReply reply = cluster.threads.await(proxy.insert(CONTEXT, insert(500, vectors(500))));
+    WriteResponse reply = cluster.threads.await(proxy.insert(CONTEXT, insert(500, vectors(500))));
 
     assertThat(cluster.tsoCalls).isEqualTo(1);
     assertThat(reply.keys())
@@ -179,7 +179,7 @@ class WriteTasksTest {
       FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
       cluster.leadingChannel = cluster.meta.vchannels().get(shard);
 
-      WriteReply reply =
+      WriteResponse reply =
           cluster.threads.await(
               cluster.proxy().insert(CONTEXT, insert(50, ids(range(50)), vectors(50))));
 
@@ -199,7 +199,7 @@ class WriteTasksTest {
             FakeCluster.collection(
                 0, 1, List.of(FakeCluster.key(DataType.VARCHAR, true), FakeCluster.vector())));
 
-    WriteReply reply = cluster.proxy().insert(CONTEXT, insert(2, vectors(2))).join();
+    WriteResponse reply = cluster.proxy().insert(CONTEXT, insert(2, vectors(2))).join();
 
     assertThat(reply.keys()).isEqualTo(PrimaryKeys.of("5000", "5001"));
     assertRejected(
@@ -309,7 +309,7 @@ class WriteTasksTest {
       cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
     }
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         cluster.proxy().insert(CONTEXT, insert(1, ids(1), vectors(1)));
     cluster.threads.await(response, Duration.ofSeconds(5));
 
@@ -322,7 +322,7 @@ class WriteTasksTest {
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
     long schemaTs = cluster.meta.updateTs().value();
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         cluster
             .proxy()
             .insert(
@@ -342,7 +342,7 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4, fields));
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
 
-    WriteReply reply =
+    WriteResponse reply =
         cluster.threads.await(
             cluster.proxy().insert(CONTEXT, insert(20, vectors(20))), Duration.ofSeconds(5));
 
@@ -389,7 +389,7 @@ class WriteTasksTest {
     cluster.appendFailures.add(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
     cluster.appendFailures.add(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         cluster.proxy().insert(CONTEXT, insert(1, ids(1), vectors(1)));
     assertThat(response).isNotDone();
     cluster.threads.await(response, Duration.ofSeconds(5));
@@ -403,7 +403,7 @@ class WriteTasksTest {
     ProxyApi proxy = cluster.proxy();
     cluster.lostAppendResponses.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         proxy.upsert(CONTEXT, upsert(false, 1, ids(1), vectors(1)));
     assertThat(response).isNotDone();
     HybridTs written = cluster.threads.await(response, Duration.ofSeconds(5)).timestamp();
@@ -419,7 +419,8 @@ class WriteTasksTest {
     ProxyApi proxy = cluster.proxy();
     cluster.lostAppendResponses.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
-    CompletableFuture<WriteReply> response = proxy.insert(CONTEXT, insert(1, ids(1), vectors(1)));
+    CompletableFuture<WriteResponse> response =
+        proxy.insert(CONTEXT, insert(1, ids(1), vectors(1)));
     cluster.appendFailures.add(DbException.of(ErrorCode.TOO_MANY_REQUESTS));
     cluster.threads.await(response, Duration.ofSeconds(5));
 
@@ -435,7 +436,7 @@ class WriteTasksTest {
     ProxyApi proxy = cluster.proxy();
     cluster.lostAppendResponses.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
-    CompletableFuture<WriteReply> lost = proxy.insert(CONTEXT, insert(1, ids(1), vectors(1)));
+    CompletableFuture<WriteResponse> lost = proxy.insert(CONTEXT, insert(1, ids(1), vectors(1)));
     proxy.insert(CONTEXT, insert(1, ids(2), vectors(1))).join();
     cluster.threads.await(lost, Duration.ofSeconds(5));
     proxy.insert(CONTEXT, insert(1, ids(3), vectors(1))).join();
@@ -455,7 +456,7 @@ class WriteTasksTest {
     CallContext shortDeadline =
         new CallContext(Deadline.after(cluster.threads.clock(), Duration.ofMillis(300)), "hurried");
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         cluster.proxy().insert(shortDeadline, insert(1, ids(1), vectors(1)));
     cluster.threads.advance(Duration.ofSeconds(2));
 
@@ -467,7 +468,7 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
     int rows = 200_000;
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         cluster.proxy().insert(CONTEXT, insert(rows, ids(range(rows)), vectors(rows)));
     assertThat(response).isNotDone();
 
@@ -479,7 +480,7 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
     int rows = 2_000_000;
 
-    CompletableFuture<WriteReply> response =
+    CompletableFuture<WriteResponse> response =
         cluster.proxy().insert(CONTEXT, insert(rows, ids(range(rows)), vectors(rows)));
     cluster.threads.await(response);
 
@@ -495,7 +496,7 @@ class WriteTasksTest {
   void upsertIsOneTransactionOfDeleteThenInsertPerChannel() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
 
-    WriteReply reply =
+    WriteResponse reply =
         cluster.proxy().upsert(CONTEXT, upsert(false, 20, ids(range(20)), vectors(20))).join();
 
     assertThat(cluster.appends).hasSize(2);
@@ -517,7 +518,7 @@ class WriteTasksTest {
             FakeCluster.collection(
                 0, 1, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector())));
 
-    WriteReply reply =
+    WriteResponse reply =
         cluster.proxy().upsert(CONTEXT, upsert(false, 2, ids(1, 2), vectors(2))).join();
 
     assertThat(cluster.bodies(Message.Delete.class).get(0).keys())
@@ -572,7 +573,7 @@ class WriteTasksTest {
           vector.addFloatVector(new float[] {7, 8}, 0);
           ColumnBuilder number = new ColumnBuilder(DataType.INT64, 0, 1);
           number.addInteger(9);
-          return new ReadReply.Rows(
+          return new ReadResponse.Rows(
               PrimaryKeys.of(2L),
               new ColumnBatch(
                   1,
@@ -625,7 +626,7 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
     cluster.loaded = false;
 
-    WriteReply reply = cluster.proxy().delete(CONTEXT, delete("id in [1, 2, 3]")).join();
+    WriteResponse reply = cluster.proxy().delete(CONTEXT, delete("id in [1, 2, 3]")).join();
 
     assertThat(reply.deleted()).isEqualTo(3);
     assertThat(cluster.reads).isEmpty();
@@ -640,10 +641,10 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
     cluster.reader =
         request ->
-            new ReadReply.Rows(
+            new ReadResponse.Rows(
                 PrimaryKeys.of(4L, 9L), new ColumnBatch(2, Map.of()), FakeCluster.cost(request));
 
-    WriteReply reply = cluster.proxy().delete(CONTEXT, delete("n > 3")).join();
+    WriteResponse reply = cluster.proxy().delete(CONTEXT, delete("n > 3")).join();
 
     ReadRequest.Query read = (ReadRequest.Query) cluster.reads.get(0);
     assertThat(read.guarantee().guaranteeTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
@@ -712,9 +713,9 @@ class WriteTasksTest {
     FakeCluster cluster = withLongDefault();
     int rows = 50_000;
 
-    CompletableFuture<WriteReply> inserted =
+    CompletableFuture<WriteResponse> inserted =
         cluster.proxy().insert(within(smallPool()), insert(rows, ids(range(rows)), vectors(rows)));
-    CompletableFuture<WriteReply> upserted =
+    CompletableFuture<WriteResponse> upserted =
         cluster
             .proxy()
             .upsert(within(smallPool()), upsert(false, rows, ids(range(rows)), vectors(rows)));
@@ -732,7 +733,7 @@ class WriteTasksTest {
     Reservation others = pool.open("other requests");
     others.grow(pool.limitBytes());
 
-    CompletableFuture<WriteReply> reply =
+    CompletableFuture<WriteResponse> reply =
         cluster.proxy().insert(within(pool), insert(20, ids(range(20)), vectors(20)));
     cluster.threads.pump();
     assertThat(reply).isNotDone();
@@ -750,7 +751,7 @@ class WriteTasksTest {
                 .withFlags(FieldSchema.Flags.NONE.nullable(true)));
     int rows = 50_000;
 
-    WriteReply reply =
+    WriteResponse reply =
         cluster.threads.await(
             cluster
                 .proxy()

@@ -10,8 +10,8 @@ import io.elanus.role.query.search.SegmentWork;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.SegmentRows;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,11 +46,11 @@ final class CountRead extends ShardRead {
   }
 
   @Override
-  CompletableFuture<ReadReply> merge() {
+  CompletableFuture<ReadResponse> merge() {
     long total = work().count();
     for (CompletableFuture<SegmentRows> call : calls) {
       total += call.join().count();
     }
-    return CompletableFuture.completedFuture(new ReadReply.Counted(total, cost()));
+    return CompletableFuture.completedFuture(new ReadResponse.Counted(total, cost()));
   }
 }

@@ -6,8 +6,8 @@ import io.elanus.base.work.FairPool;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.WalTail;
 
 /// The dependencies shared by all delegators of a node.
@@ -15,7 +15,7 @@ import io.elanus.wire.service.WalTail;
 /// Immutable.
 public record DelegatorDeps(
     WalTail tail,
-    NodeLinks<QueryNodeService> nodes,
+    ServiceRegistry<QueryNodeService> nodes,
     Threads threads,
     FairPool pool,
     FilterCache filters,

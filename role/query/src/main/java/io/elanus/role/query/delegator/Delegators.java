@@ -7,8 +7,8 @@ import io.elanus.base.trace.Span;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.micrometer.core.instrument.Meter;
 import java.util.List;
 import java.util.Map;
@@ -128,7 +128,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<ReadReply> read(CallContext context, ReadRequest request) {
+  public CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
     ShardDelegator shard = shards.get(request.scope().vchannel());
     if (shard == null) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.scope().vchannel()));

@@ -12,8 +12,8 @@ import io.elanus.role.query.search.SegmentWork;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.SegmentRows;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -63,7 +63,7 @@ final class QueryRead extends ShardRead {
   }
 
   @Override
-  CompletableFuture<ReadReply> merge() {
+  CompletableFuture<ReadResponse> merge() {
     List<RowMerge.Sorted> sources = new ArrayList<>(calls.size());
     long remoteRows = 0;
     List<OutputFetcher.Remote> remote = new ArrayList<>(calls.size());
@@ -86,7 +86,7 @@ final class QueryRead extends ShardRead {
         .thenCompose(merged ->
             outputs
                 .fetch(merged.sources(), merged.rows())
-                .thenApply(fields -> new ReadReply.Rows(merged.keys(), fields, cost())));
+                .thenApply(fields -> new ReadResponse.Rows(merged.keys(), fields, cost())));
   }
 
   @Override

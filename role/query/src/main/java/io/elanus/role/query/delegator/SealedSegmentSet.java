@@ -8,8 +8,8 @@ import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ServiceRegistry;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ final class SealedSegmentSet {
   /// another copy or fail.
   ///
   /// @throws DbException `SEGMENT_NOT_LOADED` if a segment assigned to this process is not loaded
-  static SealedSegmentSet acquire(QueryView view, NodeLinks<QueryNodeService> nodes) {
+  static SealedSegmentSet acquire(QueryView view, ServiceRegistry<QueryNodeService> nodes) {
     SealedSegmentSet set = new SealedSegmentSet();
     try {
       for (ViewSegment segment : view.segments()) {
@@ -43,7 +43,8 @@ final class SealedSegmentSet {
     }
   }
 
-  private static @Nullable QueryNodeService find(NodeId id, NodeLinks<QueryNodeService> nodes) {
+  private static @Nullable QueryNodeService find(
+      NodeId id, ServiceRegistry<QueryNodeService> nodes) {
     try {
       return nodes.node(id);
     } catch (DbException e) {

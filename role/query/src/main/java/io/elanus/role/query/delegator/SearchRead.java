@@ -15,8 +15,8 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.SearchSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -73,7 +73,7 @@ final class SearchRead extends ShardRead {
   }
 
   @Override
-  CompletableFuture<ReadReply> merge() {
+  CompletableFuture<ReadResponse> merge() {
     shard().indexer().onSearched(targets, spec.field(), view().schema());
     List<HitSource> sources = work().hits();
     long searched = work().searchedRows();
@@ -95,7 +95,7 @@ final class SearchRead extends ShardRead {
             outputs
                 .fetch(merged.sources(), merged.rows())
                 .thenApply(fields ->
-                    new ReadReply.Hits(
+                    new ReadResponse.Hits(
                         merged.counts(),
                         merged.keys(),
                         merged.scores(),

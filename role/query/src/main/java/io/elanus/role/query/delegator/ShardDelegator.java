@@ -19,8 +19,8 @@ import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.WalTail;
 import io.elanus.wire.service.WalTail.TailBatch;
 import java.util.ArrayList;
@@ -448,7 +448,7 @@ final class ShardDelegator implements WalTail.Listener {
   // Reads
 
   /// Starts a read, or queues it until ServiceTime reaches its guarantee timestamp.
-  CompletableFuture<ReadReply> read(CallContext context, ReadRequest request) {
+  CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
     ShardRead read = ShardRead.of(this, context, request, catchUpTo);
     HybridTs requiredTs = read.requiredTs();
     HybridTs now = serviceTime;

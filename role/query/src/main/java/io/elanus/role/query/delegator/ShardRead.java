@@ -21,9 +21,9 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.QuerySegments;
 import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
-import io.elanus.wire.service.ReadReply;
-import io.elanus.wire.service.ReadReply.Cost;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.ReadResponse.Cost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private final HybridTs requiredTs;
   private final Deadline deadline;
   private final Clock clock;
-  private final CompletableFuture<ReadReply> result = new CompletableFuture<>();
+  private final CompletableFuture<ReadResponse> result = new CompletableFuture<>();
   private final long arrivedNanos;
   private long readyNanos;
   private Span waitSpan = Span.NONE;
@@ -94,7 +94,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     };
   }
 
-  CompletableFuture<ReadReply> result() {
+  CompletableFuture<ReadResponse> result() {
     return result;
   }
 
@@ -332,7 +332,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       return;
     }
     mergeSpan = context.span().child("Delegator-Merge");
-    CompletableFuture<ReadReply> reply;
+    CompletableFuture<ReadResponse> reply;
     try {
       cancellation().check();
       reply = merge();
@@ -343,12 +343,12 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     completeWith(reply);
   }
 
-  private void completeWith(CompletableFuture<ReadReply> reply) {
-    execution.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::complete);
+  private void completeWith(CompletableFuture<ReadResponse> reply) {
+    execution.finishAfter(reply, ReadResponse::heapBytes).whenComplete(this::complete);
   }
 
   /// Unpins the view and completes the result.
-  private void complete(@Nullable ReadReply reply, @Nullable Throwable error) {
+  private void complete(@Nullable ReadResponse reply, @Nullable Throwable error) {
     dropIntermediates();
     view().unpin();
     mergeSpan.end();
@@ -379,7 +379,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     return new Cost(
         readTs,
         (now - readyNanos) / 1000,
-        new ReadReply.Wait(shard.vchannel(), requiredTs, (readyNanos - arrivedNanos) / 1000),
+        new ReadResponse.Wait(shard.vchannel(), requiredTs, (readyNanos - arrivedNanos) / 1000),
         shard.deps().pool().queued());
   }
 
@@ -391,7 +391,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       NodeId id, QueryNodeService node, List<SegmentId> segments);
 
   /// Merges the results of all parts and fetches the output fields.
-  abstract CompletableFuture<ReadReply> merge();
+  abstract CompletableFuture<ReadResponse> merge();
 
   /// Makes intermediate results unreachable. Their memory has been released, but the caller builds
   /// its response while this read is still on the stack.

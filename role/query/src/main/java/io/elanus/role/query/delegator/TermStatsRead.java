@@ -11,8 +11,8 @@ import io.elanus.role.query.search.TermStatsScan;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.SegmentTerms;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -56,13 +56,13 @@ final class TermStatsRead extends ShardRead {
   }
 
   @Override
-  CompletableFuture<ReadReply> merge() {
+  CompletableFuture<ReadResponse> merge() {
     TermStatistics total = work().total();
     for (CompletableFuture<SegmentTerms> call : calls) {
       SegmentTerms counts = call.join();
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
     return CompletableFuture.completedFuture(
-        new ReadReply.TermCounts(total.rows(), total.length(), total.rowsWithTerm(), cost()));
+        new ReadResponse.TermCounts(total.rows(), total.length(), total.rowsWithTerm(), cost()));
   }
 }

@@ -12,7 +12,8 @@ import java.util.Objects;
 ///
 /// Immutable.
 public record LoadDefaults(Mapped mapped, Warmups warmups) {
-  public static final List<Class<? extends Record>> RECORDS = List.of(Mapped.class, Warmups.class);
+  public static final List<Class<? extends Record>> CONFIG_TYPES =
+      List.of(Mapped.class, Warmups.class);
 
   /// Selects, per kind of data, whether files are memory-mapped or copied into memory.
   public record Mapped(

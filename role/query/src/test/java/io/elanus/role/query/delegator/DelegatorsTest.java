@@ -38,8 +38,8 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ class DelegatorsTest {
     shard.tail.holdTicks(true);
     HybridTs future = shard.tail.lastTick().plus(50);
 
-    CompletableFuture<ReadReply> read = shard.query(future);
+    CompletableFuture<ReadResponse> read = shard.query(future);
     threads.pump();
 
     assertThat(read).isNotDone();
@@ -104,7 +104,7 @@ class DelegatorsTest {
     HybridTs reached = shard.tail.lastTick();
     HybridTs future = reached.plus(50);
     RecordedTraces traces = new RecordedTraces();
-    CompletableFuture<ReadReply> read =
+    CompletableFuture<ReadResponse> read =
         shard.query(traces.begin("client", null), future, Deadline.NONE);
     threads.advance(Duration.ofMillis(30));
 
@@ -117,8 +117,8 @@ class DelegatorsTest {
 
     shard.tail.holdTicks(false);
     shard.tail.demandTick(TestShard.VCHANNEL, future);
-    ReadReply.Wait waited = threads.await(read).cost().waited();
-    assertThat(waited).isEqualTo(new ReadReply.Wait(TestShard.VCHANNEL, future, 30_000));
+    ReadResponse.Wait waited = threads.await(read).cost().waited();
+    assertThat(waited).isEqualTo(new ReadResponse.Wait(TestShard.VCHANNEL, future, 30_000));
     assertThat(traces.spans()).filteredOn(span -> !span.isEnded()).hasSize(1);
   }
 
@@ -127,7 +127,7 @@ class DelegatorsTest {
     watch();
     shard.tail.holdTicks(true);
     RecordedTraces traces = new RecordedTraces();
-    CompletableFuture<ReadReply> read =
+    CompletableFuture<ReadResponse> read =
         shard.query(
             traces.begin("client", null),
             shard.tail.lastTick().plus(50),
@@ -169,7 +169,7 @@ class DelegatorsTest {
     watch();
     shard.tail.holdTicks(true);
 
-    ReadReply reply = threads.await(shard.query(new HybridTs(1)));
+    ReadResponse reply = threads.await(shard.query(new HybridTs(1)));
 
     assertThat(reply.cost().readTs()).isEqualTo(shard.tail.lastTick());
   }
@@ -179,8 +179,8 @@ class DelegatorsTest {
     watch();
     shard.tail.holdTicks(true);
     HybridTs base = shard.tail.lastTick();
-    CompletableFuture<ReadReply> late = shard.query(base.plus(3));
-    CompletableFuture<ReadReply> early = shard.query(base.plus(1));
+    CompletableFuture<ReadResponse> late = shard.query(base.plus(3));
+    CompletableFuture<ReadResponse> early = shard.query(base.plus(1));
 
     shard.insert(1, new Row(1, 1, 0));
     threads.pump();
@@ -194,7 +194,7 @@ class DelegatorsTest {
     watch();
     shard.tail.holdTicks(true);
     Deadline deadline = Deadline.after(threads.clock(), Duration.ofSeconds(2));
-    CompletableFuture<ReadReply> read =
+    CompletableFuture<ReadResponse> read =
         shard.query("", shard.tail.lastTick().plus(9), null, deadline);
 
     threads.advance(Duration.ofMillis(1900));
@@ -223,7 +223,7 @@ class DelegatorsTest {
     HybridTs second = shard.append(List.of(5L), 1, new Row(5, 2, 0));
 
     assertThat(rows()).containsExactly("5:2");
-    ReadReply before = threads.await(shard.query("", second, first, Deadline.NONE));
+    ReadResponse before = threads.await(shard.query("", second, first, Deadline.NONE));
     assertThat(TestShard.rowsOf(before)).containsExactly("5:1");
   }
 
@@ -241,7 +241,7 @@ class DelegatorsTest {
     assertThat(status().growing()).extracting(g -> g.segment().value()).containsExactly(2L);
     shard.append(List.of(3L), 2, new Row(3, 2, 0));
     assertThat(rows()).containsExactly("2:1", "3:2");
-    assertThat(((ReadReply.Counted) threads.await(shard.count(shard.tail.lastTick()))).rows())
+    assertThat(((ReadResponse.Counted) threads.await(shard.count(shard.tail.lastTick()))).rows())
         .isEqualTo(2);
   }
 
@@ -364,7 +364,7 @@ class DelegatorsTest {
   void closedChannelFailsWaitersAndReadsAsRetriable() {
     watch();
     shard.tail.holdTicks(true);
-    CompletableFuture<ReadReply> waiting = shard.query(shard.tail.lastTick().plus(5));
+    CompletableFuture<ReadResponse> waiting = shard.query(shard.tail.lastTick().plus(5));
 
     shard.tail.fail(new IllegalStateException("log is gone"));
     threads.pump();
@@ -386,8 +386,8 @@ class DelegatorsTest {
     shard.insert(2, new Row(12, 2, 3), new Row(13, 2, 1));
     handOff(1);
 
-    ReadReply.Hits hits =
-        (ReadReply.Hits) threads.await(shard.search(shard.tail.lastTick(), 3, Map.of(), 0f, 4f));
+    ReadResponse.Hits hits =
+        (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 3, Map.of(), 0f, 4f));
 
     assertThat(hits.counts()).containsExactly(3, 3);
     assertThat(hits.keys()).hasToString("6 int64 keys");
@@ -420,12 +420,12 @@ class DelegatorsTest {
       queries[i] = rng.nextInt(10_000);
     }
 
-    ReadReply.Hits all =
-        (ReadReply.Hits) threads.await(shard.search(new HybridTs(1), 7, Map.of(), queries));
+    ReadResponse.Hits all =
+        (ReadResponse.Hits) threads.await(shard.search(new HybridTs(1), 7, Map.of(), queries));
 
     for (int q = 0; q < queries.length; q += 10) {
-      ReadReply.Hits single =
-          (ReadReply.Hits) threads.await(shard.search(new HybridTs(1), 7, Map.of(), queries[q]));
+      ReadResponse.Hits single =
+          (ReadResponse.Hits) threads.await(shard.search(new HybridTs(1), 7, Map.of(), queries[q]));
       for (int i = 0; i < 7; i++) {
         assertThat(all.keys().keyAt(7 * q + i)).isEqualTo(single.keys().keyAt(i));
         assertThat(all.scores()[7 * q + i]).isEqualTo(single.scores()[i]);
@@ -462,8 +462,8 @@ class DelegatorsTest {
     VectorIndex used = held.segment().index(TestShard.VECTOR);
     held.segment().release();
     assertThat(used).isNotNull();
-    ReadReply.Hits hits =
-        (ReadReply.Hits)
+    ReadResponse.Hits hits =
+        (ReadResponse.Hits)
             threads.await(shard.search(shard.tail.lastTick(), 5, Map.of("ef", "64"), 1000.2f));
     assertThat(hits.keys().keyAt(0)).isEqualTo(1000L);
     assertThatThrownBy(() ->
@@ -487,8 +487,8 @@ class DelegatorsTest {
     }
 
     assertThat(indexedRows()).isEqualTo(16_384);
-    ReadReply.Hits hits =
-        (ReadReply.Hits)
+    ReadResponse.Hits hits =
+        (ReadResponse.Hits)
             threads.await(shard.search(shard.tail.lastTick(), 5, Map.of("ef", "64"), 20_000.2f));
     assertThat(hits.keys().keyAt(0)).isEqualTo(20_000L);
   }
@@ -539,7 +539,7 @@ class DelegatorsTest {
             1,
             TestShard.batch(List.of(new Row(2, 1, 0)))));
 
-    ReadReply reply =
+    ReadResponse reply =
         threads.await(
             shard.delegators.read(
                 CallContext.background("q"),
@@ -573,7 +573,7 @@ class DelegatorsTest {
     RecordedTraces traces = new RecordedTraces();
     HybridTs now = shard.tail.lastTick();
 
-    ReadReply found =
+    ReadResponse found =
         threads.await(
             shard.query(traces.begin("client", null), "tag in [3, 4]", now, Deadline.NONE));
 
@@ -593,7 +593,7 @@ class DelegatorsTest {
     HybridTs now = shard.insert(2, new Row(11, 2, 2));
 
     assertThat(TestShard.rowsOf(threads.await(shard.query(now)))).containsExactly("10:1", "11:2");
-    for (CompletableFuture<ReadReply> read :
+    for (CompletableFuture<ReadResponse> read :
         List.of(shard.search(now, 1, Map.of(), 1), shard.countTerms(now, 1))) {
       assertThatThrownBy(() -> threads.await(read))
           .satisfies(e -> assertThat(codeOf(e)).isEqualTo(ErrorCode.FIELD_NOT_FOUND));
@@ -612,7 +612,7 @@ class DelegatorsTest {
     shard.readableFrom = shard.tail.lastTick();
     threads.await(shard.updateView());
 
-    CompletableFuture<ReadReply> old = shard.query("", before, before, Deadline.NONE);
+    CompletableFuture<ReadResponse> old = shard.query("", before, before, Deadline.NONE);
     threads.pump();
     assertThatThrownBy(() -> threads.await(old))
         .hasMessageContaining("older than a compaction")
@@ -625,7 +625,7 @@ class DelegatorsTest {
   @Test
   void rejectsUnknownOutputField() {
     watch();
-    CompletableFuture<ReadReply> read =
+    CompletableFuture<ReadResponse> read =
         shard.delegators.read(
             CallContext.background("q"),
             new ReadRequest.Query(

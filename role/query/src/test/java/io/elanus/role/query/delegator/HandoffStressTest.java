@@ -16,7 +16,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -141,9 +141,9 @@ class HandoffStressTest {
     }
   }
 
-  private static void check(Workload workload, ReadReply reply) {
+  private static void check(Workload workload, ReadResponse reply) {
     long readTs = reply.cost().readTs().value();
-    if (reply instanceof ReadReply.Counted counted) {
+    if (reply instanceof ReadResponse.Counted counted) {
       // Counts do not deduplicate by key, so they expose duplicated rows.
       assertThat(counted.rows()).isEqualTo(workload.model.rowsAt(readTs).size());
     } else {
@@ -151,7 +151,7 @@ class HandoffStressTest {
     }
   }
 
-  private static CompletableFuture<ReadReply> randomRead(Workload workload, Rng rng) {
+  private static CompletableFuture<ReadResponse> randomRead(Workload workload, Rng rng) {
     HybridTs acknowledged = workload.acknowledged;
     HybridTs fixed =
         rng.nextInt(4) == 0 ? new HybridTs(acknowledged.value() - rng.nextInt(30)) : null;
@@ -171,7 +171,7 @@ class HandoffStressTest {
     Workload workload = new Workload(new TestShard(threads), rng);
     TestShard shard = workload.shard;
     threads.await(shard.watch(new MessageId(0)));
-    List<CompletableFuture<ReadReply>> reads = new ArrayList<>();
+    List<CompletableFuture<ReadResponse>> reads = new ArrayList<>();
     for (int step = 0; step < 150; step++) {
       switch (rng.nextInt(12)) {
         case 0 -> {
@@ -203,7 +203,7 @@ class HandoffStressTest {
       }
     }
     threads.pump();
-    for (CompletableFuture<ReadReply> read : reads) {
+    for (CompletableFuture<ReadResponse> read : reads) {
       // Reads may fail during a restart. A real caller would retry them.
       if (!read.isCompletedExceptionally()) {
         check(workload, threads.await(read));

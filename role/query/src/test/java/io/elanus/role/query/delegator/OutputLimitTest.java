@@ -15,8 +15,8 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,7 +44,7 @@ class OutputLimitTest {
     other.calls().clear();
   }
 
-  private ReadReply read(ReadRequest request) {
+  private ReadResponse read(ReadRequest request) {
     return threads.await(shard.delegators.read(CallContext.background("read"), request));
   }
 
@@ -91,7 +91,7 @@ class OutputLimitTest {
     assertThatThrownBy(() -> read(query.withOutputLimit(51)))
         .hasMessage("query results exceed the maxOutputSize Limit 51: invalid parameter");
 
-    assertThat(((ReadReply.Rows) read(query.withOutputLimit(52))).fields().sizeBytes())
+    assertThat(((ReadResponse.Rows) read(query.withOutputLimit(52))).fields().sizeBytes())
         .isEqualTo(52);
   }
 
@@ -100,7 +100,7 @@ class OutputLimitTest {
     assertThatThrownBy(() -> read(query().withOutputLimit(31)))
         .hasMessage("query results exceed the maxOutputSize Limit 31: invalid parameter");
 
-    assertThat(((ReadReply.Rows) read(query().withOutputLimit(32))).keys().size()).isEqualTo(4);
+    assertThat(((ReadResponse.Rows) read(query().withOutputLimit(32))).keys().size()).isEqualTo(4);
   }
 
   @Test
@@ -112,13 +112,13 @@ class OutputLimitTest {
                 + " hits fit the maxOutputSize Limit 6399: invalid parameter");
 
     assertThat(other.calls()).isEmpty();
-    assertThat(((ReadReply.Hits) read(search(100, 2).withOutputLimit(6400))).counts())
+    assertThat(((ReadResponse.Hits) read(search(100, 2).withOutputLimit(6400))).counts())
         .containsOnly(2);
   }
 
   @Test
   void capsHitEstimateAtRowCount() {
-    ReadReply.Hits hits = (ReadReply.Hits) read(search(100, 16_384).withOutputLimit(12_800));
+    ReadResponse.Hits hits = (ReadResponse.Hits) read(search(100, 16_384).withOutputLimit(12_800));
 
     assertThat(hits.counts()).containsOnly(4);
   }

@@ -19,8 +19,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,8 +53,8 @@ class ReadControlTest {
     threads.pump();
   }
 
-  private CompletableFuture<ReadReply> query(HybridTs guarantee) {
-    CompletableFuture<ReadReply> reply =
+  private CompletableFuture<ReadResponse> query(HybridTs guarantee) {
+    CompletableFuture<ReadResponse> reply =
         shard.delegators.read(
             context,
             new ReadRequest.Query(
@@ -73,7 +73,7 @@ class ReadControlTest {
     return other;
   }
 
-  private void assertFails(CompletableFuture<ReadReply> reply, ErrorCode code) {
+  private void assertFails(CompletableFuture<ReadResponse> reply, ErrorCode code) {
     assertThatThrownBy(() -> threads.await(reply)).extracting("code").isEqualTo(code);
     assertThat(context.memory().bytes()).isZero();
     assertThat(pool.waiters()).isZero();
@@ -82,7 +82,7 @@ class ReadControlTest {
   @Test
   void cancellationEndsTheWaitForAGuarantee() {
     shard.tail.holdTicks(true);
-    CompletableFuture<ReadReply> reply =
+    CompletableFuture<ReadResponse> reply =
         query(HybridTs.of(threads.clock().wallMs() + 3_600_000, 0));
     assertThat(reply).isNotDone();
 
@@ -94,12 +94,12 @@ class ReadControlTest {
   @Test
   void largeReadWaitsForMemoryAndKeepsOnlyItsResultReserved() {
     Reservation other = exhaustPool();
-    CompletableFuture<ReadReply> reply = query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> reply = query(shard.tail.lastTick());
     assertThat(reply).isNotDone();
 
     other.close();
 
-    ReadReply.Rows rows = (ReadReply.Rows) threads.await(reply);
+    ReadResponse.Rows rows = (ReadResponse.Rows) threads.await(reply);
     assertThat(rows.keys().size()).isEqualTo(ROWS);
     assertThat(context.memory().bytes()).isEqualTo(rows.heapBytes());
   }
@@ -119,7 +119,7 @@ class ReadControlTest {
   @Test
   void cancellationEndsTheWaitForMemoryAndUnpinsTheView() {
     exhaustPool();
-    CompletableFuture<ReadReply> reply = query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> reply = query(shard.tail.lastTick());
 
     context.cancellation().cancel(reason);
 
@@ -130,7 +130,7 @@ class ReadControlTest {
   @Test
   void releaseStopsReadsInProgress() {
     exhaustPool();
-    CompletableFuture<ReadReply> reply = query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> reply = query(shard.tail.lastTick());
 
     shard.delegators.unwatch(
         CallContext.background("release"), new DelegatorService.UnwatchShard(TestShard.VCHANNEL));
@@ -149,7 +149,7 @@ class ReadControlTest {
         new ReadRequest.Search.Target(
             TestShard.VECTOR, MetricType.L2, vectors.build(), 16_384, Map.of());
 
-    CompletableFuture<ReadReply> reply =
+    CompletableFuture<ReadResponse> reply =
         shard.delegators.read(
             context,
             new ReadRequest.Search(
@@ -169,7 +169,8 @@ class ReadControlTest {
       shard.insert(1, new TestShard.Row(0, -copy, 0), new TestShard.Row(1, -copy, 1));
     }
 
-    var hits = (ReadReply.Hits) threads.await(shard.search(shard.tail.lastTick(), 4, Map.of(), 0));
+    var hits =
+        (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 4, Map.of(), 0));
 
     assertThat(hits.keys()).isEqualTo(PrimaryKeys.of(0, 1, 2, 3));
     assertThat(Objects.requireNonNull(hits.fields().column(TestShard.TAG)).longAt(0))

@@ -19,8 +19,8 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,10 +77,10 @@ class RemoteSegmentsTest {
     shard.insert(1000, new Row(20, 1, 9));
 
     assertThat(rows()).containsExactly("10:3", "12:2", "20:1");
-    ReadReply.Hits hits =
-        (ReadReply.Hits) threads.await(shard.search(shard.tail.lastTick(), 9, Map.of(), 0f));
+    ReadResponse.Hits hits =
+        (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 9, Map.of(), 0f));
     assertThat(hits.counts()).containsExactly(3);
-    ReadReply old =
+    ReadResponse old =
         threads.await(
             shard.query(
                 "tag == 1",
@@ -89,10 +89,11 @@ class RemoteSegmentsTest {
                 Deadline.NONE));
     assertThat(TestShard.rowsOf(old)).containsExactly("10:1", "11:1");
     assertThat(remote.calls()).contains("search", "query", "fetch", "applyDeletes");
-    assertThat(((ReadReply.Counted) threads.await(shard.count(shard.tail.lastTick()))).rows())
+    assertThat(((ReadResponse.Counted) threads.await(shard.count(shard.tail.lastTick()))).rows())
         .isEqualTo(3);
-    ReadReply.TermCounts terms =
-        (ReadReply.TermCounts) threads.await(shard.countTerms(shard.tail.lastTick(), 1, 2, 3, 4));
+    ReadResponse.TermCounts terms =
+        (ReadResponse.TermCounts)
+            threads.await(shard.countTerms(shard.tail.lastTick(), 1, 2, 3, 4));
     assertThat(terms.rows()).isEqualTo(3);
     assertThat(terms.length()).isEqualTo(3);
     assertThat(terms.rowsWithTerm()).containsExactly(1, 1, 1, 0);
@@ -106,8 +107,8 @@ class RemoteSegmentsTest {
     FieldId added = new FieldId(103);
     HybridTs tick = shard.addField(added, "later");
 
-    ReadReply.Rows rows =
-        (ReadReply.Rows)
+    ReadResponse.Rows rows =
+        (ReadResponse.Rows)
             threads.await(
                 shard.delegators.read(
                     CallContext.background("q"),
@@ -131,7 +132,7 @@ class RemoteSegmentsTest {
     threads.pump();
 
     assertThat(status().serviceTime()).isLessThan(tick);
-    CompletableFuture<ReadReply> read = shard.query(tick);
+    CompletableFuture<ReadResponse> read = shard.query(tick);
     threads.pump();
     assertThat(read).isNotDone();
     remote.failPaused();
@@ -241,7 +242,7 @@ class RemoteSegmentsTest {
 
     assertThat(status().serviceTime()).isGreaterThanOrEqualTo(tick);
     // The only copy was on the dead node, so the read fails instead of missing the delete.
-    CompletableFuture<ReadReply> read = shard.query(tick);
+    CompletableFuture<ReadResponse> read = shard.query(tick);
     threads.pump();
     assertThat(read).isCompletedExceptionally();
   }
@@ -251,7 +252,7 @@ class RemoteSegmentsTest {
     InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     SegmentMeta meta = serveFrom(remote, new Row(10, 1, 1));
     remote.pause("query");
-    CompletableFuture<ReadReply> slow = shard.query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> slow = shard.query(shard.tail.lastTick());
     threads.pump();
 
     shard.viewSegments.clear();

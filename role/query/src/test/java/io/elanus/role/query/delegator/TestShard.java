@@ -53,12 +53,12 @@ import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.ServiceRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -76,7 +76,7 @@ import org.jspecify.annotations.Nullable;
 /// the proxy, the flusher and the coordinator.
 ///
 /// Not thread-safe. Only reads may be issued concurrently.
-final class TestShard implements NodeLinks<QueryNodeService> {
+final class TestShard implements ServiceRegistry<QueryNodeService> {
   static final CollectionId COLLECTION = new CollectionId(7);
   static final VChannel VCHANNEL = new VChannel("by-dev-rootcoord-dml_0_7v0");
   static final PartitionId PARTITION = new PartitionId(70);
@@ -362,7 +362,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     return new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), false);
   }
 
-  CompletableFuture<ReadReply> query(
+  CompletableFuture<ReadResponse> query(
       String filter, HybridTs guarantee, @Nullable HybridTs readTs, Deadline deadline) {
     return delegators.read(
         new CallContext(deadline, "query"),
@@ -371,11 +371,11 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   }
 
   /// Queries all rows, traced under `span`.
-  CompletableFuture<ReadReply> query(Span span, HybridTs guarantee, Deadline deadline) {
+  CompletableFuture<ReadResponse> query(Span span, HybridTs guarantee, Deadline deadline) {
     return query(span, "", guarantee, deadline);
   }
 
-  CompletableFuture<ReadReply> query(
+  CompletableFuture<ReadResponse> query(
       Span span, String filter, HybridTs guarantee, Deadline deadline) {
     return delegators.read(
         new CallContext(deadline, "query").withSpan(span),
@@ -383,29 +383,29 @@ final class TestShard implements NodeLinks<QueryNodeService> {
             scope(), new ReadRequest.Guarantee(guarantee, null), filter, List.of(KEY, TAG), -1));
   }
 
-  CompletableFuture<ReadReply> query(HybridTs guarantee) {
+  CompletableFuture<ReadResponse> query(HybridTs guarantee) {
     return query("", guarantee, null, Deadline.NONE);
   }
 
-  CompletableFuture<ReadReply> count(HybridTs guarantee) {
+  CompletableFuture<ReadResponse> count(HybridTs guarantee) {
     return delegators.read(
         CallContext.background("count"),
         new ReadRequest.Count(scope(), new ReadRequest.Guarantee(guarantee, null), ""));
   }
 
-  CompletableFuture<ReadReply> countTerms(HybridTs guarantee, int... terms) {
+  CompletableFuture<ReadResponse> countTerms(HybridTs guarantee, int... terms) {
     return delegators.read(
         CallContext.background("countTerms"),
         new ReadRequest.CountTerms(
             scope(), new ReadRequest.Guarantee(guarantee, null), TERMS, terms));
   }
 
-  CompletableFuture<ReadReply> search(
+  CompletableFuture<ReadResponse> search(
       HybridTs guarantee, int k, Map<String, String> params, float... queries) {
     return search(Span.NONE, guarantee, k, params, queries);
   }
 
-  CompletableFuture<ReadReply> search(
+  CompletableFuture<ReadResponse> search(
       Span span, HybridTs guarantee, int k, Map<String, String> params, float... queries) {
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, queries.length);
     for (float query : queries) {
@@ -422,8 +422,8 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   }
 
   /// Formats the rows of a query response as `key:tag`.
-  static List<String> rowsOf(ReadReply reply) {
-    ReadReply.Rows rows = (ReadReply.Rows) reply;
+  static List<String> rowsOf(ReadResponse reply) {
+    ReadResponse.Rows rows = (ReadResponse.Rows) reply;
     Column tags = Objects.requireNonNull(rows.fields().column(TAG));
     List<String> found = new ArrayList<>();
     for (int i = 0; i < rows.keys().size(); i++) {

@@ -14,7 +14,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,7 +58,7 @@ class TruncationTest {
   }
 
   private long count() {
-    return ((ReadReply.Counted) threads.await(shard.count(shard.tail.lastTick()))).rows();
+    return ((ReadResponse.Counted) threads.await(shard.count(shard.tail.lastTick()))).rows();
   }
 
   @Test

@@ -11,7 +11,7 @@ import io.elanus.role.streaming.txn.TxnAssembler;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -193,7 +193,7 @@ final class AppendBatch {
         HybridTs tick = caller.append.isTxn() ? caller.tick : record.timeTick();
         results.add(new AppendResult(record.vchannel(), recordIds.get(i), tick, sealedBy(record)));
       }
-      caller.append.reply().complete(new AppendReply(List.copyOf(results)));
+      caller.append.reply().complete(new AppendResponse(List.copyOf(results)));
     }
   }
 

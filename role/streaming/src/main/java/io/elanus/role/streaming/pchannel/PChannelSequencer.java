@@ -22,8 +22,8 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.TsoService.ChannelTerm;
 import io.elanus.wire.service.TxnService;
 import io.micrometer.core.instrument.Meter;
@@ -152,8 +152,8 @@ public final class PChannelSequencer {
 
   /// Queues an append and completes once it is durable. See
   /// [io.elanus.wire.service.StreamingService#append] for the errors.
-  public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
-    CompletableFuture<AppendReply> reply = new CompletableFuture<>();
+  public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
+    CompletableFuture<AppendResponse> reply = new CompletableFuture<>();
     PendingAppend append =
         new PendingAppend(context, request, reply, PendingAppend.sizeOf(request), clock.nanoTime());
     try {
@@ -330,7 +330,7 @@ public final class PChannelSequencer {
       reject(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append timed out in the queue"));
       return true;
     }
-    AppendReply first = confirmed.findReply(append.first());
+    AppendResponse first = confirmed.findReply(append.first());
     if (first != null) {
       queue.release();
       append.reply().complete(first);

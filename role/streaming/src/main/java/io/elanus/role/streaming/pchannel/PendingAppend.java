@@ -4,8 +4,8 @@ import io.elanus.base.id.VChannel;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 record PendingAppend(
     CallContext context,
     AppendRequest request,
-    CompletableFuture<AppendReply> reply,
+    CompletableFuture<AppendResponse> reply,
     long bytes,
     long arrivedNanos) {
   private static final long HEADER_BYTES = 256;

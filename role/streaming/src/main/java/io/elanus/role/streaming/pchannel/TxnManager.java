@@ -13,8 +13,8 @@ import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.TxnService;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class TxnManager implements TxnService {
   private final SequencerConfig config;
   private final Reservation reservation;
   private final long maxBytes;
-  private final BiFunction<CallContext, AppendRequest, CompletableFuture<AppendReply>> appender;
+  private final BiFunction<CallContext, AppendRequest, CompletableFuture<AppendResponse>> appender;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -59,7 +59,7 @@ final class TxnManager implements TxnService {
       Threads threads,
       SequencerConfig config,
       WalMemory memory,
-      BiFunction<CallContext, AppendRequest, CompletableFuture<AppendReply>> appender) {
+      BiFunction<CallContext, AppendRequest, CompletableFuture<AppendResponse>> appender) {
     this.term = term;
     this.threads = threads;
     this.config = config;
@@ -135,7 +135,7 @@ final class TxnManager implements TxnService {
   }
 
   @Override
-  public CompletableFuture<AppendReply> commitTxn(CallContext context, EndTxn request) {
+  public CompletableFuture<AppendResponse> commitTxn(CallContext context, EndTxn request) {
     Session session;
     try {
       synchronized (lock) {
@@ -146,7 +146,7 @@ final class TxnManager implements TxnService {
       return CompletableFuture.failedFuture(e);
     }
     if (session.messages.isEmpty()) {
-      return CompletableFuture.completedFuture(new AppendReply(List.of()));
+      return CompletableFuture.completedFuture(new AppendResponse(List.of()));
     }
     return appender.apply(context, new AppendRequest(session.vchannel, session.messages, true));
   }

@@ -13,7 +13,7 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
-import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -175,13 +175,13 @@ public final class ChannelState {
 
   /// Returns the original reply if the append that starts with `first` duplicates a broadcast copy
   /// or client write, and null otherwise.
-  public @Nullable AppendReply findReply(WalMessage first) {
+  public @Nullable AppendResponse findReply(WalMessage first) {
     BroadcastHeader broadcast = first.header().broadcast();
     if (broadcast != null) {
       Appended copy = broadcasts.get(new BroadcastKey(broadcast.id(), first.vchannel()));
       return copy == null
           ? null
-          : new AppendReply(
+          : new AppendResponse(
               List.of(new AppendResult(copy.vchannel(), copy.id(), copy.tick(), copy.sealed())));
     }
     WriteHeader write = first.header().write();
@@ -192,7 +192,7 @@ public final class ChannelState {
     WriterState.Written written = writer == null ? null : writer.find(write.sequence());
     return written == null
         ? null
-        : new AppendReply(
+        : new AppendResponse(
             written.ids().stream()
                 .map(id -> new AppendResult(first.vchannel(), id, written.tick(), List.of()))
                 .toList());

@@ -4,7 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable. Callers must not modify the arrays.
 ///
 /// @param counts the number of hits of each query; its length is `nq`
-public record SearchReply(
+public record SearchResponse(
     String collection,
     int[] counts,
     PrimaryKeys keys,
@@ -24,8 +24,8 @@ public record SearchReply(
     Paging paging) {
 
   /// Returns the same hits with different per-query counts, whose sum must be unchanged.
-  public SearchReply withCounts(int[] newCounts) {
-    return new SearchReply(collection, newCounts, keys, scores, fields, stats, paging);
+  public SearchResponse withCounts(int[] newCounts) {
+    return new SearchResponse(collection, newCounts, keys, scores, fields, stats, paging);
   }
 
   /// The data returned in addition to keys and scores.
@@ -56,7 +56,7 @@ public record SearchReply(
   ///
   /// @param searchedRows the number of visible rows in the searched segments
   /// @param longestWait the longest time that a shard waited for the guarantee timestamp
-  public record Stats(long searchedRows, ReadReply.Wait longestWait) {}
+  public record Stats(long searchedRows, ReadResponse.Wait longestWait) {}
 
   /// The state that an iterator sends with its next page.
   ///

@@ -7,14 +7,14 @@ import java.lang.management.ManagementFactory;
 /// GC threads. Both are less sensitive to other load than elapsed time.
 ///
 /// Immutable.
-record UsageSnapshot(long cpuNanos, long allocatedBytes) {
-  static UsageSnapshot now() {
+record ResourceUsage(long cpuNanos, long allocatedBytes) {
+  static ResourceUsage now() {
     ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     long cpu = 0;
     for (long id : threads.getAllThreadIds()) {
       cpu += Math.max(0, threads.getThreadCpuTime(id));
     }
-    return new UsageSnapshot(cpu, threads.getTotalThreadAllocatedBytes());
+    return new ResourceUsage(cpu, threads.getTotalThreadAllocatedBytes());
   }
 
   /// Returns the bytes allocated since this snapshot.
@@ -24,7 +24,7 @@ record UsageSnapshot(long cpuNanos, long allocatedBytes) {
 
   /// Prints the CPU time and allocation since this snapshot, divided by `count` operations.
   void printPerOperation(String label, long count) {
-    UsageSnapshot now = now();
+    ResourceUsage now = now();
     BenchReport.print(label + ": CPU", (now.cpuNanos - cpuNanos) / 1e3 / count, "us");
     BenchReport.print(
         label + ": allocated", (now.allocatedBytes - allocatedBytes) / 1024.0 / count, "KB");

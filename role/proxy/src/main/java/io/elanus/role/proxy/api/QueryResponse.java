@@ -2,7 +2,7 @@ package io.elanus.role.proxy.api;
 
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import java.util.List;
 
 /// The result of a query, in columnar form.
@@ -14,10 +14,10 @@ import java.util.List;
 /// @param primaryField the name of the primary key field
 /// @param sessionTs the read timestamp on the first page of an iterator, and zero otherwise
 /// @param longestWait the longest time that a shard waited for the guarantee timestamp
-public record QueryReply(
+public record QueryResponse(
     String collection,
     List<NamedColumn> columns,
     List<String> outputNames,
     String primaryField,
     HybridTs sessionTs,
-    ReadReply.Wait longestWait) {}
+    ReadResponse.Wait longestWait) {}

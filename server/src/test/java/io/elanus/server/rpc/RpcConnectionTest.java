@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// Tests error propagation, timeouts and cancellation of internal RPC.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
-class RemoteLinkTest {
+class RpcConnectionTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
   /// A TSO whose responses the test supplies.
@@ -64,7 +64,7 @@ class RemoteLinkTest {
   private final Loopback calling = new Loopback("calling");
   private final ScriptedTso tso = new ScriptedTso();
   private final PortServer server = serving.listen(serving.services().serve(TsoService.class, tso));
-  private final RemoteLink link = calling.link(server.port());
+  private final RpcConnection connection = calling.connect(server.port());
 
   @AfterEach
   void close() {
@@ -73,7 +73,7 @@ class RemoteLinkTest {
   }
 
   private CompletableFuture<TsoService.IdRange> allocIds(CallContext context) {
-    return link.client(TsoService.class).allocId(context, new TsoService.AllocId(3));
+    return connection.client(TsoService.class).allocId(context, new TsoService.AllocId(3));
   }
 
   private static DbException failure(CompletableFuture<?> response) {
@@ -166,7 +166,7 @@ class RemoteLinkTest {
 
   @Test
   void aCallOverAClosedLinkFailsAsNodeNotAvailable() {
-    link.close();
+    connection.close();
 
     assertThat(failure(allocIds(CONTEXT)).code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
   }
@@ -232,7 +232,7 @@ class RemoteLinkTest {
   void failsCallWithUnserializableRequest() {
     Endpoint raw = Endpoints.of(TsoService.class).getLast();
 
-    CompletableFuture<?> response = link.call(raw, CONTEXT, "not a request");
+    CompletableFuture<?> response = connection.call(raw, CONTEXT, "not a request");
 
     assertThat(failure(response).code()).isEqualTo(ErrorCode.UNEXPECTED);
     assertServes();
@@ -241,7 +241,8 @@ class RemoteLinkTest {
   @Test
   void reportsUnknownServiceAsUnimplemented() {
     CompletableFuture<?> response =
-        link.client(StreamingService.class)
+        connection
+            .client(StreamingService.class)
             .open(CONTEXT, new StreamingService.OpenChannel(PChannel.of("p", 0), 1));
 
     assertThat(failure(response).code()).isEqualTo(ErrorCode.UNIMPLEMENTED);
@@ -249,8 +250,8 @@ class RemoteLinkTest {
 
   @Test
   void rejectsOversizedRequestAndResponse() {
-    RemoteLink narrow =
-        calling.link(
+    RpcConnection narrow =
+        calling.connect(
             serving.listen(1024, serving.services().serve(TsoService.class, tso)).port(), 1024);
     CallContext oversized = CallContext.background("x".repeat(4096));
 
@@ -277,11 +278,12 @@ class RemoteLinkTest {
             new Class<?>[] {CatalogService.class},
             (_, _, arguments) -> {
               received.complete(((CallContext) arguments[0]).caller());
-              return CompletableFuture.completedFuture(new CatalogService.DdlReply(HybridTs.ZERO));
+              return CompletableFuture.completedFuture(
+                  new CatalogService.DdlResponse(HybridTs.ZERO));
             });
     int port = serving.listen(serving.services().serve(CatalogService.class, catalog)).port();
     calling
-        .link(port)
+        .connect(port)
         .client(CatalogService.class)
         .ddl(CONTEXT.withCaller(sent), new DdlRequest.DropAlias("d", "a"))
         .join();
@@ -320,7 +322,7 @@ class RemoteLinkTest {
     int port = serving.listen(serving.services().serve(service, node)).port();
     Cancellation cancellation = new Cancellation();
     CompletableFuture<?> response =
-        call.apply(calling.link(port).client(service), CONTEXT.withCancellation(cancellation));
+        call.apply(calling.connect(port).client(service), CONTEXT.withCancellation(cancellation));
     CallContext served = arrived.orTimeout(30, TimeUnit.SECONDS).join();
     CompletableFuture<DbException> stopped = new CompletableFuture<>();
     served.cancellation().onCancel(stopped::complete);

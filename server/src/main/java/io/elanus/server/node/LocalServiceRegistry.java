@@ -3,15 +3,15 @@ package io.elanus.server.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// [io.elanus.wire.service.NodeLinks] for services in this process, which are called directly.
+/// [ServiceRegistry] for services in this process, which are called directly.
 ///
 /// Thread-safe.
-public final class LocalLinks<S> implements NodeLinks<S> {
+public final class LocalServiceRegistry<S> implements ServiceRegistry<S> {
   private final Map<NodeId, S> services = new ConcurrentSkipListMap<>();
 
   /// Registers the service of node `id`.

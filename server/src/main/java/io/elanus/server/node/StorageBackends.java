@@ -11,7 +11,7 @@ import java.util.Optional;
 ///
 /// The methods are called on the startup thread. The returned engines are thread-safe and owned by
 /// this source.
-public interface EngineSource extends AutoCloseable {
+public interface StorageBackends extends AutoCloseable {
   /// Returns the metadata store, connecting on first use.
   MetaStore meta();
 

@@ -11,7 +11,7 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ServiceRegistry;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// executed.
 ///
 /// Thread-safe: the leader is published through a volatile future.
-public final class LeaderLink implements AutoCloseable {
+public final class LeaderRouter implements AutoCloseable {
   /// Must exceed the failover time: session expiry plus the successor's recovery.
   private static final Duration MAX_LEADER_WAIT = Duration.ofSeconds(60);
 
@@ -40,7 +40,7 @@ public final class LeaderLink implements AutoCloseable {
   private final PrefixWatcher watcher;
   private volatile CompletableFuture<NodeId> leader = new CompletableFuture<>();
 
-  public LeaderLink(MetaStore meta, Threads threads, Loop loop, Membership members) {
+  public LeaderRouter(MetaStore meta, Threads threads, Loop loop, Membership members) {
     this.threads = threads;
     this.loop = loop;
     this.members = members;
@@ -75,7 +75,7 @@ public final class LeaderLink implements AutoCloseable {
   /// @param service an interface of `wire.service` whose methods take a [CallContext] and a request
   ///   and return a future
   public <S> S client(Class<S> service) {
-    NodeLinks<S> links = members.links(Role.COORDINATOR, service);
+    ServiceRegistry<S> registry = members.registry(Role.COORDINATOR, service);
     Object client =
         Proxy.newProxyInstance(
             service.getClassLoader(),
@@ -83,21 +83,21 @@ public final class LeaderLink implements AutoCloseable {
             (proxy, method, arguments) ->
                 method.getDeclaringClass() == Object.class
                     ? method.invoke(this, arguments)
-                    : call(links, method, arguments));
+                    : call(registry, method, arguments));
     return service.cast(client);
   }
 
   private <S> CompletableFuture<Object> call(
-      NodeLinks<S> links, Method method, Object @Nullable [] arguments) {
+      ServiceRegistry<S> registry, Method method, Object @Nullable [] arguments) {
     if (arguments == null || !(arguments[0] instanceof CallContext context)) {
       throw new IllegalArgumentException(method + " is not an internal RPC method");
     }
     Deadline waitDeadline = Deadline.after(threads.clock(), MAX_LEADER_WAIT);
-    return call(links, method, arguments, context, waitDeadline);
+    return call(registry, method, arguments, context, waitDeadline);
   }
 
   private <S> CompletableFuture<Object> call(
-      NodeLinks<S> links,
+      ServiceRegistry<S> registry,
       Method method,
       Object[] arguments,
       CallContext context,
@@ -118,14 +118,15 @@ public final class LeaderLink implements AutoCloseable {
                               ErrorCode.SERVICE_UNAVAILABLE, "no coordinator is active")));
     }
     return currentLeader
-        .thenCompose(node -> invoke(coordinator(links, node), method, arguments))
+        .thenCompose(node -> invoke(coordinator(registry, node), method, arguments))
         .exceptionallyCompose(failure -> {
           Throwable cause = Futures.unwrap(failure);
           boolean retry =
               isSafeToRetry(cause)
                   && !context.deadline().earlier(waitDeadline).hasPassed(threads.clock());
           return retry
-              ? retryDelay().thenCompose(_ -> call(links, method, arguments, context, waitDeadline))
+              ? retryDelay()
+                  .thenCompose(_ -> call(registry, method, arguments, context, waitDeadline))
               : CompletableFuture.failedFuture(cause);
         });
   }
@@ -137,9 +138,9 @@ public final class LeaderLink implements AutoCloseable {
   }
 
   /// Throws `SERVICE_NOT_READY` if the node has left: nothing was sent, so the call can be retried.
-  private static <S> S coordinator(NodeLinks<S> links, NodeId node) {
+  private static <S> S coordinator(ServiceRegistry<S> registry, NodeId node) {
     try {
-      return links.node(node);
+      return registry.node(node);
     } catch (DbException e) {
       throw DbException.described(ErrorCode.SERVICE_NOT_READY, "no coordinator is active")
           .causedBy(e);

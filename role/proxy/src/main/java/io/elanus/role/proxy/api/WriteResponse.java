@@ -10,5 +10,5 @@ import io.elanus.base.time.HybridTs;
 /// @param keys the primary keys of the written rows in request order; empty for a delete
 /// @param timestamp the largest time tick over the written VChannels. Clients use it as the
 ///   guarantee timestamp of Session reads (rule T-03).
-public record WriteReply(
+public record WriteResponse(
     PrimaryKeys keys, long inserted, long deleted, long upserted, HybridTs timestamp) {}

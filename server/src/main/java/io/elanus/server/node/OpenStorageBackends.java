@@ -18,10 +18,11 @@ import io.elanus.server.config.StartupException;
 /// A fixed set of open storage engines.
 ///
 /// Thread-safe.
-public record Engines(MetaStore meta, WalBackend wal, ObjectStore objects) implements EngineSource {
+public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore objects)
+    implements StorageBackends {
 
   /// Opens the embedded engines in a data directory.
-  static Engines embedded(DataDirectory directory, Threads threads, ServerConfig config)
+  static OpenStorageBackends embedded(DataDirectory directory, Threads threads, ServerConfig config)
       throws StartupException {
     EmbeddedWalOptions walOptions =
         EmbeddedWalOptions.DEFAULT.withSegmentBytes((long) config.walSegmentMb() << 20);
@@ -33,7 +34,7 @@ public record Engines(MetaStore meta, WalBackend wal, ObjectStore objects) imple
           "metadata in " + directory.meta() + " can't be opened: " + e.getMessage(), e);
     }
     try {
-      return new Engines(
+      return new OpenStorageBackends(
           meta,
           new EmbeddedWal(directory.wal(), threads, walOptions),
           new LocalObjectStore(directory.objects()));
@@ -44,8 +45,8 @@ public record Engines(MetaStore meta, WalBackend wal, ObjectStore objects) imple
   }
 
   /// Creates engines that keep their data in memory.
-  static Engines inMemory(Threads threads) {
-    return new Engines(
+  static OpenStorageBackends inMemory(Threads threads) {
+    return new OpenStorageBackends(
         new MemoryMetaStore(threads.clock(), threads.timers()),
         new MemoryWal(),
         new MemoryObjectStore());

@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
 /// @param grants keyed by [GrantMeta#key]
 /// @param groups the custom privilege groups, keyed by name
 /// @param builtIn the built-in privilege groups as configured, in listing order
-public record AccessMeta(
+public record RbacMeta(
     Map<String, UserMeta> users,
     Map<String, RoleMeta> roles,
     SortedMap<String, GrantMeta> grants,
     Map<String, PrivilegeGroupMeta> groups,
     List<PrivilegeGroupMeta> builtIn) {
-  public static final AccessMeta NONE =
-      new AccessMeta(Map.of(), Map.of(), new TreeMap<>(), Map.of(), List.of());
+  public static final RbacMeta NONE =
+      new RbacMeta(Map.of(), Map.of(), new TreeMap<>(), Map.of(), List.of());
 
-  public AccessMeta {
+  public RbacMeta {
     users = Collections.unmodifiableMap(new TreeMap<>(users));
     roles = Collections.unmodifiableMap(new TreeMap<>(roles));
     grants = Collections.unmodifiableSortedMap(new TreeMap<>(grants));

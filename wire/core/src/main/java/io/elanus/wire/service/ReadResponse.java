@@ -10,7 +10,7 @@ import java.util.Comparator;
 /// The response of one shard to a [ReadRequest].
 ///
 /// Immutable, provided that the arrays are not modified.
-public sealed interface ReadReply {
+public sealed interface ReadResponse {
   /// Returns the read timestamp and the execution statistics.
   Cost cost();
 
@@ -64,20 +64,20 @@ public sealed interface ReadReply {
       ColumnBatch fields,
       long searchedRows,
       Cost cost)
-      implements ReadReply {}
+      implements ReadResponse {}
 
   /// The result of a query.
   ///
   /// @param keys unique primary keys in ascending order
   /// @param fields the output fields, one row per key
   /// @param cost the execution statistics
-  record Rows(PrimaryKeys keys, ColumnBatch fields, Cost cost) implements ReadReply {}
+  record Rows(PrimaryKeys keys, ColumnBatch fields, Cost cost) implements ReadResponse {}
 
   /// The result of a count.
   ///
   /// @param rows the number of matching rows
   /// @param cost the execution statistics
-  record Counted(long rows, Cost cost) implements ReadReply {}
+  record Counted(long rows, Cost cost) implements ReadResponse {}
 
   /// The BM25 corpus statistics of a shard.
   ///
@@ -85,5 +85,6 @@ public sealed interface ReadReply {
   /// @param length the total length of the documents in tokens
   /// @param rowsWithTerm the document frequency of each requested term, in request order
   /// @param cost the execution statistics
-  record TermCounts(long rows, long length, long[] rowsWithTerm, Cost cost) implements ReadReply {}
+  record TermCounts(long rows, long length, long[] rowsWithTerm, Cost cost)
+      implements ReadResponse {}
 }

@@ -16,8 +16,8 @@ import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.server.node.EngineSource;
 import io.elanus.server.node.PrivateDirectory;
+import io.elanus.server.node.StorageBackends;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// connects on first use.
 ///
 /// Immutable.
-final class ClusterEngines {
+final class ClusterStorage {
   /// The configuration records that only cluster processes read.
-  static final List<Class<? extends Record>> RECORDS =
+  static final List<Class<? extends Record>> CONFIG_TYPES =
       List.of(StoresConfig.class, EtcdConfig.class, KafkaConfig.class, S3Config.class);
 
   private final StoresConfig stores;
@@ -39,7 +39,7 @@ final class ClusterEngines {
   private final KafkaConfig kafka;
   private final S3Config s3;
 
-  ClusterEngines(Settings settings) {
+  ClusterStorage(Settings settings) {
     this.stores = ConfigBinder.bind(StoresConfig.class, settings);
     this.etcd = ConfigBinder.bind(EtcdConfig.class, settings);
     this.kafka = ConfigBinder.bind(KafkaConfig.class, settings);
@@ -66,12 +66,12 @@ final class ClusterEngines {
     return directory;
   }
 
-  EngineSource open(Threads threads) {
+  StorageBackends open(Threads threads) {
     return new Opened(threads);
   }
 
   /// Confined to the startup thread.
-  private final class Opened implements EngineSource {
+  private final class Opened implements StorageBackends {
     private final Threads threads;
     private @Nullable MetaStore meta;
     private @Nullable WalBackend wal;

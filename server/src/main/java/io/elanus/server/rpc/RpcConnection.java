@@ -7,7 +7,7 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadResponse;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// `NODE_NOT_AVAILABLE` has a [ConnectException] as its cause if the request was never sent.
 ///
 /// Thread-safe.
-public final class RemoteLink implements AutoCloseable {
+public final class RpcConnection implements AutoCloseable {
   /// Decoding holds a copy of the JSON and two of the values in it, besides the frame.
   private static final long DECODING_FACTOR = 3;
 
@@ -50,7 +50,7 @@ public final class RemoteLink implements AutoCloseable {
   /// Creates a link that connects on the first call.
   ///
   /// @param maxReceiveBytes the maximum size of a response
-  public RemoteLink(
+  public RpcConnection(
       String host,
       int port,
       EventLoops loops,
@@ -114,7 +114,7 @@ public final class RemoteLink implements AutoCloseable {
         decodeWhenFree(endpoint, context, received, reply);
       } else {
         try {
-          reply.complete(InternalFrames.readReply(received, endpoint.reply()));
+          reply.complete(InternalFrames.readResponse(received, endpoint.response()));
         } catch (RuntimeException e) {
           reply.completeExceptionally(e);
         }
@@ -154,8 +154,8 @@ public final class RemoteLink implements AutoCloseable {
             return;
           }
           try {
-            R result = InternalFrames.readReply(frame, endpoint.reply());
-            memory.force(result instanceof ReadReply read ? read.heapBytes() : frame.length);
+            R result = InternalFrames.readResponse(frame, endpoint.response());
+            memory.force(result instanceof ReadResponse read ? read.heapBytes() : frame.length);
             memory.shrink(peakBytes);
             reply.complete(result);
           } catch (RuntimeException e) {

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe.
 ///
 /// @param <S> the service interface of the nodes
-public interface NodeLinks<S> {
+public interface ServiceRegistry<S> {
   /// Returns the live nodes in a stable order. A node that just joined may be missing until
   /// [#refresh] completes.
   List<NodeId> nodes();
