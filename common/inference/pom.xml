@@ -17,8 +17,17 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-model</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.onnxruntime</groupId><artifactId>onnxruntime</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><scope>test</scope></dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- Inactive in the launcher's build, which neither builds nor downloads test support. -->
+      <id>test-support</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
