@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the storage engines of a cluster process from its settings: etcd, Kafka and S3. Each
+/// Creates the storage backends of a cluster process from its settings: etcd, Kafka and S3. Each
 /// connects on first use.
 ///
 /// Immutable.

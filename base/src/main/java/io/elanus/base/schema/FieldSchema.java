@@ -48,6 +48,16 @@ public record FieldSchema(
       boolean nullable,
       boolean functionOutput) {
     public static final Flags NONE = new Flags(false, false, false, false, false, false, false);
+    public static final Flags PRIMARY_KEY =
+        new Flags(true, false, false, false, false, false, false);
+    public static final Flags AUTO_ID_PRIMARY_KEY =
+        new Flags(true, true, false, false, false, false, false);
+    public static final Flags PARTITION_KEY =
+        new Flags(false, false, true, false, false, false, false);
+    public static final Flags CLUSTERING_KEY =
+        new Flags(false, false, false, true, false, false, false);
+    public static final Flags DYNAMIC = new Flags(false, false, false, false, true, false, false);
+    public static final Flags NULLABLE = new Flags(false, false, false, false, false, true, false);
 
     /// Returns a copy with `functionOutput` replaced.
     public Flags withFunctionOutput(boolean isOutput) {

@@ -133,9 +133,7 @@ class RestInputTest {
             true,
             0,
             List.of(
-                FieldSchema.of(100, "id", DataType.INT64)
-                    .withFlags(
-                        new FieldSchema.Flags(true, false, false, false, false, false, false)),
+                FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
                 FieldSchema.of(101, "d", DataType.DOUBLE),
                 FieldSchema.of(102, "j", DataType.JSON)));
 

@@ -44,7 +44,7 @@ public final class ClusterNode implements AutoCloseable {
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
   private static final Duration WARMUP_DELAY = Duration.ofSeconds(3);
 
-  /// Connects a process to its storage engines.
+  /// Connects a process to its storage backends.
   @FunctionalInterface
   public interface StorageOpener {
     StorageBackends open(Threads threads) throws StartupException;
@@ -68,7 +68,7 @@ public final class ClusterNode implements AutoCloseable {
   /// standby.
   ///
   /// @param tracer closed together with the node
-  /// @param stores a description of the storage engines, for logs and the status page
+  /// @param stores a description of the storage backends, for logs and the status page
   /// @throws StartupException if startup fails; all resources have been released
   public static ClusterNode start(
       List<Role> roles, Settings settings, Tracer tracer, String stores, StorageOpener storage)

@@ -15,7 +15,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 
-/// A fixed set of open storage engines.
+/// A fixed set of open storage backends.
 ///
 /// Thread-safe.
 public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore objects)

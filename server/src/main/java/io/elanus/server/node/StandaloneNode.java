@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// A complete server in one process: the storage engines, all roles and the ports.
+/// A complete server in one process: the storage backends, all roles and the ports.
 ///
 /// Thread-safe.
 public final class StandaloneNode implements AutoCloseable {

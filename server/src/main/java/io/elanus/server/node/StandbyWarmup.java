@@ -72,7 +72,7 @@ public final class StandbyWarmup {
   }
 
   private static DdlRequest createCollection(String name) {
-    FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
+    FieldSchema.Flags key = FieldSchema.Flags.PRIMARY_KEY;
     FieldSchema id = FieldSchema.of(0, "id", DataType.INT64).withFlags(key);
     FieldSchema vector =
         FieldSchema.of(0, "v", DataType.FLOAT_VECTOR)

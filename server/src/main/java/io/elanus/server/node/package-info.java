@@ -1,4 +1,4 @@
-/// Assembles a server process from its roles, storage engines and ports.
+/// Assembles a server process from its roles, storage backends and ports.
 ///
 /// [StandaloneNode] runs all roles on a [DataDirectory], wired by [StandaloneRoles]. [ClusterNode]
 /// runs some of them as a cluster member, wired by [ClusterProcess].

@@ -191,9 +191,8 @@ final class DdlHistory {
   }
 
   static DdlRequest createRequest(String collection) {
-    FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
-    FieldSchema.Flags sorted =
-        new FieldSchema.Flags(false, false, false, true, false, false, false);
+    FieldSchema.Flags key = FieldSchema.Flags.PRIMARY_KEY;
+    FieldSchema.Flags sorted = FieldSchema.Flags.CLUSTERING_KEY;
     CollectionSchema schema =
         new CollectionSchema(
             collection,

@@ -31,7 +31,7 @@ final class SharedRows {
           "",
           DataType.ARRAY,
           DataType.INT64,
-          new FieldSchema.Flags(false, false, false, false, false, true, false),
+          FieldSchema.Flags.NULLABLE,
           Map.of("max_capacity", "4096"),
           null);
 

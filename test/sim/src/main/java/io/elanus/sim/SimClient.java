@@ -181,8 +181,7 @@ final class SimClient {
   /// select it (C-04).
   private CompletableFuture<?> addField() {
     String name = "f" + ++fieldCount;
-    FieldSchema.Flags nullable =
-        new FieldSchema.Flags(false, false, false, false, false, true, false);
+    FieldSchema.Flags nullable = FieldSchema.Flags.NULLABLE;
     FieldSchema field = FieldSchema.of(0, name, DataType.INT64).withFlags(nullable);
     return proxy()
         .ddl(context("field/" + name), new DdlRequest.AddField(DATABASE, COLLECTION, field))

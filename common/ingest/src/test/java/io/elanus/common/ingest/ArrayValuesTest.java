@@ -22,8 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests the conversion and validation of arrays from JSON and gRPC input.
 class ArrayValuesTest {
   private static final FieldSchema KEY =
-      FieldSchema.of(100, "id", DataType.INT64)
-          .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+      FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
 
   /// Returns a schema with a primary key and the array `a`, limited to 3 elements of 4 bytes.
   private static CollectionSchema schema(DataType element) {
@@ -34,7 +33,7 @@ class ArrayValuesTest {
             "",
             DataType.ARRAY,
             element,
-            new FieldSchema.Flags(false, false, false, false, false, true, false),
+            FieldSchema.Flags.NULLABLE,
             Map.of("max_capacity", "3", "max_length", "4"),
             null);
     return new CollectionSchema("c", "", false, 0, List.of(KEY, array));

@@ -24,8 +24,7 @@ class JsonRowsTest {
           false,
           0,
           List.of(
-              FieldSchema.of(100, "id", DataType.INT64)
-                  .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+              FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
               new FieldSchema(
                   new FieldId(102),
                   "s[n]",

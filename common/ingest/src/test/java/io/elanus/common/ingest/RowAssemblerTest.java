@@ -23,10 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests defaults, type coercion and the error messages for invalid columns.
 class RowAssemblerTest {
-  private static final FieldSchema.Flags NULLABLE =
-      new FieldSchema.Flags(false, false, false, false, false, true, false);
-  private static final FieldSchema.Flags DYNAMIC =
-      new FieldSchema.Flags(false, false, false, false, true, false, false);
+  private static final FieldSchema.Flags NULLABLE = FieldSchema.Flags.NULLABLE;
+  private static final FieldSchema.Flags DYNAMIC = FieldSchema.Flags.DYNAMIC;
 
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(
@@ -35,8 +33,7 @@ class RowAssemblerTest {
           true,
           0,
           List.of(
-              FieldSchema.of(100, "id", DataType.INT64)
-                  .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+              FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
               FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2")),
               FieldSchema.of(102, "small", DataType.INT8).withFlags(NULLABLE),
               new FieldSchema(

@@ -25,8 +25,7 @@ class VectorValuesTest {
 
   private static CollectionSchema schema(FieldSchema vector) {
     FieldSchema key =
-        FieldSchema.of(100, "id", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+        FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     return new CollectionSchema("c", "", false, 0, List.of(key, vector));
   }
 

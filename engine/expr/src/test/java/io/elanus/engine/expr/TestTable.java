@@ -29,7 +29,7 @@ public final class TestTable {
   private final List<@Nullable Object[]> rows = new ArrayList<>();
 
   public TestTable key(String name, DataType type) {
-    return add(name, type, new FieldSchema.Flags(true, false, false, false, false, false, false));
+    return add(name, type, FieldSchema.Flags.PRIMARY_KEY);
   }
 
   public TestTable field(String name, DataType type) {
@@ -37,14 +37,11 @@ public final class TestTable {
   }
 
   public TestTable nullable(String name, DataType type) {
-    return add(name, type, new FieldSchema.Flags(false, false, false, false, false, true, false));
+    return add(name, type, FieldSchema.Flags.NULLABLE);
   }
 
   public TestTable dynamic() {
-    return add(
-        CollectionSchema.DYNAMIC_FIELD,
-        DataType.JSON,
-        new FieldSchema.Flags(false, false, false, false, true, false, false));
+    return add(CollectionSchema.DYNAMIC_FIELD, DataType.JSON, FieldSchema.Flags.DYNAMIC);
   }
 
   public TestTable array(String name, DataType element) {
@@ -75,14 +72,7 @@ public final class TestTable {
       String name, DataType type, FieldSchema.@Nullable DefaultValue value) {
     fields.add(
         new FieldSchema(
-            nextId(),
-            name,
-            "",
-            type,
-            null,
-            new FieldSchema.Flags(false, false, false, false, false, true, false),
-            Map.of(),
-            value));
+            nextId(), name, "", type, null, FieldSchema.Flags.NULLABLE, Map.of(), value));
     return this;
   }
 

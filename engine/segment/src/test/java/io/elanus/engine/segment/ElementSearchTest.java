@@ -32,8 +32,7 @@ class ElementSearchTest {
   private static final int ROWS = 900;
   private static final int K = 40;
   private static final FieldSchema KEY =
-      FieldSchema.of(100, "id", DataType.INT64)
-          .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+      FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
   private static final FieldSchema VECTORS =
       list(101, "s[v]", DataType.ARRAY_OF_VECTOR, DataType.FLOAT_VECTOR);
   private static final FieldSchema PRICES = list(102, "s[price]", DataType.ARRAY, DataType.INT32);

@@ -120,7 +120,7 @@ class MaxSimSearchTest {
         1,
         List.of(
             FieldSchema.of(KEY.value(), "id", DataType.INT64)
-                .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+                .withFlags(FieldSchema.Flags.PRIMARY_KEY),
             FieldSchema.of(LISTS.value(), "s[v]", DataType.ARRAY_OF_VECTOR)
                 .withTypeParams(Map.of("dim", "" + DIM))));
   }

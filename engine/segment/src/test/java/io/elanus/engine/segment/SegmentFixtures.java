@@ -39,13 +39,12 @@ public final class SegmentFixtures {
   public static CollectionSchema schema(boolean stringKeys) {
     FieldSchema key =
         FieldSchema.of(KEY.value(), "pk", stringKeys ? DataType.VARCHAR : DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+            .withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
         FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", Integer.toString(DIM)));
     FieldSchema number =
-        FieldSchema.of(NUMBER.value(), "num", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+        FieldSchema.of(NUMBER.value(), "num", DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE);
     FieldSchema array =
         new FieldSchema(
             ARRAY,
@@ -53,7 +52,7 @@ public final class SegmentFixtures {
             "",
             DataType.ARRAY,
             DataType.VARCHAR,
-            new FieldSchema.Flags(false, false, false, false, false, true, false),
+            FieldSchema.Flags.NULLABLE,
             Map.of("max_capacity", "4", "max_length", "9"),
             null);
     return new CollectionSchema(

@@ -52,11 +52,9 @@ class VectorTypesTest {
         false,
         1,
         List.of(
-            FieldSchema.of(100, "pk", DataType.INT64)
-                .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+            FieldSchema.of(100, "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
             FieldSchema.of(VECTOR.value(), "v", type)
-                .withFlags(
-                    new FieldSchema.Flags(false, false, false, false, false, nullable, false))
+                .withFlags(FieldSchema.Flags.NONE.nullable(nullable))
                 .withTypeParams(params)));
   }
 

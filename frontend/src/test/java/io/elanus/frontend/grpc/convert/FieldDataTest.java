@@ -312,13 +312,11 @@ class FieldDataTest {
             0,
             List.of(
                 FieldSchema.of(100, "id", DataType.INT64)
-                    .withFlags(
-                        new FieldSchema.Flags(true, true, false, false, false, false, false)),
+                    .withFlags(FieldSchema.Flags.AUTO_ID_PRIMARY_KEY),
                 FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "8")),
                 FieldSchema.of(102, "t", DataType.VARCHAR)
                     .withTypeParams(Map.of("max_length", "9"))
-                    .withFlags(
-                        new FieldSchema.Flags(false, false, true, false, false, true, false))));
+                    .withFlags(FieldSchema.Flags.PARTITION_KEY.nullable(true))));
     CollectionSchema withDynamic =
         new CollectionSchema(
             "c",
@@ -329,9 +327,7 @@ class FieldDataTest {
                     schema.fields().stream(),
                     Stream.of(
                         FieldSchema.of(103, "$meta", DataType.JSON)
-                            .withFlags(
-                                new FieldSchema.Flags(
-                                    false, false, false, false, true, false, false))))
+                            .withFlags(FieldSchema.Flags.DYNAMIC)))
                 .toList());
 
     ByteString wire = SchemaConverter.toProto(withDynamic, ZoneOffset.UTC).toByteString();

@@ -54,14 +54,13 @@ final class SegmentFixture {
 
   static CollectionMeta collection() {
     FieldSchema key =
-        FieldSchema.of(KEY.value(), "pk", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+        FieldSchema.of(KEY.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
         FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", Integer.toString(DIM)));
     FieldSchema note =
         FieldSchema.of(NOTE.value(), "note", DataType.VARCHAR)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+            .withFlags(FieldSchema.Flags.NULLABLE);
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", COLLECTION),
         new CollectionSchema("c", "", false, 1, List.of(key, vector, note)),

@@ -46,8 +46,7 @@ public final class StreamingFixtures {
 
   static CollectionMeta collection(long id, int version) {
     FieldSchema pk =
-        FieldSchema.of(100, "id", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+        FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
         FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "" + DIM));
     return new CollectionMeta(

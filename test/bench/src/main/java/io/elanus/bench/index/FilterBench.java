@@ -61,7 +61,7 @@ public final class FilterBench {
   }
 
   private void generateColumns() {
-    FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
+    FieldSchema.Flags key = FieldSchema.Flags.PRIMARY_KEY;
     add(
         FieldSchema.of(100, "id", DataType.INT64).withFlags(key),
         (column, row) -> column.addInteger(row));

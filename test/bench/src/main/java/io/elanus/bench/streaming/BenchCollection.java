@@ -54,8 +54,7 @@ final class BenchCollection {
 
   private static DdlRequest createRequest(String name, int dim) {
     FieldSchema key =
-        FieldSchema.of(0, "id", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+        FieldSchema.of(0, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
         FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "" + dim));
     return new DdlRequest.CreateCollection(

@@ -73,8 +73,7 @@ abstract class CrashPointSuite {
   private static final int FILE_ROWS = 3;
   private static final Duration TTL = Duration.ofSeconds(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final FieldSchema.Flags NULLABLE =
-      new FieldSchema.Flags(false, false, false, false, false, true, false);
+  private static final FieldSchema.Flags NULLABLE = FieldSchema.Flags.NULLABLE;
 
   /// Uses only two channels to speed up restarts.
   private static final NodeSettings SETTINGS =
@@ -167,8 +166,7 @@ abstract class CrashPointSuite {
 
     private static DdlRequest create(String name) {
       FieldSchema key =
-          FieldSchema.of(0, "id", DataType.INT64)
-              .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+          FieldSchema.of(0, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
       FieldSchema vector =
           FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "4"));
       return new DdlRequest.CreateCollection(

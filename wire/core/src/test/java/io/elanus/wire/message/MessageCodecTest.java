@@ -125,8 +125,7 @@ class MessageCodecTest {
   @Test
   void roundTripsCreateCollection() {
     FieldSchema key =
-        FieldSchema.of(100, "id", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+        FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema vector =
         FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "8"));
     FieldSchema withDefault =

@@ -83,8 +83,7 @@ class SegmentFilesTest {
   void reportsTimestampQuantiles() {
     FieldSchema key = SegmentFixtures.schema(false).primaryKey();
     FieldSchema end =
-        FieldSchema.of(200, "end", DataType.TIMESTAMPTZ)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+        FieldSchema.of(200, "end", DataType.TIMESTAMPTZ).withFlags(FieldSchema.Flags.NULLABLE);
     SegmentWriter writer =
         new SegmentWriter(
             new MemoryObjectStore(),
@@ -353,12 +352,11 @@ class SegmentFilesTest {
             "",
             DataType.INT32,
             null,
-            new FieldSchema.Flags(false, false, false, false, false, true, false),
+            FieldSchema.Flags.NULLABLE,
             Map.of(),
             new FieldSchema.DefaultValue.Integral(5));
     FieldSchema nullable =
-        FieldSchema.of(201, "empty", DataType.VARCHAR)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+        FieldSchema.of(201, "empty", DataType.VARCHAR).withFlags(FieldSchema.Flags.NULLABLE);
     List<FieldSchema> fields = new ArrayList<>(before.fields());
     fields.add(withDefault);
     fields.add(nullable);

@@ -37,8 +37,7 @@ class FunctionBackfillTest {
   private static final HybridTs TICK = new HybridTs(10);
 
   private static final FieldSchema KEY =
-      FieldSchema.of(100, "pk", DataType.INT64)
-          .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+      FieldSchema.of(100, "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
   private static final FieldSchema TEXT = FieldSchema.of(101, "text", DataType.VARCHAR);
   private static final FieldSchema TERMS = output(102, "terms", DataType.SPARSE_FLOAT_VECTOR);
   private static final FieldSchema SIGNATURE =

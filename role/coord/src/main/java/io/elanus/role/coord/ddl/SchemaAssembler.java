@@ -63,8 +63,7 @@ final class SchemaAssembler {
   }
 
   static FieldSchema dynamicField(FieldId id, boolean nullable) {
-    FieldSchema.Flags flags =
-        new FieldSchema.Flags(false, false, false, false, true, nullable, false);
+    FieldSchema.Flags flags = FieldSchema.Flags.DYNAMIC.nullable(nullable);
     return new FieldSchema(
         id,
         CollectionSchema.DYNAMIC_FIELD,

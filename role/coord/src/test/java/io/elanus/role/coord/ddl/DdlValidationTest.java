@@ -61,14 +61,12 @@ class DdlValidationTest {
   }
 
   private static FieldSchema field(String name, DataType type, boolean nullable) {
-    return FieldSchema.of(0, name, type)
-        .withFlags(new FieldSchema.Flags(false, false, false, false, false, nullable, false));
+    return FieldSchema.of(0, name, type).withFlags(FieldSchema.Flags.NONE.nullable(nullable));
   }
 
   private static CreateCollection keyed(String name, int partitions) {
     FieldSchema key =
-        FieldSchema.of(0, "key", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(false, false, true, false, false, false, false));
+        FieldSchema.of(0, "key", DataType.INT64).withFlags(FieldSchema.Flags.PARTITION_KEY);
     return new CreateCollection(
         DB,
         schema(name, key),

@@ -165,8 +165,7 @@ class FileResourceDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     instance.ddl(newCollection("c"));
-    FieldSchema.Flags nullable =
-        new FieldSchema.Flags(false, false, false, false, false, true, false);
+    FieldSchema.Flags nullable = FieldSchema.Flags.NULLABLE;
     instance.ddl(
         new DdlRequest.AddField(
             DB,

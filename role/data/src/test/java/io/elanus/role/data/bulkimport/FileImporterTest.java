@@ -74,7 +74,7 @@ class FileImporterTest {
         FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
     FieldSchema dynamic =
         FieldSchema.of(102, CollectionSchema.DYNAMIC_FIELD, DataType.JSON)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false));
+            .withFlags(FieldSchema.Flags.DYNAMIC);
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
         new CollectionSchema("c", "", true, 1, List.of(key, vector, dynamic)),
@@ -176,7 +176,7 @@ class FileImporterTest {
             "",
             DataType.ARRAY,
             DataType.INT8,
-            new FieldSchema.Flags(false, false, false, false, false, true, false),
+            FieldSchema.Flags.NULLABLE,
             Map.of("max_capacity", "2"),
             null);
     CollectionMeta plain = collection(false);

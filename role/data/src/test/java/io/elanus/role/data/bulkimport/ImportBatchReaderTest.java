@@ -37,17 +37,16 @@ import org.junit.jupiter.api.Test;
 /// Tests the values and error messages of CSV, JSON and NumPy imports.
 class ImportBatchReaderTest {
   private static final FieldSchema KEY =
-      FieldSchema.of(100, "id", DataType.INT64)
-          .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+      FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
   private static final FieldSchema VECTOR =
       FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
   private static final FieldSchema TEXT =
       FieldSchema.of(102, "s", DataType.VARCHAR)
           .withTypeParams(Map.of("max_length", "20"))
-          .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+          .withFlags(FieldSchema.Flags.NULLABLE);
   private static final FieldSchema DYNAMIC =
       FieldSchema.of(103, CollectionSchema.DYNAMIC_FIELD, DataType.JSON)
-          .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false));
+          .withFlags(FieldSchema.Flags.DYNAMIC);
 
   private static final FieldSchema MEMBER =
       new FieldSchema(

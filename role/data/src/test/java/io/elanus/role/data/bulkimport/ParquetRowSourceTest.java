@@ -29,11 +29,9 @@ import tools.jackson.databind.JsonNode;
 /// `rows.parquet` has one column of each kind in two row groups.
 class ParquetRowSourceTest {
   private static final FieldSchema KEY =
-      FieldSchema.of(100, "id", DataType.INT64)
-          .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+      FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
   private static final FieldSchema TEXT =
-      FieldSchema.of(102, "s", DataType.VARCHAR)
-          .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+      FieldSchema.of(102, "s", DataType.VARCHAR).withFlags(FieldSchema.Flags.NULLABLE);
 
   /// The offset in `rows.parquet` of the compressed size of a column's last page.
   private static final int LAST_PAGE_SIZE_OFFSET = 268;

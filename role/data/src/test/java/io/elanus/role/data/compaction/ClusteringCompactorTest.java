@@ -77,10 +77,8 @@ class ClusteringCompactorTest {
 
   private CollectionMeta collection() {
     FieldSchema key =
-        FieldSchema.of(PK.value(), "pk", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
-    FieldSchema.Flags nullable =
-        new FieldSchema.Flags(false, false, false, false, false, true, false);
+        FieldSchema.of(PK.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
+    FieldSchema.Flags nullable = FieldSchema.Flags.NULLABLE;
     FieldSchema vector =
         FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
             .withFlags(nullable)

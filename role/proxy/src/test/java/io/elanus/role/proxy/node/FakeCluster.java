@@ -127,13 +127,11 @@ public final class FakeCluster {
   }
 
   public static FieldSchema number() {
-    return FieldSchema.of(102, "n", DataType.INT64)
-        .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+    return FieldSchema.of(102, "n", DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE);
   }
 
   public static FieldSchema dynamic() {
-    return FieldSchema.of(103, "$meta", DataType.JSON)
-        .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false));
+    return FieldSchema.of(103, "$meta", DataType.JSON).withFlags(FieldSchema.Flags.DYNAMIC);
   }
 
   /// Returns a collection `c` with an INT64 primary key, a vector, a nullable number and a dynamic

@@ -20,10 +20,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the planning of filters, partition pruning and output fields.
 class FilterPlanCacheTest {
-  private static final FieldSchema.Flags KEY =
-      new FieldSchema.Flags(true, false, false, false, false, false, false);
-  private static final FieldSchema.Flags DYNAMIC =
-      new FieldSchema.Flags(false, false, false, false, true, false, false);
+  private static final FieldSchema.Flags KEY = FieldSchema.Flags.PRIMARY_KEY;
+  private static final FieldSchema.Flags DYNAMIC = FieldSchema.Flags.DYNAMIC;
 
   private static CollectionSchema schema(boolean dynamic) {
     List<FieldSchema> fields =

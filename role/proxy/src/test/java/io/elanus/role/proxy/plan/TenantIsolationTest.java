@@ -26,8 +26,7 @@ class TenantIsolationTest {
               0,
               List.of(
                   FieldSchema.of(100, "id", DataType.INT64)
-                      .withFlags(
-                          new FieldSchema.Flags(true, false, false, false, false, false, false)),
+                      .withFlags(FieldSchema.Flags.PRIMARY_KEY),
                   TENANT)),
           ZoneOffset.UTC);
 

@@ -22,8 +22,7 @@ class GroupPlanTest {
           List.of(
               FieldSchema.of(100, "j", DataType.JSON),
               FieldSchema.of(101, CollectionSchema.DYNAMIC_FIELD, DataType.JSON)
-                  .withFlags(
-                      new FieldSchema.Flags(false, false, false, false, true, false, false))));
+                  .withFlags(FieldSchema.Flags.DYNAMIC)));
 
   private static String groupKey(String... params) {
     Map<String, String> supplied =

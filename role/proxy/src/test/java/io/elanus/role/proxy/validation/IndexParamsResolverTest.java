@@ -19,8 +19,7 @@ class IndexParamsResolverTest {
   private static final FieldSchema NUMBER = FieldSchema.of(102, "n", DataType.INT64);
   private static final FieldSchema JSON = FieldSchema.of(103, "j", DataType.JSON);
   private static final FieldSchema DYNAMIC =
-      FieldSchema.of(105, "$meta", DataType.JSON)
-          .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false));
+      FieldSchema.of(105, "$meta", DataType.JSON).withFlags(FieldSchema.Flags.DYNAMIC);
 
   private static void assertRejected(
       FieldSchema field, Map<String, String> params, ErrorCode code, String message) {
@@ -218,7 +217,7 @@ class IndexParamsResolverTest {
         "INVERTED are not supported on Geometry field");
     assertInvalid(NUMBER, Map.of("index_type", "HYBRID"), "invalid index type: HYBRID");
     assertInvalid(
-        NUMBER.withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+        NUMBER.withFlags(FieldSchema.Flags.PRIMARY_KEY),
         Map.of("index_type", "BITMAP"),
         "create bitmap index on primary key not supported");
     assertRejected(

@@ -214,8 +214,7 @@ class SchemaValidatorTest {
         "cannot explicitly set a field as a dynamic field",
         ID,
         VECTOR,
-        FieldSchema.of(0, "d", DataType.JSON)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false)));
+        FieldSchema.of(0, "d", DataType.JSON).withFlags(FieldSchema.Flags.DYNAMIC));
     assertInvalid(
         "string data type not supported yet, please use VarChar type instead",
         ID,
@@ -503,8 +502,7 @@ class SchemaValidatorTest {
 
   @Test
   void rejectsSecondClusteringKey() {
-    FieldSchema.Flags clustering =
-        new FieldSchema.Flags(false, false, false, true, false, true, false);
+    FieldSchema.Flags clustering = FieldSchema.Flags.CLUSTERING_KEY.nullable(true);
     FieldSchema first = FieldSchema.of(0, "a", DataType.INT64).withFlags(clustering);
     FieldSchema second = FieldSchema.of(0, "b", DataType.INT64).withFlags(clustering);
 

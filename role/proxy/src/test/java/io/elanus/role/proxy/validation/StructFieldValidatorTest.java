@@ -18,10 +18,8 @@ import org.junit.jupiter.api.Test;
 class StructFieldValidatorTest {
   private static final StructSchema STRUCT =
       new StructSchema(new FieldId(0), "s", "", Map.of("max_capacity", "9"));
-  private static final FieldSchema.Flags KEY =
-      new FieldSchema.Flags(true, false, false, false, false, false, false);
-  private static final FieldSchema.Flags NULLABLE =
-      new FieldSchema.Flags(false, false, false, false, false, true, false);
+  private static final FieldSchema.Flags KEY = FieldSchema.Flags.PRIMARY_KEY;
+  private static final FieldSchema.Flags NULLABLE = FieldSchema.Flags.NULLABLE;
 
   private static FieldSchema member(
       String name, DataType type, DataType element, Map<String, String> params) {

@@ -230,8 +230,7 @@ class WriteTasksTest {
   @Test
   void putsRowsIntoThePartitionOfTheirPartitionKey() {
     FieldSchema key =
-        FieldSchema.of(102, "n", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(false, false, true, false, false, false, false));
+        FieldSchema.of(102, "n", DataType.INT64).withFlags(FieldSchema.Flags.PARTITION_KEY);
     List<PartitionMeta> partitions = new ArrayList<>();
     for (int i = 15; i >= 0; i--) {
       partitions.add(new PartitionMeta(new PartitionId(100 + i), "_default_" + i, HybridTs.ZERO));

@@ -173,7 +173,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
         1,
         List.of(
             FieldSchema.of(KEY.value(), "pk", DataType.INT64)
-                .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+                .withFlags(FieldSchema.Flags.PRIMARY_KEY),
             FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
                 .withTypeParams(Map.of("dim", "2")),
             FieldSchema.of(TAG.value(), "tag", DataType.INT64),
@@ -184,8 +184,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   HybridTs addField(FieldId id, String name) {
     List<FieldSchema> fields = new ArrayList<>(schema().fields());
     fields.add(
-        FieldSchema.of(id.value(), name, DataType.INT64)
-            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false)));
+        FieldSchema.of(id.value(), name, DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE));
     return alter(fields);
   }
 

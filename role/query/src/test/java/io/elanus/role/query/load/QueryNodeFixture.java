@@ -92,8 +92,7 @@ final class QueryNodeFixture {
 
   private static CollectionSchema schema() {
     FieldSchema key =
-        FieldSchema.of(KEY.value(), "pk", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+        FieldSchema.of(KEY.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema up =
         FieldSchema.of(UP.value(), "up", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
     FieldSchema down =

@@ -22,7 +22,7 @@ class OutputMaterializerTest {
   private static final FieldSchema VECTOR =
       FieldSchema.of(3, "vector", DataType.FLOAT_VECTOR)
           .withTypeParams(Map.of("dim", "32768"))
-          .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+          .withFlags(FieldSchema.Flags.NULLABLE);
 
   private int copied;
 
