@@ -17,7 +17,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- Newer than the one that goes with our Jackson 3: the broker needs it. -->
+    <!-- The test broker needs a newer version than Jackson 3 brings. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>${jackson.annotations.version}</version><scope>test</scope></dependency>
   </dependencies>
   <profiles>
