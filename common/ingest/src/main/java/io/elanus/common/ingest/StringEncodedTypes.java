@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.time.DateTimeException;
 import java.time.ZoneId;
+import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.geom.Geometry;
 import org.locationtech.jts.geom.PrecisionModel;
 import org.locationtech.jts.io.ByteOrderValues;
@@ -83,7 +84,7 @@ public final class StringEncodedTypes {
   }
 
   /// Parses a timestamp to epoch microseconds; `zone` applies if it has no UTC offset.
-  public static long parseTimestamp(String text, ZoneId zone) {
+  private static long parseTimestamp(String text, ZoneId zone) {
     try {
       return TimestampText.parseMicros(text, zone);
     } catch (DateTimeException e) {
@@ -143,5 +144,31 @@ public final class StringEncodedTypes {
       throw DbException.described(ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
           .causedBy(e);
     }
+  }
+
+  /// Returns the default value of `field` as the catalog stores it. The string default of an
+  /// integer-backed type is parsed; any other default is returned unchanged.
+  ///
+  /// @param zone applies to timestamps without a UTC offset
+  public static FieldSchema.@Nullable DefaultValue parseDefault(FieldSchema field, ZoneId zone) {
+    if (!field.type().isIntegerBacked()
+        || !(field.defaultValue() instanceof FieldSchema.DefaultValue.Text(String text))) {
+      return field.defaultValue();
+    }
+    if (field.type() == DataType.TIMESTAMPTZ) {
+      // A malformed default has a different error message than a malformed row.
+      return new FieldSchema.DefaultValue.Integral(parseTimestamp(text, zone));
+    }
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    strings.addString(text);
+    return new FieldSchema.DefaultValue.Integral(
+        parseColumn(field, strings.build(), zone).integerAt(0));
+  }
+
+  /// Formats the stored default of an integer-backed type for clients, with timestamps in `zone`.
+  public static String formatDefault(DataType type, long value, ZoneId zone) {
+    ColumnBuilder stored = new ColumnBuilder(type, 0, 1);
+    stored.addInteger(value);
+    return formatColumn(stored.build(), zone).stringAt(0);
   }
 }

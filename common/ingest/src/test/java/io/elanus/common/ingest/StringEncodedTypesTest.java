@@ -10,6 +10,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.time.ZoneOffset;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,5 +91,28 @@ final class StringEncodedTypesTest {
             () -> StringEncodedTypes.parseColumn(GEOMETRY_FIELD, strings.build(), ZoneOffset.UTC))
         .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(ErrorCode.PARAMETER_INVALID))
         .withMessageContaining("nested deeper than");
+  }
+
+  @Test
+  void roundTripsEveryStringEncodedType() {
+    Map<DataType, String> samples =
+        Map.of(DataType.GEOMETRY, "POINT (1 2)", DataType.TIMESTAMPTZ, "2025-04-30T01:02:03Z");
+    assertThat(DataType.values())
+        .filteredOn(DataType::isStringEncoded)
+        .as("every string-encoded type needs a sample")
+        .hasSameElementsAs(samples.keySet());
+    samples.forEach((type, text) -> {
+      ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+      strings.addString(text);
+      Column stored =
+          StringEncodedTypes.parseColumn(
+              FieldSchema.of(101, "f", type), strings.build(), ZoneOffset.UTC);
+      assertThat(StringEncodedTypes.formatColumn(stored, ZoneOffset.UTC).stringAt(0))
+          .isEqualTo(text);
+      if (type.isIntegerBacked()) {
+        assertThat(StringEncodedTypes.formatDefault(type, stored.integerAt(0), ZoneOffset.UTC))
+            .isEqualTo(text);
+      }
+    });
   }
 }

@@ -13,6 +13,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.time.TimestampText;
+import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.validation.SchemaValidator;
 import io.elanus.role.proxy.validation.StructFieldValidator;
 import io.elanus.wire.proto.schema.StructArrayFieldSchema;
@@ -298,8 +299,8 @@ public final class SchemaConverter {
       case FieldSchema.DefaultValue.Integral integer -> {
         if (type == DataType.INT64) {
           out.setLongData(integer.value());
-        } else if (type == DataType.TIMESTAMPTZ) {
-          out.setStringData(TimestampText.format(integer.value(), zone));
+        } else if (type.isStringEncoded()) {
+          out.setStringData(StringEncodedTypes.formatDefault(type, integer.value(), zone));
         } else {
           out.setIntData((int) integer.value());
         }

@@ -12,9 +12,9 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.schema.TypeParamKeys;
-import io.elanus.base.time.TimestampText;
 import io.elanus.common.ingest.JsonText;
 import io.elanus.common.ingest.RestValues;
+import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.validation.StructFieldValidator;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -232,8 +232,8 @@ public final class RestSchemas {
     switch (value) {
       case FieldSchema.DefaultValue.Bool bool -> data.put("BoolData", bool.value());
       case FieldSchema.DefaultValue.Integral integer -> {
-        if (type == DataType.TIMESTAMPTZ) {
-          data.put("StringData", TimestampText.format(integer.value(), zone));
+        if (type.isStringEncoded()) {
+          data.put("StringData", StringEncodedTypes.formatDefault(type, integer.value(), zone));
         } else {
           data.put(type == DataType.INT64 ? "LongData" : "IntData", integer.value());
         }

@@ -68,4 +68,15 @@ class OperationTest {
     }
     assertThat(different).isEmpty();
   }
+
+  /// Also covers the operations that have only a REST route.
+  @Test
+  void everyRequiredPrivilegeIsKnownAndInABuiltInGroup() {
+    for (Operation operation : Operation.values()) {
+      assertThat(operation.privileges())
+          .as(operation.name())
+          .allMatch(Privileges::isKnown)
+          .allMatch(privilege -> Privileges.levelOf(privilege) != null);
+    }
+  }
 }

@@ -159,11 +159,6 @@ public final class DdlTask {
   /// Strips the field name and converts the default value to its stored form. A timestamp without
   /// an offset is interpreted in `zone`.
   private static FieldSchema normalize(FieldSchema field, ZoneId zone) {
-    FieldSchema.DefaultValue value = field.defaultValue();
-    if (field.type() == DataType.TIMESTAMPTZ
-        && value instanceof FieldSchema.DefaultValue.Text(String text)) {
-      value = new FieldSchema.DefaultValue.Integral(StringEncodedTypes.parseTimestamp(text, zone));
-    }
     return new FieldSchema(
         field.id(),
         field.name().strip(),
@@ -172,7 +167,7 @@ public final class DdlTask {
         field.elementType(),
         field.flags(),
         field.typeParams(),
-        value);
+        StringEncodedTypes.parseDefault(field, zone));
   }
 
   private CompletableFuture<DdlRequest> prepareAddField(
