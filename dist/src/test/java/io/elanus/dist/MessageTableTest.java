@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// Checks that the message table in docs/internals/broadcast.md matches [MessageType].
+/// Checks that the message table in docs/internals/broadcast.md matches
+/// [io.elanus.wire.message.MessageType].
 class MessageTableTest {
   @Test
   void documentedTableMatchesMessageTypes() throws IOException {

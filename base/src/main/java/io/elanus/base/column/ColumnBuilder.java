@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Builds a heap-backed [Column] row by row. Each `add` method appends one row and must match the
-/// column's type. The buffers are reserved in the current [WorkScope].
+/// column's type. The buffers are reserved in the current [io.elanus.base.work.WorkScope].
 ///
 /// Not thread-safe.
 public final class ColumnBuilder {

@@ -599,7 +599,8 @@ class JavaSdkIT {
     return rows;
   }
 
-  /// Returns rows for [SdkCalls#createVersioned] with IDs in `[from, to)` and the vector `(id, 0)`.
+  /// Returns rows for [io.elanus.it.support.SdkCalls#createVersioned] with IDs in `[from, to)` and
+  /// the vector `(id, 0)`.
   private static List<JsonObject> points(int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int i = from; i < to; i++) {

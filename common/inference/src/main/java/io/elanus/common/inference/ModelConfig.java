@@ -37,7 +37,7 @@ public record ModelConfig(
             doc =
                 "Rerank providers, with the same keys as embedding providers. The vllm"
                     + " provider handles endpoints as tei does.")
-        Map<String, String> ranking,
+        Map<String, String> rerank,
     @Key(
             value = "elanus.model.allowedEndpoints",
             defaultValue = "",
@@ -89,6 +89,6 @@ public record ModelConfig(
 
   @Override
   public String toString() {
-    return "ModelConfig[" + embedding + ", " + ranking + "]"; // Omits the API keys.
+    return "ModelConfig[" + embedding + ", " + rerank + "]"; // Omits the API keys.
   }
 }

@@ -43,7 +43,7 @@ public final class TextReranker implements AutoCloseable {
       List<List<String>> documentsByQuery,
       Deadline deadline,
       Cancellation cancellation) {
-    ModelParams modelParams = new ModelParams(params, config, config.ranking());
+    ModelParams modelParams = new ModelParams(params, config, config.rerank());
     if (!modelParams.isEnabled()) {
       throw DbException.invalid("rerank provider: [" + modelParams.provider() + "] is disabled");
     }

@@ -11,7 +11,8 @@ import io.elanus.base.schema.StructSchema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Utilities for arrays of structs, which are stored as one column per member (see [StructSchema]).
+/// Utilities for arrays of structs, which are stored as one column per member (see
+/// [io.elanus.base.schema.StructSchema]).
 ///
 /// Thread-safe: stateless.
 public final class StructRows {

@@ -40,8 +40,8 @@ final class FairBatchRunner<T> {
     if (texts.isEmpty()) {
       return CompletableFuture.completedFuture(List.of());
     }
-    int lanes = Math.min(pool.threads(), results.length());
-    for (int i = 0; i < lanes; i++) {
+    int parallelism = Math.min(pool.threads(), results.length());
+    for (int i = 0; i < parallelism; i++) {
       schedule();
     }
     return done;

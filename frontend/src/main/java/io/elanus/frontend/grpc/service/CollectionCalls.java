@@ -140,10 +140,10 @@ final class CollectionCalls {
   /// Older clients recognize a missing collection by this exact message and the legacy code 1.
   private static DescribeCollectionResponse describeFailure(
       Status status, String database, String name) {
-    Status listed = status;
+    Status reported = status;
     if (status.getCode() == ErrorCode.COLLECTION_NOT_FOUND.number()) {
       String text = "can't find collection[database=" + database + "][collection=" + name + "]";
-      listed =
+      reported =
           WireStatus.withLegacyCode(status, io.elanus.wire.proto.common.ErrorCode.UnexpectedError)
               .toBuilder()
               .setReason(text)
@@ -152,7 +152,7 @@ final class CollectionCalls {
               .putExtraInfo(WireStatus.IS_INPUT_ERROR, "true")
               .build();
     }
-    return DescribeCollectionResponse.newBuilder().setStatus(listed).build();
+    return DescribeCollectionResponse.newBuilder().setStatus(reported).build();
   }
 
   static DescribeCollectionResponse toDescription(CollectionView view) {

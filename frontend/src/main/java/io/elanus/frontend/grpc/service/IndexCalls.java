@@ -59,8 +59,7 @@ final class IndexCalls {
                     Map.of())));
   }
 
-  private record CollectionIndexes(
-      List<IndexStatus> findIndexes, Map<FieldId, String> fieldNames) {}
+  private record CollectionIndexes(List<IndexStatus> indexes, Map<FieldId, String> fieldNames) {}
 
   private CompletableFuture<CollectionIndexes> findIndexes(
       CallContext context, String database, String collection, String indexName) {
@@ -112,7 +111,7 @@ final class IndexCalls {
           DescribeIndexResponse.Builder out =
               DescribeIndexResponse.newBuilder().setStatus(WireStatus.success());
           found
-              .findIndexes()
+              .indexes()
               .forEach(
                   status -> out.addIndexDescriptions(toDescription(status, found.fieldNames())));
           return out.build();
@@ -131,7 +130,7 @@ final class IndexCalls {
           GetIndexStatisticsResponse.Builder out =
               GetIndexStatisticsResponse.newBuilder().setStatus(WireStatus.success());
           found
-              .findIndexes()
+              .indexes()
               .forEach(
                   status -> out.addIndexDescriptions(toDescription(status, found.fieldNames())));
           return out.build();
@@ -141,11 +140,11 @@ final class IndexCalls {
 
   /// Returns the one index that a legacy RPC refers to; throws INDEX_DUPLICATE if several match.
   private static IndexStatus onlyIndex(CollectionIndexes found) {
-    if (found.findIndexes().size() > 1) {
+    if (found.indexes().size() > 1) {
       throw DbException.of(
           ErrorCode.INDEX_DUPLICATE, "there are multiple indexes, please specify the index_name");
     }
-    return found.findIndexes().getFirst();
+    return found.indexes().getFirst();
   }
 
   void indexState(GetIndexStateRequest request, StreamObserver<GetIndexStateResponse> observer) {

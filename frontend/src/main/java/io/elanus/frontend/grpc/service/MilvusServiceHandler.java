@@ -69,15 +69,15 @@ public final class MilvusServiceHandler implements BindableService {
 
   /// Renames an extension method into `MilvusService`, where clients expect it.
   private static <Q, R> ServerMethodDefinition<Q, R> inMilvusService(
-      ServerMethodDefinition<Q, R> extensions) {
-    MethodDescriptor<Q, R> descriptor = extensions.getMethodDescriptor();
+      ServerMethodDefinition<Q, R> method) {
+    MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
     return ServerMethodDefinition.create(
         descriptor.toBuilder()
             .setFullMethodName(
                 MethodDescriptor.generateFullMethodName(
                     MilvusServiceGrpc.SERVICE_NAME, String.valueOf(descriptor.getBareMethodName())))
             .build(),
-        extensions.getServerCallHandler());
+        method.getServerCallHandler());
   }
 
   private static <T extends Message>

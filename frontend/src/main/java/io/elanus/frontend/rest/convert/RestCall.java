@@ -38,7 +38,7 @@ public record RestCall(
   }
 
   /// Returns a copy that is traced under `span`.
-  public RestCall within(Span span) {
+  public RestCall withSpan(Span span) {
     return new RestCall(body, database, int64AsNumber, user, context.withSpan(span));
   }
 

@@ -20,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 public final class RestSearchAggregations {
-  private static final String KEY = "searchAggregation";
+  private static final String MEMBER = "searchAggregation";
 
   private RestSearchAggregations() {}
 
@@ -29,7 +29,7 @@ public final class RestSearchAggregations {
   /// @throws DbException PARAMETER_INVALID if it is malformed or combined with an incompatible
   ///   option
   public static @Nullable BucketRequest read(RestCall call) {
-    ObjectNode spec = JsonMembers.getObject(call.body(), KEY);
+    ObjectNode spec = JsonMembers.getObject(call.body(), MEMBER);
     if (spec == null) {
       return null;
     }
@@ -56,7 +56,7 @@ public final class RestSearchAggregations {
   /// Throws PARAMETER_INVALID if a hybrid search or sub-search has an aggregation.
   public static void rejectInHybridSearch(JsonNode hybrid) {
     rejectIf(
-        JsonMembers.getObject(hybrid, KEY) != null,
+        JsonMembers.getObject(hybrid, MEMBER) != null,
         "searchAggregation is not supported for hybrid search");
   }
 
@@ -77,22 +77,22 @@ public final class RestSearchAggregations {
   private static BucketRequest readSpec(ObjectNode spec) {
     List<String> fields =
         JsonMembers.getStrings(spec, "fields").stream().map(String::strip).toList();
-    rejectIf(fields.isEmpty(), KEY + ".fields must be non-empty");
-    rejectIf(fields.contains(""), KEY + ".fields must contain non-empty field names");
+    rejectIf(fields.isEmpty(), MEMBER + ".fields must be non-empty");
+    rejectIf(fields.contains(""), MEMBER + ".fields must contain non-empty field names");
     long size = longOrZero(spec, "size");
     long searchSize = longOrZero(spec, "searchSize");
-    rejectIf(size <= 0, KEY + ".size must be positive");
-    rejectIf(searchSize < 0, KEY + ".searchSize must be non-negative");
+    rejectIf(size <= 0, MEMBER + ".size must be positive");
+    rejectIf(searchSize < 0, MEMBER + ".searchSize must be non-negative");
     rejectIf(
         searchSize > 0 && searchSize < size,
-        KEY + ".searchSize must be greater than or equal to size");
+        MEMBER + ".searchSize must be greater than or equal to size");
     ObjectNode inner = JsonMembers.getObject(spec, "subAggregation");
     return new BucketRequest(
         fields,
         size,
         searchSize,
         readMetrics(spec),
-        readOrders(spec, "order", "key", KEY + ".order"),
+        readOrders(spec, "order", "key", MEMBER + ".order"),
         readTopHits(spec),
         inner == null ? null : readSpec(inner));
   }
@@ -109,13 +109,15 @@ public final class RestSearchAggregations {
       json.properties()
           .forEach(entry -> {
             String name = entry.getKey().strip();
-            rejectIf(name.isEmpty(), KEY + ".metrics alias must be non-empty");
+            rejectIf(name.isEmpty(), MEMBER + ".metrics alias must be non-empty");
             metrics.put(
                 name,
                 new BucketRequest.Metric(
-                    nonEmptyString(entry.getValue(), "op", KEY + ".metrics." + name + ".op"),
+                    nonEmptyString(entry.getValue(), "op", MEMBER + ".metrics." + name + ".op"),
                     nonEmptyString(
-                        entry.getValue(), "fieldName", KEY + ".metrics." + name + ".fieldName")));
+                        entry.getValue(),
+                        "fieldName",
+                        MEMBER + ".metrics." + name + ".fieldName")));
           });
     }
     return metrics;
@@ -138,9 +140,9 @@ public final class RestSearchAggregations {
       return null;
     }
     long size = longOrZero(hits, "size");
-    rejectIf(size <= 0, KEY + ".topHits.size must be positive");
+    rejectIf(size <= 0, MEMBER + ".topHits.size must be positive");
     return new BucketRequest.Hits(
-        size, readOrders(hits, "sort", "fieldName", KEY + ".topHits.sort"));
+        size, readOrders(hits, "sort", "fieldName", MEMBER + ".topHits.sort"));
   }
 
   private static String nonEmptyString(JsonNode object, String key, String path) {
@@ -151,14 +153,14 @@ public final class RestSearchAggregations {
 
   /// Returns the response: `data` holds one object with `buckets` per query, and `aggTopks` the
   /// bucket counts.
-  public static ObjectNode toResponse(SearchResponse reply, boolean int64AsNumber) {
+  public static ObjectNode toResponse(SearchResponse response, boolean int64AsNumber) {
     ArrayNode queries = NODES.arrayNode();
     ArrayNode counts = NODES.arrayNode();
-    for (List<Bucket> buckets : reply.fields().buckets()) {
+    for (List<Bucket> buckets : response.fields().buckets()) {
       counts.add(buckets.size());
       queries
           .addObject()
-          .set("buckets", writeBuckets(buckets, reply.fields().primaryField(), int64AsNumber));
+          .set("buckets", writeBuckets(buckets, response.fields().primaryField(), int64AsNumber));
     }
     ObjectNode members = RestJson.data(queries);
     members.put("cost", 0);

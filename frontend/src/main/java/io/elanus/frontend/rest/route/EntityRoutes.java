@@ -67,19 +67,20 @@ final class EntityRoutes {
         .thenCompose(meta -> {
           boolean acceptsKeys = PropertyKeys.allowsInsertAutoId(meta.options().properties());
           JsonRows.Mode mode = acceptsKeys ? JsonRows.Mode.UPSERT : JsonRows.Mode.INSERT;
-          JsonRows reader = readRows(call.context(), meta.schema(), rows, mode);
+          JsonRows parsed = readRows(call.context(), meta.schema(), rows, mode);
           return proxy.insert(
               call.context(),
               new WriteRequest.Insert(
                   call.database(),
                   collection,
                   call.getString("partitionName", ""),
-                  reader.columns(),
-                  reader.rows(),
+                  parsed.columns(),
+                  parsed.rows(),
                   0));
         })
-        .thenApply(reply ->
-            writeResponse(int64AsNumber, reply, "insertCount", reply.inserted(), "insertIds"));
+        .thenApply(response ->
+            writeResponse(
+                int64AsNumber, response, "insertCount", response.inserted(), "insertIds"));
   }
 
   private CompletableFuture<ObjectNode> upsert(RestCall call) {
@@ -98,29 +99,30 @@ final class EntityRoutes {
     return findSchema(proxy, call)
         .thenCompose(schema -> {
           JsonRows.Mode mode = partial ? JsonRows.Mode.PARTIAL : JsonRows.Mode.UPSERT;
-          JsonRows reader = readRows(call.context(), schema, rows, mode);
+          JsonRows parsed = readRows(call.context(), schema, rows, mode);
           return proxy.upsert(
               call.context(),
               new WriteRequest.Upsert(
                   call.database(),
                   collection,
                   call.getString("partitionName", ""),
-                  reader.columns(),
-                  reader.rows(),
+                  parsed.columns(),
+                  parsed.rows(),
                   new WriteRequest.Upsert.Options(0, partial, ops)));
         })
-        .thenApply(reply ->
-            writeResponse(int64AsNumber, reply, "upsertCount", reply.upserted(), "upsertIds"));
+        .thenApply(response ->
+            writeResponse(
+                int64AsNumber, response, "upsertCount", response.upserted(), "upsertIds"));
   }
 
   private static ObjectNode writeResponse(
-      boolean int64AsNumber, WriteResponse reply, String countKey, long count, String idsKey) {
+      boolean int64AsNumber, WriteResponse response, String countKey, long count, String idsKey) {
     ObjectNode data = NODES.objectNode();
     data.put(countKey, count);
     data.set(
         idsKey,
         JsonChunks.lazyArray(
-            reply.keys().size(), i -> RestRowWriter.key(reply.keys(), i, int64AsNumber)));
+            response.keys().size(), i -> RestRowWriter.key(response.keys(), i, int64AsNumber)));
     return RestJson.withCost(data);
   }
 
@@ -146,9 +148,9 @@ final class EntityRoutes {
             RestReadOptions.templates(call.body()));
     return proxy
         .delete(call.context(), request)
-        .thenApply(reply -> {
+        .thenApply(response -> {
           ObjectNode data = NODES.objectNode();
-          data.put("deleteCount", reply.deleted());
+          data.put("deleteCount", response.deleted());
           return RestJson.withCost(data);
         });
   }

@@ -20,7 +20,7 @@ record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
       return read.handle(call);
     }
     RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
-    return root.endAfter(read.handle(call.within(root)))
+    return root.endAfter(read.handle(call.withSpan(root)))
         .thenApply(members -> members.set("explain", toJson(root.snapshot())));
   }
 

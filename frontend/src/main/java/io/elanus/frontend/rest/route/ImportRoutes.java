@@ -71,9 +71,9 @@ final class ImportRoutes {
             options(call));
     return proxy
         .ddl(call.context(), request)
-        .thenApply(reply -> {
+        .thenApply(response -> {
           ObjectNode data = NODES.objectNode();
-          data.put("jobId", Long.toString(reply.jobId()));
+          data.put("jobId", Long.toString(response.jobId()));
           return RestJson.data(data);
         });
   }

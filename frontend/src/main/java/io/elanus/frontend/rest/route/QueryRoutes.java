@@ -74,10 +74,10 @@ final class QueryRoutes {
     call.requireString("collectionName"); // Reported before any other error.
     ReadTarget target = RestReadOptions.target(call, call.getString("filter", ""), List.of("*"));
     Map<String, String> params = new TreeMap<>();
-    boolean counts =
+    boolean isCount =
         target.outputFields().size() == 1
             && target.outputFields().getFirst().equalsIgnoreCase("count(*)");
-    if (!counts) {
+    if (!isCount) {
       putIfPositive(params, "limit", call.getLong("limit", Long.parseLong(DEFAULT_LIMIT)));
       putIfPositive(params, "offset", call.getLong("offset", 0));
       putIfSet(params, "order_by_fields", String.join(",", call.getStrings("orderByFields")));
@@ -88,8 +88,8 @@ final class QueryRoutes {
   private CompletableFuture<ObjectNode> queryRows(RestCall call, QueryRequest request) {
     return proxy
         .query(call.context(), request)
-        .thenApply(reply -> {
-          RestRowWriter writer = new RestRowWriter(reply.columns(), call.int64AsNumber());
+        .thenApply(response -> {
+          RestRowWriter writer = new RestRowWriter(response.columns(), call.int64AsNumber());
           call.context().memory().grow(writer.largestRowBytes());
           return RestJson.withCost(JsonChunks.lazyArray(writer.rows(), writer::row));
         });

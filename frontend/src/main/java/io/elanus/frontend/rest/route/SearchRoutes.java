@@ -121,10 +121,10 @@ final class SearchRoutes {
                   buckets);
           return proxy.search(call.context(), request);
         })
-        .thenApply(reply ->
+        .thenApply(response ->
             buckets == null
-                ? searchResponse(call, reply)
-                : RestSearchAggregations.toResponse(reply, call.int64AsNumber()));
+                ? searchResponse(call, response)
+                : RestSearchAggregations.toResponse(response, call.int64AsNumber()));
   }
 
   /// Returns the array `key`, or null if it is absent, null or empty.
@@ -147,7 +147,7 @@ final class SearchRoutes {
     RestSearchAggregations.rejectInHybridSearch(call.body());
     return findSchema(proxy, call)
         .thenCompose(schema -> proxy.hybridSearch(call.context(), hybrid(call, schema)))
-        .thenApply(reply -> searchResponse(call, reply));
+        .thenApply(response -> searchResponse(call, response));
   }
 
   private static HybridSearchRequest hybrid(RestCall call, CollectionSchema schema) {
@@ -200,23 +200,23 @@ final class SearchRoutes {
   }
 
   /// Returns the hits of all queries as one flat array, with the count per query in `topks`.
-  private static ObjectNode searchResponse(RestCall call, SearchResponse reply) {
-    RestRowWriter writer = new RestRowWriter(reply.fields().columns(), call.int64AsNumber());
+  private static ObjectNode searchResponse(RestCall call, SearchResponse response) {
+    RestRowWriter writer = new RestRowWriter(response.fields().columns(), call.int64AsNumber());
     call.context().memory().grow(writer.largestRowBytes());
     JsonNode rows =
         JsonChunks.lazyArray(
-            reply.scores().length,
+            response.scores().length,
             i -> {
               ObjectNode row = writer.row(i);
               row.set(
-                  reply.fields().primaryField(),
-                  RestRowWriter.key(reply.keys(), i, call.int64AsNumber()));
-              row.put("distance", reply.scores()[i]);
+                  response.fields().primaryField(),
+                  RestRowWriter.key(response.keys(), i, call.int64AsNumber()));
+              row.put("distance", response.scores()[i]);
               return row;
             });
     ObjectNode members = RestJson.withCost(rows);
     ArrayNode counts = members.putArray("topks");
-    for (int count : reply.counts()) {
+    for (int count : response.counts()) {
       counts.add(count);
     }
     return members;

@@ -138,10 +138,10 @@ public final class AccessManager implements Authenticator, AutoCloseable {
     return context.idempotencyKey().isEmpty()
         ? otherwise.get()
         : ddl.apply(context, replay)
-            .thenCompose(reply ->
-                reply.passwordHash() == null
+            .thenCompose(response ->
+                response.passwordHash() == null
                     ? otherwise.get()
-                    : requireSamePassword(context, reply, newCredentials));
+                    : requireSamePassword(context, response, newCredentials));
   }
 
   private CompletableFuture<DdlResponse> store(
@@ -150,19 +150,19 @@ public final class AccessManager implements Authenticator, AutoCloseable {
         .hash(newCredentials.password())
         .thenCompose(hash ->
             ddl.apply(context, request.apply(hash))
-                .thenCompose(reply ->
-                    hash.equals(reply.passwordHash())
-                        ? CompletableFuture.completedFuture(reply)
-                        : requireSamePassword(context, reply, newCredentials)));
+                .thenCompose(response ->
+                    hash.equals(response.passwordHash())
+                        ? CompletableFuture.completedFuture(response)
+                        : requireSamePassword(context, response, newCredentials)));
   }
 
   /// The request digest omits the password, which a fast hash would expose to offline guessing. A
   /// replayed response is therefore checked against the hash that the original request stored.
   private CompletableFuture<DdlResponse> requireSamePassword(
-      CallContext context, DdlResponse reply, Credentials newCredentials) {
-    String stored = reply.passwordHash();
+      CallContext context, DdlResponse response, Credentials newCredentials) {
+    String stored = response.passwordHash();
     if (stored == null) {
-      return CompletableFuture.completedFuture(reply);
+      return CompletableFuture.completedFuture(response);
     }
     return passwords
         .verify(newCredentials, new UserMeta(newCredentials.user(), stored, ""), peer(context))
@@ -172,7 +172,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
                 "idempotency key was used for another request before; use a new key for this one: "
                     + context.idempotencyKey());
           }
-          return reply;
+          return response;
         });
   }
 

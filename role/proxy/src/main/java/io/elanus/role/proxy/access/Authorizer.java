@@ -115,7 +115,7 @@ final class Authorizer {
 
   /// Requires a cluster-wide privilege.
   CompletableFuture<Void> requireCluster(CallContext context) {
-    return require(context, ANY, privileges -> isClusterWide(context, privileges, ANY));
+    return require(context, ANY, privileges -> holdsClusterPrivilege(context, privileges, ANY));
   }
 
   /// Users may read and update their own account.
@@ -124,7 +124,8 @@ final class Authorizer {
         context,
         ANY,
         privileges ->
-            name.equals(context.caller().user()) || isClusterWide(context, privileges, name));
+            name.equals(context.caller().user())
+                || holdsClusterPrivilege(context, privileges, name));
   }
 
   /// Users may read the roles that they have.
@@ -132,10 +133,10 @@ final class Authorizer {
     return require(
         context,
         ANY,
-        privileges -> privileges.hasRole(name) || isClusterWide(context, privileges, name));
+        privileges -> privileges.hasRole(name) || holdsClusterPrivilege(context, privileges, name));
   }
 
-  private static boolean isClusterWide(
+  private static boolean holdsClusterPrivilege(
       CallContext context, EffectivePrivileges privileges, String object) {
     String privilege = context.caller().operation().privilege();
     return privileges.isAdmin()

@@ -43,25 +43,25 @@ final class EffectivePrivileges {
     this.roles = roles;
   }
 
-  static EffectivePrivileges of(UserMeta user, RbacMeta access) {
+  static EffectivePrivileges of(UserMeta user, RbacMeta rbac) {
     Set<String> roles = new TreeSet<>(user.roles());
     roles.add(RoleMeta.PUBLIC);
     EffectivePrivileges result = new EffectivePrivileges(roles);
     List<GrantMeta> defaults = new ArrayList<>();
     for (String role : roles) {
-      for (GrantMeta grant : access.grantsOf(role)) {
+      for (GrantMeta grant : rbac.grantsOf(role)) {
         if (isPublicDefault(grant)) {
           defaults.add(grant);
         } else {
-          result.add(grant, access);
+          result.add(grant, rbac);
         }
         if (!role.equals(RoleMeta.PUBLIC)) {
-          result.addVisibility(grant, access);
+          result.addVisibility(grant, rbac);
         }
       }
     }
     result.explicit.addAll(result.permissions);
-    defaults.forEach(grant -> result.add(grant, access));
+    defaults.forEach(grant -> result.add(grant, rbac));
     result.permissions.forEach(permission -> result.heldAnywhere.add(permission.privilege()));
     return result;
   }
@@ -83,14 +83,14 @@ final class EffectivePrivileges {
   /// Expands a grant. A cluster-wide privilege applies everywhere if it is granted by name, but not
   /// as part of `All` on one database. The default database is the exception: a grant without a
   /// database is stored there, and clients use it to mean the whole server.
-  private void add(GrantMeta grant, RbacMeta access) {
+  private void add(GrantMeta grant, RbacMeta rbac) {
     String name = grant.privilege();
     GrantMeta.Scope scope = grant.scope();
     if (name.equals(Privileges.ALL)) {
-      boolean isWhole =
+      boolean coversServer =
           scope.database().equals(DatabaseMeta.DEFAULT_NAME) && scope.object().equals(ANY);
       for (String privilege : Privileges.known()) {
-        boolean isEverywhere = isWhole && Privileges.isClusterWide(privilege);
+        boolean isEverywhere = coversServer && Privileges.isClusterWide(privilege);
         permissions.add(
             new Permission(privilege, isEverywhere ? ANY : scope.database(), scope.object()));
       }
@@ -102,27 +102,27 @@ final class EffectivePrivileges {
           permissions.add(new Permission(privilege, database, scope.object()));
         }
       }
-    } else if (access.group(name) == null && Privileges.legacyGroup(name) == null) {
+    } else if (rbac.group(name) == null && Privileges.legacyGroup(name) == null) {
       permissions.add(
           new Permission(
               name, Privileges.isClusterWide(name) ? ANY : scope.database(), scope.object()));
     } else {
-      addMember(name, scope, access, new TreeSet<>());
+      addMember(name, scope, rbac, new TreeSet<>());
     }
   }
 
   /// Expands a privilege group recursively; `visitedGroups` breaks cycles. If the group is granted
   /// on a collection, its database-level privileges apply to that collection's database.
   private void addMember(
-      String name, GrantMeta.Scope scope, RbacMeta access, Set<String> visitedGroups) {
-    PrivilegeGroupMeta group = access.group(name);
+      String name, GrantMeta.Scope scope, RbacMeta rbac, Set<String> visitedGroups) {
+    PrivilegeGroupMeta group = rbac.group(name);
     List<String> legacyMembers = Privileges.legacyGroup(name);
     if (group != null) {
       if (visitedGroups.add(name)) {
-        group.privileges().forEach(member -> addMember(member, scope, access, visitedGroups));
+        group.privileges().forEach(member -> addMember(member, scope, rbac, visitedGroups));
       }
     } else if (legacyMembers != null) {
-      legacyMembers.forEach(member -> addMember(member, scope, access, visitedGroups));
+      legacyMembers.forEach(member -> addMember(member, scope, rbac, visitedGroups));
     } else {
       boolean isGlobal =
           Privileges.typeOf(name).equals(Privileges.GLOBAL) && !Privileges.isPerCollection(name);
@@ -131,15 +131,15 @@ final class EffectivePrivileges {
   }
 
   /// A collection is visible to users with a grant on it or on everything in its database.
-  private void addVisibility(GrantMeta grant, RbacMeta access) {
+  private void addVisibility(GrantMeta grant, RbacMeta rbac) {
     GrantMeta.Scope scope = grant.scope();
     String privilege = grant.privilege();
     visibleDatabases.add(scope.database());
     if (privilege.equals(Privileges.ALL)) {
       visibleCollections.add(new Permission("", scope.database(), ANY));
     } else if (scope.objectType().equals(Privileges.COLLECTION)
-        || access.groups().containsKey(privilege)
-        || (access.group(privilege) != null && privilege.startsWith(Privileges.COLLECTION))) {
+        || rbac.groups().containsKey(privilege)
+        || (rbac.group(privilege) != null && privilege.startsWith(Privileges.COLLECTION))) {
       visibleCollections.add(new Permission("", scope.database(), scope.object()));
     }
   }

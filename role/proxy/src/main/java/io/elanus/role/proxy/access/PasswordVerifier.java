@@ -86,7 +86,7 @@ final class PasswordVerifier implements AutoCloseable {
     String hash = user == null ? DECOY_HASH : user.passwordHash();
     byte[] digest = digest(credentials.password(), hash);
     Connection connection = new Connection(credentials.user(), peer);
-    if (resume(connection, digest)) {
+    if (isVerifiedOnConnection(connection, digest)) {
       return CompletableFuture.completedFuture(true);
     }
     Attempt attempt = new Attempt(Source.of(credentials.user(), peer), ByteBuffer.wrap(digest));
@@ -102,7 +102,7 @@ final class PasswordVerifier implements AutoCloseable {
         });
   }
 
-  private synchronized boolean resume(Connection connection, byte[] digest) {
+  private synchronized boolean isVerifiedOnConnection(Connection connection, byte[] digest) {
     if (MessageDigest.isEqual(digest, verifiedByConnection.get(connection))) {
       return true;
     }

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class RbacSnapshot {
-  private final RbacMeta access;
+  private final RbacMeta rbac;
   private final ConcurrentMap<String, EffectivePrivileges> privilegesByUser =
       new ConcurrentHashMap<>();
 
-  RbacSnapshot(RbacMeta access) {
-    this.access = access;
+  RbacSnapshot(RbacMeta rbac) {
+    this.rbac = rbac;
   }
 
   @Nullable UserMeta user(String name) {
-    return access.users().get(name);
+    return rbac.users().get(name);
   }
 
   /// Returns the privileges of a user; an unknown user has none.
@@ -29,7 +29,7 @@ final class RbacSnapshot {
     UserMeta user = user(name);
     return user == null
         ? EffectivePrivileges.NONE
-        : privilegesByUser.computeIfAbsent(name, _ -> EffectivePrivileges.of(user, access));
+        : privilegesByUser.computeIfAbsent(name, _ -> EffectivePrivileges.of(user, rbac));
   }
 
   boolean canSeeAllCollections(String name, AccessConfig config) {

@@ -26,7 +26,7 @@ public final class CachedCollection {
 
   private final List<FieldSchema> vectorFields;
   private final List<PartitionMeta> hashedPartitions;
-  private final RowPartitioner groups;
+  private final RowPartitioner partitioner;
   private final FilterPlanCache filters;
   private final TextFunctions functions;
   private final boolean readsFiles;
@@ -39,7 +39,7 @@ public final class CachedCollection {
     this.vectorFields = schema.vectorFields();
     this.partitionKey = RowPartitioner.partitionKey(schema);
     this.hashedPartitions = partitionKey == null ? List.of() : meta().hashedPartitions();
-    this.groups = new RowPartitioner(view.meta());
+    this.partitioner = new RowPartitioner(view.meta());
     this.filters = new FilterPlanCache(schema, view.meta().zone());
     this.functions = new TextFunctions(schema);
     this.readsFiles = schema.fields().stream().anyMatch(field -> !field.files().isEmpty());
@@ -79,8 +79,8 @@ public final class CachedCollection {
   }
 
   /// Returns the mapping of rows to shards and partitions.
-  public RowPartitioner groups() {
-    return groups;
+  public RowPartitioner partitioner() {
+    return partitioner;
   }
 
   public FilterPlanCache filters() {

@@ -43,21 +43,22 @@ public final class AnalyzerFiles implements FileResourceCache.Source {
   /// validate them. Fails with PARAMETER_INVALID for an unknown or malformed file.
   public CompletableFuture<List<FieldSchema>> bindFiles(
       CallContext context, List<FieldSchema> fields) {
-    List<FileResourceRef> uses =
+    List<FileResourceRef> references =
         fields.stream().flatMap(f -> FieldAnalyzer.filesOf(f).stream()).toList();
-    return uses.isEmpty()
+    return references.isEmpty()
         ? CompletableFuture.completedFuture(
             fields.stream().map(field -> field.withFiles(Map.of())).toList())
-        : resolveContentPaths(context, uses)
+        : resolveContentPaths(context, references)
             .thenApplyAsync(
-                contents -> fields.stream().map(field -> bindFiles(field, contents)).toList(),
+                contentPaths ->
+                    fields.stream().map(field -> bindFiles(field, contentPaths)).toList(),
                 executor);
   }
 
-  private static FieldSchema bindFiles(FieldSchema field, Map<String, String> contents) {
+  private static FieldSchema bindFiles(FieldSchema field, Map<String, String> contentPaths) {
     Map<String, String> fieldFiles = new TreeMap<>();
-    for (FileResourceRef use : FieldAnalyzer.filesOf(field)) {
-      fieldFiles.put(use.resource(), contents.getOrDefault(use.resource(), ""));
+    for (FileResourceRef reference : FieldAnalyzer.filesOf(field)) {
+      fieldFiles.put(reference.resource(), contentPaths.getOrDefault(reference.resource(), ""));
     }
     FieldSchema bound = field.withFiles(fieldFiles);
     if (!fieldFiles.isEmpty()) {
@@ -68,33 +69,35 @@ public final class AnalyzerFiles implements FileResourceCache.Source {
 
   /// Returns the object store path of each file, by resource name.
   public CompletableFuture<Map<String, String>> resolveContentPaths(
-      CallContext context, Collection<FileResourceRef> uses) {
-    if (uses.isEmpty()) {
+      CallContext context, Collection<FileResourceRef> references) {
+    if (references.isEmpty()) {
       return CompletableFuture.completedFuture(Map.of());
     }
     return catalog
         .fileResources(context, new CatalogService.ListFileResources())
         .thenApply(resources -> {
-          Map<String, String> contents = new TreeMap<>();
-          for (FileResourceRef use : uses) {
-            contents.put(use.resource(), find(use, resources.resources()).contentPath());
+          Map<String, String> contentPaths = new TreeMap<>();
+          for (FileResourceRef reference : references) {
+            contentPaths.put(
+                reference.resource(), find(reference, resources.resources()).contentPath());
           }
-          return contents;
+          return contentPaths;
         });
   }
 
-  private static FileResourceMeta find(FileResourceRef use, List<FileResourceMeta> resources) {
+  private static FileResourceMeta find(
+      FileResourceRef reference, List<FileResourceMeta> resources) {
     for (FileResourceMeta resource : resources) {
-      if (resource.name().equals(use.resource())) {
-        if (resource.fileName().equals(use.file())) {
+      if (resource.name().equals(reference.resource())) {
+        if (resource.fileName().equals(reference.file())) {
           return resource;
         }
         throw DbException.invalid(
             "file resource: %s has the file %s, not %s"
-                .formatted(use.resource(), resource.fileName(), use.file()));
+                .formatted(reference.resource(), resource.fileName(), reference.file()));
       }
     }
-    throw FileResourceRef.notFound(use.resource());
+    throw FileResourceRef.notFound(reference.resource());
   }
 
   @Override

@@ -47,7 +47,7 @@ public record ProxyDeps(
     return found.isDone() && !found.isCompletedExceptionally()
         ? found
         : found.exceptionally(failure -> {
-          throw blameUnknownName(failure);
+          throw markUnknownNameAsInput(failure);
         });
   }
 
@@ -136,7 +136,7 @@ public record ProxyDeps(
 
   /// Classifies a failure, attributing an unknown database, collection, alias or partition to the
   /// client's input.
-  public static DbException blameUnknownName(Throwable failure) {
+  public static DbException markUnknownNameAsInput(Throwable failure) {
     DbException error = WireStatus.classify(failure);
     ErrorCode code = error.code();
     boolean isUnknownName =

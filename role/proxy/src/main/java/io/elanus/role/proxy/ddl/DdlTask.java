@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 public final class DdlTask {
   /// The length is limited because the key is stored with the broadcast and copied to every
   /// channel.
-  private static final int MAX_IDEMPOTENCY_KEY = 256;
+  private static final int MAX_IDEMPOTENCY_KEY_LENGTH = 256;
 
   private final ProxyDeps deps;
   private final SchemaValidator schemaValidator;
@@ -59,10 +59,10 @@ public final class DdlTask {
   /// Implements [io.elanus.role.proxy.api.CatalogApi#ddl].
   public CompletableFuture<CatalogService.DdlResponse> run(
       CallContext context, DdlRequest request) {
-    if (context.idempotencyKey().length() > MAX_IDEMPOTENCY_KEY) {
+    if (context.idempotencyKey().length() > MAX_IDEMPOTENCY_KEY_LENGTH) {
       throw DbException.invalid(
           "length of the idempotency key",
-          "at most " + MAX_IDEMPOTENCY_KEY,
+          "at most " + MAX_IDEMPOTENCY_KEY_LENGTH,
           context.idempotencyKey().length());
     }
     UnsupportedOptionValidator.check(request);
@@ -72,7 +72,7 @@ public final class DdlTask {
                 .catalog()
                 .ddl(context, prepared)
                 .exceptionally(failure -> {
-                  throw ProxyDeps.blameUnknownName(failure);
+                  throw ProxyDeps.markUnknownNameAsInput(failure);
                 }));
   }
 

@@ -20,9 +20,9 @@ import java.util.function.Function;
 ///
 /// Thread-safe: stateless.
 record CollectionLookup(ProxyDeps deps) {
-  <T> CompletableFuture<T> blameUnknownNames(CompletableFuture<T> response) {
+  <T> CompletableFuture<T> markUnknownNamesAsInput(CompletableFuture<T> response) {
     return response.exceptionally(failure -> {
-      throw ProxyDeps.blameUnknownName(failure);
+      throw ProxyDeps.markUnknownNameAsInput(failure);
     });
   }
 
@@ -30,7 +30,7 @@ record CollectionLookup(ProxyDeps deps) {
       CallContext context, CatalogService.FindCollection request) {
     var id = request.id();
     if (id != null) {
-      return blameUnknownNames(deps.caches().collections().byId(context, id))
+      return markUnknownNamesAsInput(deps.caches().collections().byId(context, id))
           .thenApply(CachedCollection::view);
     }
     String name = request.name() == null ? "" : request.name();

@@ -112,7 +112,7 @@ final class RequestDispatcher implements ProxyApi {
         Operation.SHOW_COLLECTIONS,
         context,
         () ->
-            collectionLookup.blameUnknownNames(
+            collectionLookup.markUnknownNamesAsInput(
                 services
                     .catalog()
                     .collections(context, new CatalogService.ListCollections(database))));
@@ -134,7 +134,7 @@ final class RequestDispatcher implements ProxyApi {
         context,
         () -> {
           NameValidator.checkAlias(alias);
-          return collectionLookup.blameUnknownNames(
+          return collectionLookup.markUnknownNamesAsInput(
               services.catalog().alias(context, new CatalogService.FindAlias(database, alias)));
         });
   }
@@ -145,7 +145,8 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline.run(
         Operation.LIST_ALIASES,
         context,
-        () -> collectionLookup.blameUnknownNames(services.catalog().aliases(context, request)));
+        () ->
+            collectionLookup.markUnknownNamesAsInput(services.catalog().aliases(context, request)));
   }
 
   @Override
@@ -473,7 +474,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline
         .runWrite(
             Operation.INSERT, context, request, bytes, () -> tasks.insert().run(context, request))
-        .thenApply(reply -> recordRows("insert_vectors_count", reply.inserted(), reply));
+        .thenApply(response -> recordRows("insert_vectors_count", response.inserted(), response));
   }
 
   @Override
@@ -482,7 +483,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline
         .runWrite(
             Operation.UPSERT, context, request, bytes, () -> tasks.upsert().run(context, request))
-        .thenApply(reply -> recordRows("upsert_vectors_count", reply.upserted(), reply));
+        .thenApply(response -> recordRows("upsert_vectors_count", response.upserted(), response));
   }
 
   @Override
@@ -491,7 +492,7 @@ final class RequestDispatcher implements ProxyApi {
     return pipeline
         .runWrite(
             Operation.DELETE, context, request, bytes, () -> tasks.delete().run(context, request))
-        .thenApply(reply -> recordRows("delete_vectors_count", reply.deleted(), reply));
+        .thenApply(response -> recordRows("delete_vectors_count", response.deleted(), response));
   }
 
   @Override
@@ -502,7 +503,7 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         quotaCost(request),
-        reply -> reply.stats().longestWait(),
+        response -> response.stats().longestWait(),
         () -> tasks.search().run(context, request));
   }
 
@@ -514,7 +515,7 @@ final class RequestDispatcher implements ProxyApi {
         context,
         request.target(),
         request.searches().stream().mapToInt(RequestDispatcher::quotaCost).sum(),
-        reply -> reply.stats().longestWait(),
+        response -> response.stats().longestWait(),
         () -> tasks.hybridSearch().run(context, request));
   }
 
@@ -555,8 +556,8 @@ final class RequestDispatcher implements ProxyApi {
     return Math.max(1, request.queries().values().size());
   }
 
-  private WriteResponse recordRows(String meter, long rows, WriteResponse reply) {
+  private WriteResponse recordRows(String meter, long rows, WriteResponse response) {
     metrics.recordRows(meter, rows);
-    return reply;
+    return response;
   }
 }

@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class FilterPlanCache {
-  private static final int CACHE_CHARS = 16 * 1024;
-  private static final int ENTRY_CHARS = 64;
-  private static final int MAX_CACHED_CHARS = 4096;
+  private static final int CAPACITY_CHARS = 16 * 1024;
+  private static final int ENTRY_OVERHEAD_CHARS = 64;
+  private static final int MAX_FILTER_CHARS = 4096;
 
   private final CollectionSchema schema;
   private final ZoneId zone;
   private final Cache<String, FilterPlan> plans =
       Caffeine.newBuilder()
-          .maximumWeight(CACHE_CHARS)
-          .weigher((String filter, FilterPlan _) -> ENTRY_CHARS + filter.length())
+          .maximumWeight(CAPACITY_CHARS)
+          .weigher((String filter, FilterPlan _) -> ENTRY_OVERHEAD_CHARS + filter.length())
           .executor(Runnable::run)
           .build();
 
@@ -52,7 +52,7 @@ public final class FilterPlanCache {
       Map<String, Value> values = FilterTemplates.values(templates);
       return plan(parse(filter, values), FilterTemplates.substitute(filter, values));
     }
-    if (filter.length() > MAX_CACHED_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
+    if (filter.length() > MAX_FILTER_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
       return plan(parse(filter, Map.of()), filter);
     }
     @Nullable FilterPlan cached = plans.getIfPresent(filter);

@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionKeyValues {
   private PartitionKeyValues() {}
 
-  /// Returns a superset of the values of `key` in matching rows, or null if none can be derived.
-  public static @Nullable PrimaryKeys of(Expr expr, FieldSchema key) {
-    Set<Value> values = allowedValues(expr, key.id());
+  /// Returns a superset of the values of `partitionKey` in matching rows, or null if none can be
+  /// derived.
+  public static @Nullable PrimaryKeys of(Expr expr, FieldSchema partitionKey) {
+    Set<Value> values = allowedValues(expr, partitionKey.id());
     if (values == null) {
       return null;
     }
     int size = values.size();
     int next = 0;
-    if (key.type() == DataType.INT64) {
+    if (partitionKey.type() == DataType.INT64) {
       long[] keys = new long[size];
       for (Value value : values) {
         if (!(value instanceof Value.Int(long number))) {
@@ -48,17 +49,17 @@ public final class PartitionKeyValues {
     return PrimaryKeys.of(keys);
   }
 
-  private static @Nullable Set<Value> allowedValues(Expr expr, FieldId key) {
+  private static @Nullable Set<Value> allowedValues(Expr expr, FieldId partitionKey) {
     if (expr instanceof Expr.Compare(FieldRef field, CompareOp op, Value value)) {
-      return field.id().equals(key) && op == CompareOp.EQ ? Set.of(value) : null;
+      return field.id().equals(partitionKey) && op == CompareOp.EQ ? Set.of(value) : null;
     }
     if (expr instanceof Expr.In(FieldRef field, List<Value> values)) {
-      return field.id().equals(key) ? new LinkedHashSet<>(values) : null;
+      return field.id().equals(partitionKey) ? new LinkedHashSet<>(values) : null;
     }
     if (expr instanceof Expr.And(List<Expr> operands)) {
       Set<Value> best = null;
       for (Expr operand : operands) {
-        Set<Value> values = allowedValues(operand, key);
+        Set<Value> values = allowedValues(operand, partitionKey);
         if (values != null && (best == null || values.size() < best.size())) {
           best = values;
         }
@@ -68,7 +69,7 @@ public final class PartitionKeyValues {
     if (expr instanceof Expr.Or(List<Expr> operands)) {
       Set<Value> all = new LinkedHashSet<>();
       for (Expr operand : operands) {
-        Set<Value> values = allowedValues(operand, key);
+        Set<Value> values = allowedValues(operand, partitionKey);
         if (values == null) {
           return null;
         }

@@ -55,16 +55,16 @@ final class AggregationExecutor {
       QueryTask.Page page) {}
 
   /// Merged rows and the shard responses that they came from.
-  record RowResult(RankedRows rows, List<ReadResponse> replies)
+  record RowResult(RankedRows rows, List<ReadResponse> responses)
       implements Requery.Result<RowResult> {
     @Override
     public RowResult withRows(RankedRows newRows) {
-      return new RowResult(newRows, replies);
+      return new RowResult(newRows, responses);
     }
   }
 
   /// Aggregated columns, in the order of the requested output fields.
-  record GroupResult(List<NamedColumn> columns, List<ReadResponse> replies) {}
+  record GroupResult(List<NamedColumn> columns, List<ReadResponse> responses) {}
 
   private CompletableFuture<RowResult> read(
       CallContext context,
@@ -90,10 +90,10 @@ final class AggregationExecutor {
                         fields,
                         -1)
                     .withOutputLimit(maxBytes))
-        .thenCompose(replies ->
+        .thenCompose(responses ->
             shardReader
-                .mergeRows(context, source.collection, replies, 0, -1)
-                .thenApply(rows -> new RowResult(rows, replies)));
+                .mergeRows(context, source.collection, responses, 0, -1)
+                .thenApply(rows -> new RowResult(rows, responses)));
   }
 
   private static void add(List<FieldId> fields, @Nullable FieldSchema field) {
@@ -123,7 +123,7 @@ final class AggregationExecutor {
           if (keys.size() == 0) {
             return CompletableFuture.completedFuture(page);
           }
-          Map<VChannel, HybridTs> readTimestamps = ShardReader.readTimestamps(page.replies);
+          Map<VChannel, HybridTs> readTimestamps = ShardReader.readTimestamps(page.responses);
           return read(
                   context,
                   source,
@@ -135,7 +135,7 @@ final class AggregationExecutor {
                   shardReader.maxOutputBytes())
               .thenApply(found ->
                   new RowResult(
-                      found.rows.take(positions(keys, found.rows.keys())), found.replies));
+                      found.rows.take(positions(keys, found.rows.keys())), found.responses));
         });
   }
 
@@ -181,7 +181,7 @@ final class AggregationExecutor {
                     List.of(all.rows),
                     () ->
                         new GroupResult(
-                            group(source, plan, outputs, timeOptions, all.rows), all.replies)));
+                            group(source, plan, outputs, timeOptions, all.rows), all.responses)));
   }
 
   private List<NamedColumn> group(

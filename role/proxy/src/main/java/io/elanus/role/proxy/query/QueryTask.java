@@ -167,25 +167,26 @@ public final class QueryTask {
       List<String> outputs = request.target().outputFields();
       return aggregations
           .readGrouped(context, source, aggregation, outputs, plan.timeOptions())
-          .thenApply(groups -> reply(collection, groups.columns(), outputs, groups.replies()));
+          .thenApply(
+              groups -> buildResponse(collection, groups.columns(), outputs, groups.responses()));
     }
     return aggregations
         .readOrdered(context, source, aggregation, plan.outputs().fieldIds())
         .thenCompose(found -> respond(context, collection, plan, found, HybridTs.ZERO));
   }
 
-  private static QueryResponse reply(
+  private static QueryResponse buildResponse(
       CachedCollection collection,
       List<NamedColumn> columns,
       List<String> names,
-      List<ReadResponse> replies) {
+      List<ReadResponse> responses) {
     return new QueryResponse(
         collection.meta().name(),
         columns,
         names,
         collection.primaryKey().name(),
         HybridTs.ZERO,
-        ShardReader.longestWait(replies));
+        ShardReader.longestWait(responses));
   }
 
   private Page page(CachedCollection collection, Map<String, String> params) {
@@ -221,12 +222,14 @@ public final class QueryTask {
             (route, shard) ->
                 new ReadRequest.Count(
                     scope(collection, plan, shard), guarantee, plan.filter().text()))
-        .thenApply(replies -> {
+        .thenApply(responses -> {
           long total = 0;
-          for (ReadResponse reply : replies) {
+          for (ReadResponse response : responses) {
             Invariant.check(
-                reply instanceof ReadResponse.Counted, "unexpected response to a count: %s", reply);
-            total += ((ReadResponse.Counted) reply).rows();
+                response instanceof ReadResponse.Counted,
+                "unexpected response to a count: %s",
+                response);
+            total += ((ReadResponse.Counted) response).rows();
           }
           ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
           column.addInteger(total);
@@ -236,7 +239,7 @@ public final class QueryTask {
               List.of(COUNT),
               collection.primaryKey().name(),
               HybridTs.ZERO,
-              ShardReader.longestWait(replies));
+              ShardReader.longestWait(responses));
         });
   }
 
@@ -265,7 +268,7 @@ public final class QueryTask {
                 collection,
                 plan,
                 found,
-                firstPage ? ShardReader.latestReadTs(found.replies()) : HybridTs.ZERO));
+                firstPage ? ShardReader.latestReadTs(found.responses()) : HybridTs.ZERO));
   }
 
   private CompletableFuture<AggregationExecutor.RowResult> read(
@@ -288,10 +291,10 @@ public final class QueryTask {
                         fields,
                         page.depth())
                     .withOutputLimit(shardReader.maxOutputBytes()))
-        .thenCompose(replies ->
+        .thenCompose(responses ->
             shardReader
-                .mergeRows(context, collection, replies, page.offset(), page.limit())
-                .thenApply(rows -> new AggregationExecutor.RowResult(rows, replies)));
+                .mergeRows(context, collection, responses, page.offset(), page.limit())
+                .thenApply(rows -> new AggregationExecutor.RowResult(rows, responses)));
   }
 
   private CompletableFuture<QueryResponse> respond(
@@ -316,6 +319,6 @@ public final class QueryTask {
                     plan.outputs().names(),
                     collection.primaryKey().name(),
                     sessionTs,
-                    ShardReader.longestWait(found.replies())));
+                    ShardReader.longestWait(found.responses())));
   }
 }

@@ -221,12 +221,14 @@ public final class QuotaManager implements AutoCloseable {
       return "memory quota exceeded, please allocate more resources";
     }
     // Deletes are exempt because they free space.
-    String full =
+    String violation =
         !config.protection().disk() || rateClass == RateClass.DML_DELETE
             ? null
             : snapshot.diskQuotaViolation(
                 config.diskQuotas(), request.database(), collection, partitions);
-    return full == null ? null : "disk quota exceeded, please allocate more resources: " + full;
+    return violation == null
+        ? null
+        : "disk quota exceeded, please allocate more resources: " + violation;
   }
 
   private static boolean isTrue(@Nullable String text) {
@@ -239,11 +241,11 @@ public final class QuotaManager implements AutoCloseable {
     QuotaConfig.Protection protection = config.protection();
     double low = protection.memoryLow();
     double high = protection.memoryHigh();
-    double share = snapshot.memoryUsage();
-    if (!protection.memory() || share <= low) {
+    double usageRatio = snapshot.memoryUsage();
+    if (!protection.memory() || usageRatio <= low) {
       return 1;
     }
-    return share >= high ? 0 : (high - share) / (high - low);
+    return usageRatio >= high ? 0 : (high - usageRatio) / (high - low);
   }
 
   private record Charge(TokenBucket bucket, double cost) {}

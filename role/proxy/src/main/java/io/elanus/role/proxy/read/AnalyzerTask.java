@@ -53,7 +53,7 @@ public final class AnalyzerTask {
                 WorkScope.reserve(paramBytes);
                 return Analyzers.of(request.params()).files();
               })
-          .thenCompose(uses -> deps.files().resolveContentPaths(context, uses))
+          .thenCompose(references -> deps.files().resolveContentPaths(context, references))
           .thenCompose(files ->
               analyze(
                   context,

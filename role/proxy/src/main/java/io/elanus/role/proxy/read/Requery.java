@@ -40,7 +40,7 @@ public record Requery(
   private static final long MIN_WASTE_BYTES = 16 << 20;
 
   private static final int UNBOUNDED_VALUE_BYTES = 64 << 10;
-  private static final int FILTER_CHARS = 64 << 10;
+  private static final int MAX_FILTER_CHARS = 64 << 10;
   private static final int NUMBER_CHARS = 21;
 
   /// Estimated heap for one entry in the map of requested keys.
@@ -148,7 +148,7 @@ public record Requery(
   private CompletableFuture<Optional<RankedRows>> fetch(
       RankedRows rows, List<FieldId> fields, Plan plan) {
     return readBatches(plan, fields)
-        .thenCompose(replies ->
+        .thenCompose(responses ->
             shardReader
                 .steps()
                 .merge(
@@ -156,10 +156,10 @@ public record Requery(
                     collection,
                     rows.keys().size(),
                     () ->
-                        isOneToOne(plan, replies)
+                        isOneToOne(plan, responses)
                             ? Optional.of(
                                 rows.withFields(
-                                    replies.stream().map(ReadResponse.Rows.class::cast).toList(),
+                                    responses.stream().map(ReadResponse.Rows.class::cast).toList(),
                                     plan.batchOf))
                             : Optional.empty()));
   }
@@ -176,7 +176,7 @@ public record Requery(
       Batch batch = requested.get(List.of(origin, key));
       if (batch == null) {
         batch = open.get(origin);
-        if (batch == null || batch.chars >= FILTER_CHARS) {
+        if (batch == null || batch.chars >= MAX_FILTER_CHARS) {
           batch = new Batch(batches.size(), origin);
           batches.add(batch);
           open.put(origin, batch);
@@ -219,14 +219,14 @@ public record Requery(
         .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());
   }
 
-  private static boolean isOneToOne(Plan plan, List<ReadResponse> replies) {
+  private static boolean isOneToOne(Plan plan, List<ReadResponse> responses) {
     return plan.batches.stream()
-        .allMatch(batch -> batch.hits.size() == rowsIn(replies.get(batch.index)));
+        .allMatch(batch -> batch.hits.size() == rowsIn(responses.get(batch.index)));
   }
 
-  private static long rowsIn(ReadResponse reply) {
-    return reply instanceof ReadResponse.Counted counted
+  private static long rowsIn(ReadResponse response) {
+    return response instanceof ReadResponse.Counted counted
         ? counted.rows()
-        : ((ReadResponse.Rows) reply).keys().size();
+        : ((ReadResponse.Rows) response).keys().size();
   }
 }

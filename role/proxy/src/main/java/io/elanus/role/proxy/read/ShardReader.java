@@ -162,22 +162,22 @@ public final class ShardReader {
     return deps.retry()
         .onRoutingError(
             context, () -> readOnce(context, collection, partitions, shards::contains, request))
-        .thenCompose(replies -> mergeRows(context, collection, replies, 0, -1));
+        .thenCompose(responses -> mergeRows(context, collection, responses, 0, -1));
   }
 
   /// Merges query responses in primary key order. `limit` is -1 for all rows.
   public CompletableFuture<RankedRows> mergeRows(
       CallContext context,
       CachedCollection collection,
-      List<ReadResponse> replies,
+      List<ReadResponse> responses,
       long offset,
       long limit) {
-    List<ReadResponse.Rows> rows = new ArrayList<>(replies.size());
+    List<ReadResponse.Rows> rows = new ArrayList<>(responses.size());
     long count = 0;
-    for (ReadResponse reply : replies) {
+    for (ReadResponse response : responses) {
       Invariant.check(
-          reply instanceof ReadResponse.Rows, "unexpected response to a query: %s", reply);
-      ReadResponse.Rows shard = (ReadResponse.Rows) reply;
+          response instanceof ReadResponse.Rows, "unexpected response to a query: %s", response);
+      ReadResponse.Rows shard = (ReadResponse.Rows) response;
       rows.add(shard);
       count += shard.keys().size();
     }
@@ -193,9 +193,9 @@ public final class ShardReader {
     context.cancellation().check();
     return route(context, collection, partitions)
         .thenCompose(route -> {
-          CompletableFuture<List<ReadResponse>> replies =
+          CompletableFuture<List<ReadResponse>> responses =
               send(context, route, shardFilter, request);
-          return replies.whenComplete((response, failure) -> {
+          return responses.whenComplete((ignored, failure) -> {
             if (failure != null && RequestRetrier.isRoutingError(failure)) {
               deps.caches().routes().invalidateIfSame(collection.id(), route);
             }
@@ -254,11 +254,11 @@ public final class ShardReader {
           }
         })
         .thenApply(done -> {
-          List<ReadResponse> replies = new ArrayList<>(calls.size());
+          List<ReadResponse> responses = new ArrayList<>(calls.size());
           for (CompletableFuture<ReadResponse> read : calls) {
-            replies.add(read.join());
+            responses.add(read.join());
           }
-          return replies;
+          return responses;
         });
   }
 
@@ -283,25 +283,26 @@ public final class ShardReader {
   }
 
   /// Returns the latest read timestamp of any shard.
-  public static HybridTs latestReadTs(List<? extends ReadResponse> replies) {
+  public static HybridTs latestReadTs(List<? extends ReadResponse> responses) {
     HybridTs latest = HybridTs.ZERO;
-    for (ReadResponse reply : replies) {
-      latest = HybridTs.max(latest, reply.cost().readTs());
+    for (ReadResponse response : responses) {
+      latest = HybridTs.max(latest, response.cost().readTs());
     }
     return latest;
   }
 
   /// Returns the read timestamp of each shard, so that a later round can read the same snapshot.
-  public static Map<VChannel, HybridTs> readTimestamps(List<? extends ReadResponse> replies) {
+  public static Map<VChannel, HybridTs> readTimestamps(List<? extends ReadResponse> responses) {
     Map<VChannel, HybridTs> readTimestamps = new TreeMap<>();
-    for (ReadResponse reply : replies) {
-      readTimestamps.put(reply.cost().waited().vchannel(), reply.cost().readTs());
+    for (ReadResponse response : responses) {
+      readTimestamps.put(response.cost().waited().vchannel(), response.cost().readTs());
     }
     return readTimestamps;
   }
 
   /// Returns the longest wait of any shard for its guarantee timestamp.
-  public static ReadResponse.Wait longestWait(List<? extends ReadResponse> replies) {
-    return ReadResponse.Wait.longest(replies.stream().map(reply -> reply.cost().waited()).toList());
+  public static ReadResponse.Wait longestWait(List<? extends ReadResponse> responses) {
+    return ReadResponse.Wait.longest(
+        responses.stream().map(response -> response.cost().waited()).toList());
   }
 }

@@ -147,13 +147,14 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
 
   /// Returns these hits with more fields. Hit `i` is the row with its key in
   /// `replies.get(replyOf[i])`; there is at least one reply.
-  public RankedRows withFields(List<ReadResponse.Rows> replies, int[] replyOf) {
-    RowReferences references = new RowReferences(replyOf.length);
-    for (int hit = 0; hit < replyOf.length; hit++) {
-      references.add(replyOf[hit], rowOf(hit, replies.get(replyOf[hit]).keys()));
+  public RankedRows withFields(List<ReadResponse.Rows> responses, int[] responseIndexes) {
+    RowReferences references = new RowReferences(responseIndexes.length);
+    for (int hit = 0; hit < responseIndexes.length; hit++) {
+      references.add(responseIndexes[hit], rowOf(hit, responses.get(responseIndexes[hit]).keys()));
     }
     Source deferred =
-        new Source(references, replies.stream().map(ReadResponse.Rows::fields).toList(), List.of());
+        new Source(
+            references, responses.stream().map(ReadResponse.Rows::fields).toList(), List.of());
     return new RankedRows(
         counts,
         keys,

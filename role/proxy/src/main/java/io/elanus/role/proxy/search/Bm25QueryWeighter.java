@@ -45,18 +45,18 @@ final class Bm25QueryWeighter {
                     guarantee,
                     plan.field().id(),
                     terms))
-        .thenApply(replies -> combineStatistics(plan, terms, replies));
+        .thenApply(responses -> combineStatistics(plan, terms, responses));
   }
 
   private static SearchPlan combineStatistics(
-      SearchPlan plan, int[] terms, List<ReadResponse> replies) {
+      SearchPlan plan, int[] terms, List<ReadResponse> responses) {
     TermStatistics total = new TermStatistics(terms);
-    for (ReadResponse reply : replies) {
+    for (ReadResponse response : responses) {
       Invariant.check(
-          reply instanceof ReadResponse.TermCounts,
+          response instanceof ReadResponse.TermCounts,
           "unexpected response to a term count: %s",
-          reply);
-      ReadResponse.TermCounts counts = (ReadResponse.TermCounts) reply;
+          response);
+      ReadResponse.TermCounts counts = (ReadResponse.TermCounts) response;
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
     return plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength());

@@ -53,10 +53,10 @@ final class BucketSearchExecutor {
                 context,
                 collection,
                 List.of(merged.hits()),
-                () -> buildReply(collection, request, plan, buckets, outputs, merged)));
+                () -> buildResponse(collection, request, plan, buckets, outputs, merged)));
   }
 
-  private static SearchResponse buildReply(
+  private static SearchResponse buildResponse(
       CachedCollection collection,
       SearchRequest request,
       SearchPlan plan,

@@ -134,7 +134,8 @@ public final class HybridSearchTask {
                     "search",
                     fused.rows(),
                     outputs,
-                    () -> buildReply(collection, searches, outputs, rerank, timeOptions, fused)));
+                    () ->
+                        buildResponse(collection, searches, outputs, rerank, timeOptions, fused)));
   }
 
   /// Returns the partitions that any of the searches reads; empty for all.
@@ -262,7 +263,7 @@ public final class HybridSearchTask {
         new SearchResponse.Stats(rows, ReadResponse.Wait.longest(waits)));
   }
 
-  private static SearchResponse buildReply(
+  private static SearchResponse buildResponse(
       CachedCollection collection,
       List<SearchPlan> searches,
       OutputPlan outputs,

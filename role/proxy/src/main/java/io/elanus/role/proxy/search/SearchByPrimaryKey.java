@@ -51,7 +51,7 @@ final class SearchByPrimaryKey {
     }
 
     /// Returns the response for the case that all vectors are null.
-    SearchResponse emptyReply(CachedCollection collection) {
+    SearchResponse emptyResponse(CachedCollection collection) {
       return new SearchResponse(
           collection.meta().name(),
           new int[hasVector.length],
@@ -71,13 +71,13 @@ final class SearchByPrimaryKey {
     }
 
     /// Returns the response with one hit count per key; a key with a null vector has no hits.
-    SearchResponse alignWithKeys(SearchResponse reply) {
+    SearchResponse alignWithKeys(SearchResponse response) {
       int[] counts = new int[hasVector.length];
       int next = 0;
       for (int i = 0; i < counts.length; i++) {
-        counts[i] = hasVector[i] ? reply.counts()[next++] : 0;
+        counts[i] = hasVector[i] ? response.counts()[next++] : 0;
       }
-      return reply.withCounts(counts);
+      return response.withCounts(counts);
     }
   }
 
@@ -121,9 +121,9 @@ final class SearchByPrimaryKey {
                         KeyFilter.expression(primary, keys),
                         List.of(field.id()),
                         -1)))
-        .thenCompose(replies ->
+        .thenCompose(responses ->
             shardReader
-                .mergeRows(context, collection, replies, 0, -1)
+                .mergeRows(context, collection, responses, 0, -1)
                 .thenCompose(rows ->
                     shardReader
                         .steps()
@@ -134,7 +134,7 @@ final class SearchByPrimaryKey {
                             () -> vectors(field, keys, queryOf, rows)))
                 .thenApply(vectors ->
                     toResolved(
-                        request, field, keys.size(), vectors, ShardReader.longestWait(replies))));
+                        request, field, keys.size(), vectors, ShardReader.longestWait(responses))));
   }
 
   private static Resolved toResolved(

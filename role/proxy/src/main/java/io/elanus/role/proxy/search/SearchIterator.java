@@ -36,31 +36,31 @@ record SearchIterator(
     if (!RequestParams.isTrue(params, "search_iter_v2")) {
       return null;
     }
-    String context = "parse iterator v2 info failed: ";
+    String errorPrefix = "parse iterator v2 info failed: ";
     if (!iterator) {
-      throw missing(context + "both iterator and search_iter_v2 must be set in the SDK");
+      throw missing(errorPrefix + "both iterator and search_iter_v2 must be set in the SDK");
     }
     if (offset > 0) {
       throw DbException.invalid(
-          context + "Setting an offset is not permitted when using a search iterator v2");
+          errorPrefix + "Setting an offset is not permitted when using a search iterator v2");
     }
     String token = RequestParams.getString(params, "search_iter_id");
     if (token.isEmpty()) {
       token = newToken(rng);
     } else if (!isToken(token)) {
-      throw DbException.invalid(context + "invalid token format: invalid parameter");
+      throw DbException.invalid(errorPrefix + "invalid token format: invalid parameter");
     }
     String batchText = RequestParams.getString(params, "search_iter_batch_size");
     if (batchText.isEmpty()) {
-      throw missing(context + "batch size is required");
+      throw missing(errorPrefix + "batch size is required");
     }
     Long batch = RequestParams.tryParseLong(batchText);
     if (batch == null) {
-      throw DbException.invalid(context + "batch size is invalid, " + batchText);
+      throw DbException.invalid(errorPrefix + "batch size is invalid, " + batchText);
     }
     if (!limits.isValidTopK(batch)) {
       throw DbException.invalid(
-          context + "batch size is invalid, " + limits.topKErrorMessage(batch));
+          errorPrefix + "batch size is invalid, " + limits.topKErrorMessage(batch));
     }
     String boundText = RequestParams.getString(params, "search_iter_last_bound");
     Float bound = null;
@@ -68,7 +68,7 @@ record SearchIterator(
       try {
         bound = Float.parseFloat(boundText);
       } catch (NumberFormatException e) {
-        throw DbException.invalid(context + "failed to parse input last bound, " + boundText)
+        throw DbException.invalid(errorPrefix + "failed to parse input last bound, " + boundText)
             .causedBy(e);
       }
     }
@@ -87,8 +87,8 @@ record SearchIterator(
 
   private static boolean isToken(String text) {
     try {
-      UUID unused = UUID.fromString(text);
-      return text.length() == 36 && unused.version() >= 0;
+      UUID uuid = UUID.fromString(text);
+      return text.length() == 36 && uuid.version() >= 0;
     } catch (IllegalArgumentException e) {
       return false;
     }

@@ -69,7 +69,7 @@ public final class SearchTask {
                   .resolve(context, collection, request, keys)
                   .thenCompose(resolved ->
                       resolved.isEmpty()
-                          ? CompletableFuture.completedFuture(resolved.emptyReply(collection))
+                          ? CompletableFuture.completedFuture(resolved.emptyResponse(collection))
                           : embedAndRun(context, collection, resolved.request())
                               .thenApply(resolved::alignWithKeys));
         });
@@ -163,7 +163,7 @@ public final class SearchTask {
                     "search",
                     merged.hits(),
                     outputs,
-                    () -> buildReply(collection, plan, outputs, request, merged, highlights)));
+                    () -> buildResponse(collection, plan, outputs, request, merged, highlights)));
   }
 
   private CompletableFuture<ReducedHits> rank(
@@ -246,7 +246,7 @@ public final class SearchTask {
     return new ReducedHits(hits, merged.metric(), merged.stats(), merged.readTs());
   }
 
-  private static SearchResponse buildReply(
+  private static SearchResponse buildResponse(
       CachedCollection collection,
       SearchPlan plan,
       OutputPlan outputs,

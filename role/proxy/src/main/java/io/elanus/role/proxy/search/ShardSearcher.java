@@ -96,7 +96,7 @@ final class ShardSearcher {
                   plan.options().boosting(),
                   new OutputLimit("search", shardReader.maxOutputBytes()));
             })
-        .thenApply(replies -> new Responses(hits(replies), metric[0]));
+        .thenApply(responses -> new Responses(hits(responses), metric[0]));
   }
 
   private static ReadRequest.Search.Target target(
@@ -165,12 +165,12 @@ final class ShardSearcher {
     }
   }
 
-  private static List<ReadResponse.Hits> hits(List<ReadResponse> replies) {
-    List<ReadResponse.Hits> hits = new ArrayList<>(replies.size());
-    for (ReadResponse reply : replies) {
+  private static List<ReadResponse.Hits> hits(List<ReadResponse> responses) {
+    List<ReadResponse.Hits> hits = new ArrayList<>(responses.size());
+    for (ReadResponse response : responses) {
       Invariant.check(
-          reply instanceof ReadResponse.Hits, "unexpected response to a search: %s", reply);
-      hits.add((ReadResponse.Hits) reply);
+          response instanceof ReadResponse.Hits, "unexpected response to a search: %s", response);
+      hits.add((ReadResponse.Hits) response);
     }
     return hits;
   }

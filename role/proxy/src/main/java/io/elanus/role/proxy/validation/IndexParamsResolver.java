@@ -79,11 +79,11 @@ public final class IndexParamsResolver {
         field.type().isVector()
             ? resolveVectorIndex(field, params)
             : resolveScalarIndex(field, params);
-    Map<String, String> user = resolved.userParams();
-    if (inner == null || AUTOINDEX.equals(user.get(IndexParamKeys.INDEX_TYPE))) {
+    Map<String, String> userParams = resolved.userParams();
+    if (inner == null || AUTOINDEX.equals(userParams.get(IndexParamKeys.INDEX_TYPE))) {
       return resolved;
     }
-    Map<String, String> echo = new TreeMap<>(user);
+    Map<String, String> echo = new TreeMap<>(userParams);
     echo.keySet().removeIf(key -> nested.containsKey(key) && !TOP_LEVEL_KEYS.contains(key));
     echo.put(PARAMS, inner);
     return new Resolved(echo, resolved.buildParams());
@@ -100,7 +100,7 @@ public final class IndexParamsResolver {
 
   private static Resolved resolveVectorIndex(FieldSchema field, Map<String, String> params) {
     String type = IndexParamKeys.indexType(params);
-    Map<String, String> user = params;
+    Map<String, String> userParams = params;
     boolean isEmbedding =
         field.type() == DataType.FLOAT_VECTOR || field.type() == DataType.INT8_VECTOR;
     if (field.flags().functionOutput() && !isEmbedding) {
@@ -112,8 +112,8 @@ public final class IndexParamsResolver {
     }
     Map<String, String> build = new TreeMap<>(params);
     if (type.isEmpty() || type.equals(AUTOINDEX)) {
-      user = autoindex(field, params);
-      build = new TreeMap<>(user);
+      userParams = autoindex(field, params);
+      build = new TreeMap<>(userParams);
     }
     String metric = build.get(IndexParamKeys.METRIC_TYPE);
     if (metric == null || metric.isEmpty()) {
@@ -137,7 +137,7 @@ public final class IndexParamsResolver {
       IndexParams.validateBuild(indexType, field.type(), field.dim(), build);
     }
     IndexParams.fillDefaults(indexType, build);
-    return new Resolved(user, build);
+    return new Resolved(userParams, build);
   }
 
   /// Returns null if the metric is valid. Both MAX_SIM metrics and element-level metrics are
@@ -166,19 +166,20 @@ public final class IndexParamsResolver {
   }
 
   private static Map<String, String> autoindex(FieldSchema field, Map<String, String> params) {
-    int named = params.containsKey(IndexParamKeys.INDEX_TYPE) ? 1 : 0;
-    int extra = params.size() - named;
+    int typeParamCount = params.containsKey(IndexParamKeys.INDEX_TYPE) ? 1 : 0;
+    int otherParamCount = params.size() - typeParamCount;
     boolean metricOnly =
-        extra == 0 || (extra == 1 && params.containsKey(IndexParamKeys.METRIC_TYPE));
+        otherParamCount == 0
+            || (otherParamCount == 1 && params.containsKey(IndexParamKeys.METRIC_TYPE));
     if (!metricOnly) {
       throw DbException.invalid("only metric type can be passed when use AutoIndex");
     }
-    Map<String, String> user = new TreeMap<>();
-    user.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
-    user.put(
+    Map<String, String> userParams = new TreeMap<>();
+    userParams.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
+    userParams.put(
         IndexParamKeys.METRIC_TYPE,
         params.getOrDefault(IndexParamKeys.METRIC_TYPE, defaultMetric(field)));
-    return user;
+    return userParams;
   }
 
   private static String defaultMetric(FieldSchema field) {
@@ -215,10 +216,10 @@ public final class IndexParamsResolver {
   private static Resolved resolveScalarIndex(FieldSchema field, Map<String, String> params) {
     Map<String, String> build = new TreeMap<>(params);
     String type = IndexParamKeys.indexType(params);
-    Map<String, String> user = params;
+    Map<String, String> userParams = params;
     if (type.isEmpty() || type.equals(AUTOINDEX)) {
-      user = new TreeMap<>(params);
-      user.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
+      userParams = new TreeMap<>(params);
+      userParams.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
       type = defaultScalar(scalarOf(field));
       build.put(IndexParamKeys.INDEX_TYPE, type);
     } else {
@@ -227,7 +228,7 @@ public final class IndexParamsResolver {
     if (field.type() == DataType.JSON) {
       checkJson(type, params);
     }
-    return new Resolved(user, build);
+    return new Resolved(userParams, build);
   }
 
   /// Converts `json_path` from filter syntax, such as `field["a"]["b"]`, to an RFC 6901 JSON
@@ -303,23 +304,28 @@ public final class IndexParamsResolver {
               ? "index " + type + " only supports vector data type"
               : "invalid index type: " + type);
     }
-    DataType data = field.type();
+    DataType dataType = field.type();
     boolean isSorted = type.equals("STL_SORT") && StructRows.structOf(field.name()) != null;
-    if (data == DataType.ARRAY && (type.equals("INVERTED") || type.equals("BITMAP") || isSorted)) {
-      data = field.arrayElement();
+    if (dataType == DataType.ARRAY
+        && (type.equals("INVERTED") || type.equals("BITMAP") || isSorted)) {
+      dataType = field.arrayElement();
     }
-    boolean number = data.isInteger() || data.isFloating();
-    boolean text = data == DataType.VARCHAR;
+    boolean isNumeric = dataType.isInteger() || dataType.isFloating();
+    boolean isString = dataType == DataType.VARCHAR;
     boolean valid =
         switch (type) {
-          case "INVERTED" -> data == DataType.BOOL || number || text || data == DataType.JSON;
+          case "INVERTED" ->
+              dataType == DataType.BOOL || isNumeric || isString || dataType == DataType.JSON;
           case "BITMAP" ->
-              data == DataType.BOOL || data.isInteger() || text || data == DataType.JSON;
+              dataType == DataType.BOOL
+                  || dataType.isInteger()
+                  || isString
+                  || dataType == DataType.JSON;
           case "STL_SORT", "Asceneding" ->
-              (data.isOrderable() && data != DataType.BOOL) || data == DataType.JSON;
-          case "RTREE" -> data == DataType.GEOMETRY;
-          case "TRIE", "Trie", "marisa-trie" -> text;
-          case "NGRAM" -> text || data == DataType.JSON;
+              (dataType.isOrderable() && dataType != DataType.BOOL) || dataType == DataType.JSON;
+          case "RTREE" -> dataType == DataType.GEOMETRY;
+          case "TRIE", "Trie", "marisa-trie" -> isString;
+          case "NGRAM" -> isString || dataType == DataType.JSON;
           default -> false;
         };
     if (!valid) {

@@ -91,7 +91,7 @@ public final class DeleteTask {
         .thenCompose(timeTick -> {
           int deleted = deletedBefore + delete.deleted();
           if (!collection.primaryKey().isAutoId() || !delete.skippedKeys()) {
-            return CompletableFuture.completedFuture(reply(collection, deleted, timeTick));
+            return CompletableFuture.completedFuture(buildResponse(collection, deleted, timeTick));
           }
           if (pass == MAX_PASSES) {
             throw DbException.described(
@@ -108,17 +108,20 @@ public final class DeleteTask {
   private CompletableFuture<WriteResponse> append(
       WalWriter.Write write, CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
     if (keys.size() == 0) {
-      return deps.timestamps().next(write.context()).thenApply(now -> reply(collection, 0, now));
+      return deps.timestamps()
+          .next(write.context())
+          .thenApply(now -> buildResponse(collection, 0, now));
     }
     return deps.withMemory(
             write.context(),
             collection,
             WriteFootprint.ofDelete(keys),
             () -> write.append(RowRouter.deletes(collection, partition, keys)))
-        .thenApply(timeTick -> reply(collection, keys.size(), timeTick));
+        .thenApply(timeTick -> buildResponse(collection, keys.size(), timeTick));
   }
 
-  private static WriteResponse reply(CachedCollection collection, int deleted, HybridTs timeTick) {
+  private static WriteResponse buildResponse(
+      CachedCollection collection, int deleted, HybridTs timeTick) {
     PrimaryKeys none =
         collection.primaryKey().type() == DataType.INT64
             ? PrimaryKeys.of(new long[0])

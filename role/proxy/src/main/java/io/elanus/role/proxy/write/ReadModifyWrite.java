@@ -36,7 +36,7 @@ final class ReadModifyWrite {
   private static final int MAX_ATTEMPTS = 10;
 
   private static final long MIN_LEASE_MS = 1000;
-  private static final long LEASE_PER_ATTEMPT_TIME = 4;
+  private static final long LEASE_DURATION_FACTOR = 4;
 
   /// Reads some shards at a timestamp and returns the messages to append to them, if any. The
   /// messages must write every key whose row they depend on.
@@ -82,7 +82,7 @@ final class ReadModifyWrite {
           Precondition unchanged =
               new Precondition(
                   prepared.readTs(),
-                  attempt * (MIN_LEASE_MS + LEASE_PER_ATTEMPT_TIME * tookMs),
+                  attempt * (MIN_LEASE_MS + LEASE_DURATION_FACTOR * tookMs),
                   attempt > 1);
           List<CompletableFuture<Void>> commits = new ArrayList<>();
           for (VChannel shard : shards) {

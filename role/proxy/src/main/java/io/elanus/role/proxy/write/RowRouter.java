@@ -35,7 +35,7 @@ final class RowRouter {
   static Map<VChannel, List<Message>> inserts(
       CachedCollection collection, PartitionId partition, ColumnBatch rows) {
     Map<VChannel, List<Message>> messages = new TreeMap<>();
-    for (RowPartitioner.Group group : collection.groups().split(rows, partition)) {
+    for (RowPartitioner.Group group : collection.partitioner().split(rows, partition)) {
       addInserts(messages, group.vchannel(), collection, group.partition(), group.rows());
     }
     return messages;

@@ -46,7 +46,7 @@ public final class UpsertTask {
     WalWriter.Write write = writer.begin(context);
     PartialUpsert partial =
         request.options().partial() ? new PartialUpsert(deps, shardReader, write, request) : null;
-    CompletableFuture<WriteResponse> reply =
+    CompletableFuture<WriteResponse> response =
         steps.withFreshSchema(
             write,
             request,
@@ -64,8 +64,8 @@ public final class UpsertTask {
                             WriteSteps.sizeBytes(request.columns()),
                             () -> upsert(write, collection, request, partial))));
     return partial == null
-        ? reply
-        : reply.exceptionallyCompose(
+        ? response
+        : response.exceptionallyCompose(
             failure -> CompletableFuture.failedFuture(partial.toClientError(failure)));
   }
 

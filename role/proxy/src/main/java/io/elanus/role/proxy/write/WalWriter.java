@@ -164,9 +164,9 @@ public final class WalWriter {
                     return retry.onError(
                         traced, new AppendRetryPolicy(), () -> send(traced, request));
                   }))
-          .thenApply(reply -> {
+          .thenApply(response -> {
             applied = true;
-            return lastTick(reply);
+            return lastTick(response);
           });
     }
 
@@ -217,9 +217,9 @@ public final class WalWriter {
         header.vchannel(), messages, messages.size() > 1, precondition);
   }
 
-  private static HybridTs lastTick(StreamingService.AppendResponse reply) {
+  private static HybridTs lastTick(StreamingService.AppendResponse response) {
     HybridTs last = HybridTs.ZERO;
-    for (StreamingService.AppendResult result : reply.results()) {
+    for (StreamingService.AppendResult result : response.results()) {
       last = HybridTs.max(last, result.timeTick());
     }
     return last;

@@ -65,11 +65,11 @@ class AccessManagerTest {
     }
   }
 
-  private static RbacMeta ann(String password) {
-    return users(Map.of("ann", password));
+  private static RbacMeta rbacWithAnn(String password) {
+    return rbacWithUsers(Map.of("ann", password));
   }
 
-  private static RbacMeta users(Map<String, String> passwords) {
+  private static RbacMeta rbacWithUsers(Map<String, String> passwords) {
     Map<String, UserMeta> users = new TreeMap<>();
     passwords.forEach((name, password) -> {
       String hash = Bcrypt.hash(password, Bcrypt.MIN_COST);
@@ -86,7 +86,7 @@ class AccessManagerTest {
   @Test
   void cachesVerifiedPassword() {
     CompletableFuture<Boolean> first = authenticate("ann", "secret");
-    loads.getFirst().complete(ann("secret"));
+    loads.getFirst().complete(rbacWithAnn("secret"));
     assertThat(first).isNotDone();
     assertThat(threads.await(first)).isTrue();
 
@@ -100,7 +100,7 @@ class AccessManagerTest {
   void throttlingOneUserDoesNotAffectOthers() {
     List<CompletableFuture<Boolean>> guesses =
         new ArrayList<>(List.of(authenticate("root", "guess")));
-    loads.getFirst().complete(users(Map.of("root", "unguessable", "ann", "secret")));
+    loads.getFirst().complete(rbacWithUsers(Map.of("root", "unguessable", "ann", "secret")));
     for (int i = 0; i < 300; i++) {
       guesses.add(authenticate("root", "guess " + i));
     }
@@ -120,7 +120,7 @@ class AccessManagerTest {
     for (int i = 0; i < 300; i++) {
       logins.add(authenticate("ann", "secret"));
     }
-    loads.getFirst().complete(ann("secret"));
+    loads.getFirst().complete(rbacWithAnn("secret"));
 
     assertThat(logins).allMatch(threads::await);
   }
@@ -128,15 +128,15 @@ class AccessManagerTest {
   @Test
   void appliesPasswordChangeAfterInvalidation() {
     CompletableFuture<Boolean> before = authenticate("ann", "old password");
-    loads.getFirst().complete(ann("old password"));
+    loads.getFirst().complete(rbacWithAnn("old password"));
     assertThat(threads.await(before)).isTrue();
 
     access.invalidate();
 
-    CompletableFuture<Boolean> old = authenticate("ann", "old password");
+    CompletableFuture<Boolean> oldPassword = authenticate("ann", "old password");
     CompletableFuture<Boolean> changed = authenticate("ann", "new password");
-    loads.getLast().complete(ann("new password"));
-    assertThat(threads.await(old)).isFalse();
+    loads.getLast().complete(rbacWithAnn("new password"));
+    assertThat(threads.await(oldPassword)).isFalse();
     assertThat(threads.await(changed)).isTrue();
   }
 
@@ -146,8 +146,8 @@ class AccessManagerTest {
     CompletableFuture<Boolean> early = authenticate("ann", "old password");
     access.invalidate();
     CompletableFuture<Boolean> late = authenticate("ann", "old password");
-    loads.get(0).complete(ann("old password"));
-    loads.get(1).complete(ann("new password"));
+    loads.get(0).complete(rbacWithAnn("old password"));
+    loads.get(1).complete(rbacWithAnn("new password"));
 
     assertThat(threads.await(early)).isTrue();
     assertThat(threads.await(late)).isFalse();
@@ -165,7 +165,7 @@ class AccessManagerTest {
       CompletableFuture<Boolean> login =
           polling.authenticate(
               CONTEXT, new Credentials("ann", "secret"), new Peer("10.0.0.1", "1"));
-      loads.getLast().complete(ann(stored));
+      loads.getLast().complete(rbacWithAnn(stored));
 
       assertThat(threads.await(login)).isEqualTo(stored.equals("secret"));
       threads.advance(Duration.ofSeconds(1));
@@ -179,7 +179,7 @@ class AccessManagerTest {
     assertThat(failed).isCompletedExceptionally();
 
     CompletableFuture<Boolean> again = authenticate("ann", "secret");
-    loads.getLast().complete(ann("secret"));
+    loads.getLast().complete(rbacWithAnn("secret"));
     assertThat(threads.await(again)).isTrue();
   }
 
@@ -195,13 +195,13 @@ class AccessManagerTest {
   }
 
   private CompletableFuture<DdlResponse> update(
-      String caller, String old, @Nullable String password, @Nullable String description) {
-    UserUpdate update = new UserUpdate(new Credentials("ann", old), password, description);
+      String caller, String oldPassword, @Nullable String password, @Nullable String description) {
+    UserUpdate update = new UserUpdate(new Credentials("ann", oldPassword), password, description);
     CompletableFuture<DdlResponse> reply =
         access.updateUser(
             CONTEXT.withCaller(new Caller(caller, Operation.of("UpdateCredential"), "default")),
             update);
-    loads.forEach(response -> response.complete(ann("secret")));
+    loads.forEach(response -> response.complete(rbacWithAnn("secret")));
     return reply;
   }
 

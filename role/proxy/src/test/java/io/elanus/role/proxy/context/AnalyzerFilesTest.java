@@ -71,7 +71,10 @@ class AnalyzerFilesTest {
             "",
             false,
             0,
-            List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), text)),
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.vectorField(),
+                text)),
         1,
         0,
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.STRONG, Map.of()));
@@ -108,7 +111,7 @@ class AnalyzerFilesTest {
             .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
     List<FieldSchema> fields =
         List.of(
-            FakeCluster.key(DataType.INT64, true),
+            FakeCluster.primaryKeyField(DataType.INT64, true),
             text(params("others", "o.txt"), Map.of("others", path)),
             terms);
     FunctionSchema function =

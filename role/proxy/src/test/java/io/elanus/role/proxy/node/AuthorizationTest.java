@@ -62,7 +62,8 @@ final class AuthorizationTest {
 
   private final FakeCluster cluster = new FakeCluster(GRANTED);
   private final Map<String, CollectionMeta> names =
-      new TreeMap<>(Map.of("c", GRANTED, "alias", GRANTED, "hidden", other("hidden")));
+      new TreeMap<>(
+          Map.of("c", GRANTED, "alias", GRANTED, "hidden", ungrantedCollection("hidden")));
   private final TreeMap<String, GrantMeta> grants = new TreeMap<>();
   private final List<Map<Caller.Name, Long>> ddls = new ArrayList<>();
   private final Deque<Runnable> beforeLookup = new ArrayDeque<>();
@@ -140,7 +141,7 @@ final class AuthorizationTest {
             defaults.models()));
   }
 
-  private static CollectionMeta other(String name) {
+  private static CollectionMeta ungrantedCollection(String name) {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), DB, new CollectionId(8)),
         new CollectionSchema(name, "", true, 0, GRANTED.schema().fields()),
@@ -194,7 +195,7 @@ final class AuthorizationTest {
 
   @Test
   void readAndItsRetryStayOnTheAuthorizedCollection() {
-    afterLookup.add(() -> reassignName("alias", other("hidden")));
+    afterLookup.add(() -> reassignName("alias", ungrantedCollection("hidden")));
     cluster.readFailures.add(DbException.of(ErrorCode.INCONSISTENT_REQUERY));
     cluster.threads.await(query("alias"));
     assertThat(cluster.reads)
@@ -205,7 +206,7 @@ final class AuthorizationTest {
 
   @Test
   void writeAndItsRetryStayOnTheAuthorizedCollection() {
-    afterLookup.add(() -> reassignName("alias", other("hidden")));
+    afterLookup.add(() -> reassignName("alias", ungrantedCollection("hidden")));
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
     ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 1);
     ids.addInteger(1);
@@ -228,7 +229,7 @@ final class AuthorizationTest {
     beforeLookup.add(() -> {
       grants.clear();
       grant("Query", DB, "unrelated");
-      reassignName("c", other("c"));
+      reassignName("c", ungrantedCollection("c"));
     });
     assertDenied(query("c"));
   }
@@ -248,7 +249,7 @@ final class AuthorizationTest {
   @Test
   void grantOnAnUnusedNameDoesNotApplyToANewAlias() {
     grant("Query", DB, "unused");
-    afterLookup.add(() -> reassignName("unused", other("hidden")));
+    afterLookup.add(() -> reassignName("unused", ungrantedCollection("hidden")));
     assertThatThrownBy(() -> cluster.threads.await(query("unused")))
         .hasMessageContaining("collection not found");
     assertDenied(query("unused"));
@@ -258,7 +259,7 @@ final class AuthorizationTest {
   @Test
   void ddlIsAuthorizedAgainWhenItsNameMoved() {
     DdlRequest request = new DdlRequest.DropPartition(DB, "alias", "p1");
-    afterLookup.add(() -> names.put("alias", other("hidden")));
+    afterLookup.add(() -> names.put("alias", ungrantedCollection("hidden")));
     assertDenied(proxy.ddl(asAnn("DropPartition"), request));
     assertThat(ddls).isEmpty();
 

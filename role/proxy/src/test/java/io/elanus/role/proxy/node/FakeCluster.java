@@ -110,52 +110,55 @@ public final class FakeCluster {
   /// The clock time until which the collection is reported as loading.
   public long loadingUntilNanos;
 
-  public Function<ReadRequest, ReadResponse> reader = FakeCluster::empty;
+  public Function<ReadRequest, ReadResponse> reader = FakeCluster::emptyResponse;
 
   public FakeCluster(CollectionMeta meta) {
     this.meta = meta;
   }
 
-  public static FieldSchema key(DataType type, boolean auto) {
+  public static FieldSchema primaryKeyField(DataType type, boolean autoId) {
     return FieldSchema.of(100, "id", type)
-        .withFlags(new FieldSchema.Flags(true, auto, false, false, false, false, false))
+        .withFlags(new FieldSchema.Flags(true, autoId, false, false, false, false, false))
         .withTypeParams(type == DataType.VARCHAR ? Map.of("max_length", "64") : Map.of());
   }
 
-  public static FieldSchema vector() {
+  public static FieldSchema vectorField() {
     return FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
   }
 
-  public static FieldSchema number() {
+  public static FieldSchema numberField() {
     return FieldSchema.of(102, "n", DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE);
   }
 
-  public static FieldSchema dynamic() {
+  public static FieldSchema dynamicField() {
     return FieldSchema.of(103, "$meta", DataType.JSON).withFlags(FieldSchema.Flags.DYNAMIC);
   }
 
   /// Returns a collection `c` with an INT64 primary key, a vector, a nullable number and a dynamic
   /// field.
-  public static CollectionMeta collection(int version, int shards) {
+  public static CollectionMeta collection(int schemaVersion, int shards) {
     return collection(
-        version, shards, List.of(key(DataType.INT64, false), vector(), number(), dynamic()));
+        schemaVersion,
+        shards,
+        List.of(
+            primaryKeyField(DataType.INT64, false), vectorField(), numberField(), dynamicField()));
   }
 
-  public static CollectionMeta collection(int version, int shards, List<FieldSchema> fields) {
+  public static CollectionMeta collection(int schemaVersion, int shards, List<FieldSchema> fields) {
     List<VChannel> channels = new ArrayList<>();
     for (int i = 0; i < shards; i++) {
       channels.add(VChannel.of(PChannel.of("by-dev-rootcoord-dml", i), COLLECTION, i));
     }
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", COLLECTION),
-        new CollectionSchema("c", "", true, version, fields),
+        new CollectionSchema("c", "", true, schemaVersion, fields),
         channels,
         List.of(
             new PartitionMeta(DEFAULT_PARTITION, "_default", HybridTs.ZERO),
             new PartitionMeta(OTHER_PARTITION, "p1", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
         HybridTs.ZERO,
-        new HybridTs(11 + version));
+        new HybridTs(11 + schemaVersion));
   }
 
   /// Returns the API of a new proxy with the default settings.
@@ -193,7 +196,7 @@ public final class FakeCluster {
         0);
   }
 
-  public static ReadResponse empty(ReadRequest request) {
+  public static ReadResponse emptyResponse(ReadRequest request) {
     return switch (request) {
       case ReadRequest.Search search ->
           new ReadResponse.Hits(
@@ -327,11 +330,11 @@ public final class FakeCluster {
     WriteHeader write =
         Objects.requireNonNull(
             request.messages().getFirst().header().write(), "missing write header");
-    StreamingService.AppendResponse reply =
+    StreamingService.AppendResponse response =
         written.computeIfAbsent(List.of(request.vchannel(), write), _ -> apply(request));
     DbException lost = lostAppendResponses.poll();
     return lost == null
-        ? CompletableFuture.completedFuture(reply)
+        ? CompletableFuture.completedFuture(response)
         : CompletableFuture.failedFuture(lost);
   }
 

@@ -54,9 +54,9 @@ class QueryAggregationProperties {
                   0,
                   shards,
                   List.of(
-                      FakeCluster.key(DataType.INT64, false),
-                      FakeCluster.vector(),
-                      FakeCluster.number(),
+                      FakeCluster.primaryKeyField(DataType.INT64, false),
+                      FakeCluster.vectorField(),
+                      FakeCluster.numberField(),
                       TEXT,
                       REAL)));
       for (int i = rng.nextInt(60); i > 0; i--) {
@@ -66,7 +66,7 @@ class QueryAggregationProperties {
       cluster.reader =
           request -> {
             int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
-            return toReply(
+            return toResponse(
                 (ReadRequest.Query) request,
                 rows.stream()
                     .filter(row -> row.id % shards == shard && passes(row, request.filter()))
@@ -80,7 +80,7 @@ class QueryAggregationProperties {
               .contains(Long.toString(row.id));
     }
 
-    private static ReadResponse toReply(ReadRequest.Query query, List<Row> found) {
+    private static ReadResponse toResponse(ReadRequest.Query query, List<Row> found) {
       Map<FieldId, Column> columns = new TreeMap<>();
       for (FieldId field : query.outputs()) {
         DataType type =
@@ -120,11 +120,11 @@ class QueryAggregationProperties {
     }
 
     /// Formats each row of the response as a string.
-    private static List<String> formattedRows(QueryResponse reply) {
+    private static List<String> formattedRows(QueryResponse response) {
       List<String> formattedRows = new ArrayList<>();
-      for (int i = 0; i < reply.columns().get(0).column().rows(); i++) {
+      for (int i = 0; i < response.columns().get(0).column().rows(); i++) {
         StringBuilder text = new StringBuilder();
-        for (NamedColumn named : reply.columns()) {
+        for (NamedColumn named : response.columns()) {
           Column column = named.column();
           text.append(
                   column.isNull(i)
@@ -158,7 +158,7 @@ class QueryAggregationProperties {
               .map(row -> row.id + " " + row.d + " ")
               .toList();
 
-      QueryResponse reply =
+      QueryResponse response =
           query(
               Map.of(
                   "limit", Integer.toString(limit),
@@ -172,7 +172,7 @@ class QueryAggregationProperties {
                           + ", s"),
               "d");
 
-      assertThat(formattedRows(reply)).isEqualTo(expected);
+      assertThat(formattedRows(response)).isEqualTo(expected);
     }
 
     private void assertGroupBy() {
@@ -200,7 +200,7 @@ class QueryAggregationProperties {
                 + " ");
       });
 
-      QueryResponse reply =
+      QueryResponse response =
           query(
               Map.of("group_by_fields", "s", "order_by_fields", "s", "limit", "100"),
               "s",
@@ -211,7 +211,7 @@ class QueryAggregationProperties {
               "min(n)",
               "max(d)");
 
-      assertThat(formattedRows(reply)).isEqualTo(expected);
+      assertThat(formattedRows(response)).isEqualTo(expected);
       assertThat(formattedRows(query(Map.of(), "count(*)", "sum(d)")))
           .containsExactly(
               rows.size()

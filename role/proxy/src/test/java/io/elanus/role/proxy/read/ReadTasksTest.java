@@ -149,33 +149,33 @@ class ReadTasksTest {
         new SearchRequest(
             target("", "n", "id", "color"), queries(1), params("topk", "2", "offset", "1"), STRONG);
 
-    SearchResponse reply = sharded.proxy().search(CONTEXT, request).join();
+    SearchResponse response = sharded.proxy().search(CONTEXT, request).join();
 
-    assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(3L, 4L));
-    assertThat(reply.scores()).containsExactly(0.2f, 0.3f);
-    assertThat(reply.counts()).containsExactly(2);
-    assertThat(reply.fields().outputNames()).containsExactly("n", "id", "color");
-    assertThat(reply.fields().columns())
+    assertThat(response.keys()).isEqualTo(PrimaryKeys.of(3L, 4L));
+    assertThat(response.scores()).containsExactly(0.2f, 0.3f);
+    assertThat(response.counts()).containsExactly(2);
+    assertThat(response.fields().outputNames()).containsExactly("n", "id", "color");
+    assertThat(response.fields().columns())
         .extracting(column -> column.name())
         .containsExactly("id", "n", "$meta");
-    assertThat(reply.fields().columns().get(1).column().longAt(1)).isEqualTo(40);
-    assertThat(reply.fields().columns().get(2).column().stringAt(0))
+    assertThat(response.fields().columns().get(1).column().longAt(1)).isEqualTo(40);
+    assertThat(response.fields().columns().get(2).column().stringAt(0))
         .isEqualTo("{\"color\":\"c3\"}");
-    assertThat(reply.stats().searchedRows()).isEqualTo(4);
+    assertThat(response.stats().searchedRows()).isEqualTo(4);
   }
 
   @Test
   void returnsTypedEmptyColumnsWithoutHits() {
-    SearchResponse reply =
+    SearchResponse response =
         proxy
             .search(CONTEXT, new SearchRequest(target("", "*"), queries(3), params(), STRONG))
             .join();
 
-    assertThat(reply.counts()).containsExactly(0, 0, 0);
-    assertThat(reply.fields().columns())
+    assertThat(response.counts()).containsExactly(0, 0, 0);
+    assertThat(response.fields().columns())
         .extracting(column -> column.column().type())
         .containsExactly(DataType.INT64, DataType.FLOAT_VECTOR, DataType.INT64, DataType.JSON);
-    assertThat(reply.fields().columns()).allMatch(column -> column.column().rows() == 0);
+    assertThat(response.fields().columns()).allMatch(column -> column.column().rows() == 0);
   }
 
   @Test
@@ -284,7 +284,11 @@ class ReadTasksTest {
     FakeCluster strict =
         new FakeCluster(
             FakeCluster.collection(
-                0, 1, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector())));
+                0,
+                1,
+                List.of(
+                    FakeCluster.primaryKeyField(DataType.INT64, false),
+                    FakeCluster.vectorField())));
     assertRejected(
         strict.proxy().search(CONTEXT, search(params("group_by_field", "color"))),
         ErrorCode.FIELD_NOT_FOUND,
@@ -293,7 +297,8 @@ class ReadTasksTest {
         FieldSchema.of(101, "v", DataType.BINARY_VECTOR).withTypeParams(Map.of("dim", "16"));
     FakeCluster binary =
         new FakeCluster(
-            FakeCluster.collection(0, 1, List.of(FakeCluster.key(DataType.INT64, false), bits)));
+            FakeCluster.collection(
+                0, 1, List.of(FakeCluster.primaryKeyField(DataType.INT64, false), bits)));
     assertRejected(
         binary.proxy().search(CONTEXT, search(params("group_by_field", "v"))),
         ErrorCode.SEGCORE,
@@ -337,7 +342,12 @@ class ReadTasksTest {
         FieldSchema.of(105, "w", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
     cluster.meta =
         FakeCluster.collection(
-            0, 1, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), second));
+            0,
+            1,
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.vectorField(),
+                second));
 
     assertSearchRejected(
         params(),
@@ -439,7 +449,7 @@ class ReadTasksTest {
     next.put("search_iter_last_bound", "0.75");
     Consistency session =
         new Consistency(true, ConsistencyLevel.STRONG, page.paging().sessionTs().value());
-    cluster.reader = FakeCluster::empty;
+    cluster.reader = FakeCluster::emptyResponse;
     SearchResponse end =
         proxy.search(CONTEXT, new SearchRequest(target(""), queries(1), next, session)).join();
 
@@ -520,11 +530,11 @@ class ReadTasksTest {
             Map.of("limit", "2", "strategy", "rrf", "params", "{\"k\":60}"),
             STRONG);
 
-    SearchResponse reply = proxy.hybridSearch(CONTEXT, request).join();
+    SearchResponse response = proxy.hybridSearch(CONTEXT, request).join();
 
     assertThat(filters).containsExactly("n > 1", "n > 2");
-    assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
-    assertThat(reply.fields().columns().get(0).column().longAt(0)).isEqualTo(20);
+    assertThat(response.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
+    assertThat(response.fields().columns().get(0).column().longAt(0)).isEqualTo(20);
     assertThat(((ReadRequest.Search) cluster.reads.get(0)).target().k()).isEqualTo(2);
     assertThat(cluster.reads.get(0).guarantee()).isEqualTo(cluster.reads.get(1).guarantee());
   }
@@ -651,7 +661,8 @@ class ReadTasksTest {
                     new ReadRequest.Boost(
                         "n > 3",
                         1.5f,
-                        new ReadRequest.RandomScore(7, FakeCluster.key(DataType.INT64, false)))),
+                        new ReadRequest.RandomScore(
+                            7, FakeCluster.primaryKeyField(DataType.INT64, false)))),
                 false,
                 false));
   }
@@ -693,7 +704,7 @@ class ReadTasksTest {
           return new ReadResponse.Rows(rows.keys(), rows.fields(), rows.cost());
         };
 
-    QueryResponse reply =
+    QueryResponse response =
         sharded
             .proxy()
             .query(
@@ -703,11 +714,11 @@ class ReadTasksTest {
             .join();
 
     assertThat(((ReadRequest.Query) sharded.reads.get(0)).limit()).isEqualTo(3);
-    assertThat(reply.columns()).extracting(column -> column.name()).containsExactly("id", "n");
-    assertThat(PrimaryKeys.ofColumn(reply.columns().get(0).column()))
+    assertThat(response.columns()).extracting(column -> column.name()).containsExactly("id", "n");
+    assertThat(PrimaryKeys.ofColumn(response.columns().get(0).column()))
         .isEqualTo(PrimaryKeys.of(2L, 3L));
-    assertThat(reply.columns().get(1).column().longAt(0)).isEqualTo(20);
-    assertThat(reply.primaryField()).isEqualTo("id");
+    assertThat(response.columns().get(1).column().longAt(0)).isEqualTo(20);
+    assertThat(response.primaryField()).isEqualTo("id");
   }
 
   @Test
@@ -715,23 +726,23 @@ class ReadTasksTest {
     FakeCluster sharded = new FakeCluster(FakeCluster.collection(0, 3));
     sharded.reader = request -> new ReadResponse.Counted(5, FakeCluster.cost(request));
 
-    QueryResponse reply =
+    QueryResponse response =
         sharded
             .proxy()
             .query(CONTEXT, new QueryRequest(target("", "Count(*)"), Map.of(), STRONG))
             .join();
 
-    assertThat(reply.columns().get(0).name()).isEqualTo("count(*)");
-    assertThat(reply.columns().get(0).column().longAt(0)).isEqualTo(15);
+    assertThat(response.columns().get(0).name()).isEqualTo("count(*)");
+    assertThat(response.columns().get(0).column().longAt(0)).isEqualTo(15);
   }
 
   @Test
   void queryIteratorFixesItsReadTimestampWithTheFirstPage() {
     Map<String, String> page = Map.of("limit", "10", "iterator", "True");
 
-    QueryResponse reply = query(target("id > 3"), page);
+    QueryResponse response = query(target("id > 3"), page);
 
-    assertThat(reply.sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
+    assertThat(response.sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
   }
 
   private void assertQueryRejected(ReadTarget target, Map<String, String> params, String message) {

@@ -39,7 +39,7 @@ class ReduceMemoryTest {
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
 
-  private ReadResponse shardReply(ReadRequest request) {
+  private ReadResponse shardResponse(ReadRequest request) {
     int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
     PrimaryKeys keys =
         PrimaryKeys.of(LongStream.range(0, ROWS).map(row -> 2 * row + shard).toArray());
@@ -51,7 +51,7 @@ class ReduceMemoryTest {
   }
 
   private void read(String kind, MemoryBudget budget) {
-    cluster.reader = this::shardReply;
+    cluster.reader = this::shardResponse;
     try (ProxyNode node = cluster.node();
         Reservation memory = budget.pool(MemoryUse.REQUESTS).open("the request")) {
       CallContext context = CallContext.background("test").withMemory(memory);

@@ -52,7 +52,7 @@ class SearchReduceProperties {
     return hits;
   }
 
-  private static ReadResponse.Hits reply(List<List<Hit>> perQuery) {
+  private static ReadResponse.Hits response(List<List<Hit>> perQuery) {
     int[] counts = new int[perQuery.size()];
     List<Hit> all = new ArrayList<>();
     for (int i = 0; i < counts.length; i++) {
@@ -93,17 +93,17 @@ class SearchReduceProperties {
           int offset = rng.nextInt(4);
           int limit = 1 + rng.nextInt(6);
           List<List<List<Hit>>> shards = new ArrayList<>();
-          List<ReadResponse.Hits> replies = new ArrayList<>();
+          List<ReadResponse.Hits> responses = new ArrayList<>();
           for (int s = 0; s < shardCount; s++) {
             List<List<Hit>> perQuery = new ArrayList<>();
             for (int q = 0; q < nq; q++) {
               perQuery.add(randomHits(rng, metric));
             }
             shards.add(perQuery);
-            replies.add(reply(perQuery));
+            responses.add(response(perQuery));
           }
 
-          RankedRows ranked = SearchReduce.merge(replies, metric, nq, offset, limit);
+          RankedRows ranked = SearchReduce.merge(responses, metric, nq, offset, limit);
 
           Column values = ranked.column(FIELD);
           int row = 0;

@@ -139,7 +139,7 @@ class GroupingProperties {
     int size = 1 + rng.nextInt(4);
     List<byte[]> queries = Collections.nCopies(nq, new byte[8]);
 
-    SearchResponse reply =
+    SearchResponse response =
         cluster
             .proxy()
             .search(
@@ -167,17 +167,17 @@ class GroupingProperties {
             keys.add(row.key);
             groups.add(row.group);
           });
-      assertThat(reply.counts()[q]).isEqualTo(keys.size() - before);
+      assertThat(response.counts()[q]).isEqualTo(keys.size() - before);
     }
-    assertThat(reply.keys())
+    assertThat(response.keys())
         .isEqualTo(PrimaryKeys.of(keys.stream().mapToLong(Long::longValue).toArray()));
-    Column values = reply.fields().groups().getFirst().column();
+    Column values = response.fields().groups().getFirst().column();
     List<Object> found = new ArrayList<>();
     for (int i = 0; i < values.rows(); i++) {
       found.add(GroupKey.valueAt(values, i));
     }
     assertThat(found).isEqualTo(groups);
-    assertThat(reply.fields().columns()).isEmpty();
+    assertThat(response.fields().columns()).isEmpty();
   }
 
   @Test

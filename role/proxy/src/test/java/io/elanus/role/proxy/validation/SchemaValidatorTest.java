@@ -30,8 +30,8 @@ class SchemaValidatorTest {
   }
 
   private static FieldSchema.Flags flags(
-      boolean key, boolean auto, boolean partitionKey, boolean nullable) {
-    return new FieldSchema.Flags(key, auto, partitionKey, false, false, nullable, false);
+      boolean primaryKey, boolean autoId, boolean partitionKey, boolean nullable) {
+    return new FieldSchema.Flags(primaryKey, autoId, partitionKey, false, false, nullable, false);
   }
 
   private static FieldSchema vector(String name, String dim) {

@@ -64,7 +64,8 @@ final class ReadModifyWriteTest {
         new NamedColumn(
             "id",
             false,
-            PrimaryKeyColumns.of(FakeCluster.key(DataType.INT64, false), PrimaryKeys.of(keys))));
+            PrimaryKeyColumns.of(
+                FakeCluster.primaryKeyField(DataType.INT64, false), PrimaryKeys.of(keys))));
     columns.add(new NamedColumn("v", false, vectors.build()));
     WriteRequest.Upsert request =
         new WriteRequest.Upsert(
@@ -111,12 +112,17 @@ final class ReadModifyWriteTest {
             "",
             DataType.ARRAY,
             DataType.INT64,
-            FakeCluster.number().flags(),
+            FakeCluster.numberField().flags(),
             Map.of("max_capacity", "8"),
             null);
     cluster.meta =
         FakeCluster.collection(
-            0, 2, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), tags));
+            0,
+            2,
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.vectorField(),
+                tags));
     ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, 0, KEYS.length);
     for (int i = 0; i < KEYS.length; i++) {
       arrays.addBytes(new ArrayRows.Writer(DataType.INT64).finish());
@@ -135,7 +141,9 @@ final class ReadModifyWriteTest {
   void generatedKeysStayOnTheShardOfTheKeysTheyReplace() {
     cluster.meta =
         FakeCluster.collection(
-            0, 4, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector()));
+            0,
+            4,
+            List.of(FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField()));
     rejectNext(ErrorCode.INCONSISTENT_REQUERY);
 
     PrimaryKeys generated = upsert(KEYS, Map.of()).keys();
@@ -155,15 +163,15 @@ final class ReadModifyWriteTest {
 
   @Test
   void onlyAStoredDynamicKeyMayHaveTheNameOfAField() {
-    FieldSchema dynamic = FakeCluster.dynamic();
+    FieldSchema dynamic = FakeCluster.dynamicField();
     ColumnBatch row =
         new ColumnBatch(
             1,
             Map.of(
                 dynamic.id(),
                 json("{\"n\":1}"),
-                FakeCluster.number().id(),
-                PrimaryKeyColumns.of(FakeCluster.number(), PrimaryKeys.of(5L))));
+                FakeCluster.numberField().id(),
+                PrimaryKeyColumns.of(FakeCluster.numberField(), PrimaryKeys.of(5L))));
     cluster.reader = read -> new ReadResponse.Rows(PrimaryKeys.of(1L), row, FakeCluster.cost(read));
 
     upsert(new long[] {1}, Map.of(), NamedColumn.of(dynamic, json("{\"a\":2}")));
@@ -214,7 +222,9 @@ final class ReadModifyWriteTest {
             0,
             1,
             List.of(
-                FakeCluster.key(DataType.INT64, true), FakeCluster.vector(), FakeCluster.number()));
+                FakeCluster.primaryKeyField(DataType.INT64, true),
+                FakeCluster.vectorField(),
+                FakeCluster.numberField()));
     cluster.reader =
         read -> {
           long key = cluster.reads.size();
@@ -237,7 +247,9 @@ final class ReadModifyWriteTest {
             0,
             1,
             List.of(
-                FakeCluster.key(DataType.INT64, true), FakeCluster.vector(), FakeCluster.number()));
+                FakeCluster.primaryKeyField(DataType.INT64, true),
+                FakeCluster.vectorField(),
+                FakeCluster.numberField()));
 
     assertThat(deleteWithOneConflict(PrimaryKeys.of(1L), PrimaryKeys.of(9L)).deleted())
         .isEqualTo(1);
@@ -275,12 +287,17 @@ final class ReadModifyWriteTest {
             "",
             DataType.VARCHAR,
             null,
-            FakeCluster.number().flags(),
+            FakeCluster.numberField().flags(),
             Map.of("max_length", "65535"),
             new FieldSchema.DefaultValue.Text("x".repeat(60_000)));
     cluster.meta =
         FakeCluster.collection(
-            0, 1, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), note));
+            0,
+            1,
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.vectorField(),
+                note));
 
     assertThatThrownBy(() -> upsert(LongStream.range(0, 500).toArray(), Map.of()))
         .hasMessageContaining(MemoryBudget.SETTING);

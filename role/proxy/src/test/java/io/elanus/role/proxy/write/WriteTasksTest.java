@@ -118,7 +118,7 @@ class WriteTasksTest {
   void sendsEveryRowToTheShardOfItsKey() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
 
-    WriteResponse reply =
+    WriteResponse response =
         cluster.proxy().insert(CONTEXT, insert(50, ids(range(50)), vectors(50))).join();
 
     int rows = 0;
@@ -135,9 +135,9 @@ class WriteTasksTest {
     }
     assertThat(rows).isEqualTo(50);
     assertThat(cluster.appends).hasSize(4);
-    assertThat(reply.inserted()).isEqualTo(50);
-    assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(range(50)));
-    assertThat(reply.timestamp()).isEqualTo(new HybridTs(cluster.nextTs - 1));
+    assertThat(response.inserted()).isEqualTo(50);
+    assertThat(response.keys()).isEqualTo(PrimaryKeys.of(range(50)));
+    assertThat(response.timestamp()).isEqualTo(new HybridTs(cluster.nextTs - 1));
   }
 
   @Test
@@ -160,16 +160,20 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                0, 4, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector())));
+                0,
+                4,
+                List.of(
+                    FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField())));
     ProxyApi proxy = cluster.proxy();
     cluster.threads.await(proxy.insert(CONTEXT, insert(1, vectors(1)))); // Allocates the writer id.
     cluster.tsoCalls = 0;
     long first = cluster.nextId;
 
-    WriteResponse reply = cluster.threads.await(proxy.insert(CONTEXT, insert(500, vectors(500))));
+    WriteResponse response =
+        cluster.threads.await(proxy.insert(CONTEXT, insert(500, vectors(500))));
 
     assertThat(cluster.tsoCalls).isEqualTo(1);
-    assertThat(reply.keys())
+    assertThat(response.keys())
         .isEqualTo(PrimaryKeys.of(LongStream.range(first, first + 500).toArray()));
   }
 
@@ -179,7 +183,7 @@ class WriteTasksTest {
       FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
       cluster.leadingChannel = cluster.meta.vchannels().get(shard);
 
-      WriteResponse reply =
+      WriteResponse response =
           cluster.threads.await(
               cluster.proxy().insert(CONTEXT, insert(50, ids(range(50)), vectors(50))));
 
@@ -188,7 +192,7 @@ class WriteTasksTest {
               .map(StreamingService.AppendRequest::vchannel)
               .toList()
               .indexOf(cluster.leadingChannel);
-      assertThat(reply.timestamp().value()).isEqualTo(FakeCluster.FIRST_TS + position + 1000);
+      assertThat(response.timestamp().value()).isEqualTo(FakeCluster.FIRST_TS + position + 1000);
     }
   }
 
@@ -197,11 +201,15 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                0, 1, List.of(FakeCluster.key(DataType.VARCHAR, true), FakeCluster.vector())));
+                0,
+                1,
+                List.of(
+                    FakeCluster.primaryKeyField(DataType.VARCHAR, true),
+                    FakeCluster.vectorField())));
 
-    WriteResponse reply = cluster.proxy().insert(CONTEXT, insert(2, vectors(2))).join();
+    WriteResponse response = cluster.proxy().insert(CONTEXT, insert(2, vectors(2))).join();
 
-    assertThat(reply.keys()).isEqualTo(PrimaryKeys.of("5000", "5001"));
+    assertThat(response.keys()).isEqualTo(PrimaryKeys.of("5000", "5001"));
     assertRejected(
         cluster.proxy().insert(CONTEXT, insert(1, ids(1), vectors(1))),
         ErrorCode.PARAMETER_INVALID,
@@ -210,9 +218,9 @@ class WriteTasksTest {
 
   @Test
   void validatesRowCountBeforeAllocatingIds() {
-    FieldSchema key = FakeCluster.key(DataType.INT64, true);
+    FieldSchema key = FakeCluster.primaryKeyField(DataType.INT64, true);
     FakeCluster cluster =
-        new FakeCluster(FakeCluster.collection(0, 1, List.of(key, FakeCluster.vector())));
+        new FakeCluster(FakeCluster.collection(0, 1, List.of(key, FakeCluster.vectorField())));
     ProxyApi proxy = cluster.proxy();
     long unused = cluster.nextId;
 
@@ -240,7 +248,10 @@ class WriteTasksTest {
             FakeCluster.collection(
                     0,
                     1,
-                    List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), key))
+                    List.of(
+                        FakeCluster.primaryKeyField(DataType.INT64, false),
+                        FakeCluster.vectorField(),
+                        key))
                 .withPartitions(partitions));
     NamedColumn tenants = new NamedColumn("n", false, ids(range(30)).column());
 
@@ -337,11 +348,12 @@ class WriteTasksTest {
 
   @Test
   void schemaRetryDoesNotDuplicateRows() {
-    List<FieldSchema> fields = List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector());
+    List<FieldSchema> fields =
+        List.of(FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField());
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4, fields));
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
 
-    WriteResponse reply =
+    WriteResponse response =
         cluster.threads.await(
             cluster.proxy().insert(CONTEXT, insert(20, vectors(20))), Duration.ofSeconds(5));
 
@@ -353,8 +365,8 @@ class WriteTasksTest {
       }
     }
     List<Object> returned = new ArrayList<>();
-    for (int i = 0; i < reply.keys().size(); i++) {
-      returned.add(reply.keys().keyAt(i));
+    for (int i = 0; i < response.keys().size(); i++) {
+      returned.add(response.keys().keyAt(i));
     }
     assertThat(written).containsExactlyInAnyOrderElementsOf(returned).hasSize(20);
   }
@@ -495,7 +507,7 @@ class WriteTasksTest {
   void upsertIsOneTransactionOfDeleteThenInsertPerChannel() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
 
-    WriteResponse reply =
+    WriteResponse response =
         cluster.proxy().upsert(CONTEXT, upsert(false, 20, ids(range(20)), vectors(20))).join();
 
     assertThat(cluster.appends).hasSize(2);
@@ -507,7 +519,7 @@ class WriteTasksTest {
       assertThat(deleted.keys()).isEqualTo(PrimaryKeys.ofColumn(column(inserted, 100)));
       assertThat(deleted.partitionId()).isEqualTo(FakeCluster.DEFAULT_PARTITION);
     }
-    assertThat(reply.upserted()).isEqualTo(20);
+    assertThat(response.upserted()).isEqualTo(20);
   }
 
   @Test
@@ -515,14 +527,17 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                0, 1, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector())));
+                0,
+                1,
+                List.of(
+                    FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField())));
 
-    WriteResponse reply =
+    WriteResponse response =
         cluster.proxy().upsert(CONTEXT, upsert(false, 2, ids(1, 2), vectors(2))).join();
 
     assertThat(cluster.bodies(Message.Delete.class).get(0).keys())
         .isEqualTo(PrimaryKeys.of(1L, 2L));
-    assertThat(reply.keys()).isEqualTo(PrimaryKeys.of(5000L, 5001L));
+    assertThat(response.keys()).isEqualTo(PrimaryKeys.of(5000L, 5001L));
   }
 
   /// Other clients could change the rows during the wait.
@@ -625,9 +640,9 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
     cluster.loaded = false;
 
-    WriteResponse reply = cluster.proxy().delete(CONTEXT, delete("id in [1, 2, 3]")).join();
+    WriteResponse response = cluster.proxy().delete(CONTEXT, delete("id in [1, 2, 3]")).join();
 
-    assertThat(reply.deleted()).isEqualTo(3);
+    assertThat(response.deleted()).isEqualTo(3);
     assertThat(cluster.reads).isEmpty();
     long keys = cluster.bodies(Message.Delete.class).stream().mapToLong(d -> d.keys().size()).sum();
     assertThat(keys).isEqualTo(3);
@@ -643,14 +658,14 @@ class WriteTasksTest {
             new ReadResponse.Rows(
                 PrimaryKeys.of(4L, 9L), new ColumnBatch(2, Map.of()), FakeCluster.cost(request));
 
-    WriteResponse reply = cluster.proxy().delete(CONTEXT, delete("n > 3")).join();
+    WriteResponse response = cluster.proxy().delete(CONTEXT, delete("n > 3")).join();
 
     ReadRequest.Query read = (ReadRequest.Query) cluster.reads.get(0);
     assertThat(read.guarantee().guaranteeTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
     assertThat(cluster.bodies(Message.Delete.class).get(0).keys())
         .isEqualTo(PrimaryKeys.of(4L, 9L));
-    assertThat(reply.deleted()).isEqualTo(2);
+    assertThat(response.deleted()).isEqualTo(2);
   }
 
   @Test
@@ -673,7 +688,7 @@ class WriteTasksTest {
         "collection not loaded[collection=7]");
   }
 
-  private static CallContext within(MemoryPool pool) {
+  private static CallContext contextWithMemory(MemoryPool pool) {
     return new CallContext(
         Deadline.NONE,
         "test",
@@ -691,7 +706,12 @@ class WriteTasksTest {
   private static FakeCluster withField(FieldSchema field) {
     return new FakeCluster(
         FakeCluster.collection(
-            0, 2, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), field)));
+            0,
+            2,
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.vectorField(),
+                field)));
   }
 
   private static FakeCluster withLongDefault() {
@@ -713,11 +733,15 @@ class WriteTasksTest {
     int rows = 50_000;
 
     CompletableFuture<WriteResponse> inserted =
-        cluster.proxy().insert(within(smallPool()), insert(rows, ids(range(rows)), vectors(rows)));
+        cluster
+            .proxy()
+            .insert(contextWithMemory(smallPool()), insert(rows, ids(range(rows)), vectors(rows)));
     CompletableFuture<WriteResponse> upserted =
         cluster
             .proxy()
-            .upsert(within(smallPool()), upsert(false, rows, ids(range(rows)), vectors(rows)));
+            .upsert(
+                contextWithMemory(smallPool()),
+                upsert(false, rows, ids(range(rows)), vectors(rows)));
     cluster.threads.pump();
 
     assertRejected(inserted, ErrorCode.MEMORY_LIMIT_EXCEEDED, MemoryBudget.SETTING);
@@ -732,13 +756,13 @@ class WriteTasksTest {
     Reservation others = pool.open("other requests");
     others.grow(pool.limitBytes());
 
-    CompletableFuture<WriteResponse> reply =
-        cluster.proxy().insert(within(pool), insert(20, ids(range(20)), vectors(20)));
+    CompletableFuture<WriteResponse> response =
+        cluster.proxy().insert(contextWithMemory(pool), insert(20, ids(range(20)), vectors(20)));
     cluster.threads.pump();
-    assertThat(reply).isNotDone();
+    assertThat(response).isNotDone();
 
     others.close();
-    assertThat(cluster.threads.await(reply).inserted()).isEqualTo(20);
+    assertThat(cluster.threads.await(response).inserted()).isEqualTo(20);
   }
 
   @Test
@@ -750,13 +774,14 @@ class WriteTasksTest {
                 .withFlags(FieldSchema.Flags.NONE.nullable(true)));
     int rows = 50_000;
 
-    WriteResponse reply =
+    WriteResponse response =
         cluster.threads.await(
             cluster
                 .proxy()
-                .insert(within(smallPool()), insert(rows, ids(range(rows)), vectors(rows))));
+                .insert(
+                    contextWithMemory(smallPool()), insert(rows, ids(range(rows)), vectors(rows))));
 
-    assertThat(reply.inserted()).isEqualTo(rows);
+    assertThat(response.inserted()).isEqualTo(rows);
   }
 
   @Test

@@ -40,11 +40,11 @@ import org.junit.jupiter.api.Test;
 
 /// Tests requeries and large results. Two fake shards hold the even and the odd keys, and all hits
 /// have the same score.
-class CompleteResultsTest {
+class RequeryAndLargeResultsTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Consistency EVENTUALLY =
       new Consistency(false, ConsistencyLevel.EVENTUALLY, 0);
-  private static final FieldId WIDE = FakeCluster.dynamic().id();
+  private static final FieldId DYNAMIC_FIELD_ID = FakeCluster.dynamicField().id();
   private static final ReadTarget TARGET =
       new ReadTarget("default", "c", List.of(), "", Map.of(), List.of("$meta"));
   private static final int ROWS = 40_000;
@@ -55,7 +55,7 @@ class CompleteResultsTest {
   private int copiesPerKey = 1;
 
   @BeforeEach
-  void serve() {
+  void installFakeShards() {
     cluster.reader = this::read;
   }
 
@@ -99,7 +99,7 @@ class CompleteResultsTest {
     fetchedRows += keys.length;
     ColumnBuilder values = new ColumnBuilder(DataType.JSON, 0, keys.length);
     Arrays.stream(keys).forEach(key -> values.addString(json(key)));
-    return new ColumnBatch(keys.length, Map.of(WIDE, values.build()));
+    return new ColumnBatch(keys.length, Map.of(DYNAMIC_FIELD_ID, values.build()));
   }
 
   private static String json(long key) {
@@ -118,7 +118,9 @@ class CompleteResultsTest {
     Column values = columns.getLast().column();
     assertThat(IntStream.range(0, values.rows()).mapToObj(values::stringAt).toList())
         .isEqualTo(
-            LongStream.range(first, first + count).mapToObj(CompleteResultsTest::json).toList());
+            LongStream.range(first, first + count)
+                .mapToObj(RequeryAndLargeResultsTest::json)
+                .toList());
   }
 
   @Test
@@ -131,9 +133,9 @@ class CompleteResultsTest {
             Map.of("limit", "5", "strategy", "rrf", "params", "{\"k\":60}"),
             EVENTUALLY);
 
-    SearchResponse reply = cluster.threads.await(proxy.hybridSearch(CONTEXT, request));
+    SearchResponse response = cluster.threads.await(proxy.hybridSearch(CONTEXT, request));
 
-    assertRows(reply.fields().columns(), 0, 5);
+    assertRows(response.fields().columns(), 0, 5);
     assertThat(fetchedRows).isEqualTo(5);
     assertThat(cluster.reads.getLast().guarantee().readTs())
         .isEqualTo(FakeCluster.cost(cluster.reads.getFirst()).readTs());
@@ -201,9 +203,9 @@ class CompleteResultsTest {
     Reservation memory =
         new MemoryBudget(512 << 10, 1 << 20).pool(MemoryUse.REQUESTS).open("the request");
 
-    var reply = proxy.search(CONTEXT.withMemory(memory), search(Map.of("topk", "16000")));
+    var response = proxy.search(CONTEXT.withMemory(memory), search(Map.of("topk", "16000")));
 
-    assertThatThrownBy(() -> cluster.threads.await(reply))
+    assertThatThrownBy(() -> cluster.threads.await(response))
         .hasMessageContaining(MemoryBudget.SETTING);
   }
 
