@@ -56,12 +56,12 @@ class CoordinatorTest {
 
     CoordinatorFixture.Instance second = fixture.start();
 
-    var again = second.coordinator.catalogView();
+    var recovered = second.coordinator.catalogView();
     assertThat(second.collection("d")).isEqualTo(before);
     assertThat(second.collection("al")).isEqualTo(before);
-    assertThat(again.indexes(before.id())).isEqualTo(view.indexes(before.id()));
-    assertThat(again.load(before.id())).isEqualTo(view.load(before.id()));
-    assertThat(again.startPositions(before.id()))
+    assertThat(recovered.indexes(before.id())).isEqualTo(view.indexes(before.id()));
+    assertThat(recovered.load(before.id())).isEqualTo(view.load(before.id()));
+    assertThat(recovered.startPositions(before.id()))
         .isEqualTo(view.startPositions(before.id()))
         .hasSize(1);
     assertThat(

@@ -105,7 +105,7 @@ class FailoverSimulationTest {
     }
   }
 
-  private record Retry(DdlRequest request, CallContext context, int after) {}
+  private record Retry(DdlRequest request, CallContext context, int catalogVersion) {}
 
   private static final class Run {
     private final int seed;
@@ -216,9 +216,9 @@ class FailoverSimulationTest {
       boolean retried = rng.nextInt(3) == 0 && !(request instanceof DdlRequest.CreateIndex);
       String key = retried ? "key-" + keyed.size() : "";
       CallContext context = new CallContext(Deadline.NONE, "sim", key);
-      CompletableFuture<DdlResponse> reply =
+      CompletableFuture<DdlResponse> response =
           primary.instance.coordinator.catalog().ddl(context, request);
-      boolean changed = primary.runUntilDone(reply) && ddlOf(primary).size() == catalogs.size();
+      boolean changed = primary.runUntilDone(response) && ddlOf(primary).size() == catalogs.size();
       if (changed) {
         catalogs.add(describeCatalog(primary));
         if (retried) {
@@ -335,15 +335,15 @@ class FailoverSimulationTest {
       DdlRequest promotion =
           new DdlRequest.AlterReplication(
               new ReplicateConfig(List.of(cluster("s")), List.of()), true);
-      CompletableFuture<DdlResponse> reply = secondary.instance.send(promotion);
+      CompletableFuture<DdlResponse> response = secondary.instance.send(promotion);
       for (int crashes = rng.nextInt(4); crashes > 0; crashes--) {
         for (int steps = rng.nextInt(200); steps > 0; steps--) {
           step();
         }
         secondary.crash(rng);
-        reply = secondary.instance.send(promotion);
+        response = secondary.instance.send(promotion);
       }
-      assertThat(secondary.runUntilDone(reply)).as("promoted, seed %d", seed).isTrue();
+      assertThat(secondary.runUntilDone(response)).as("promoted, seed %d", seed).isTrue();
     }
 
     private void check() {
@@ -369,7 +369,7 @@ class FailoverSimulationTest {
           .as("catalog after %d of %d DDL, seed %d", reached, catalogs.size() - 1, seed)
           .isEqualTo(catalogs.get(reached));
       for (Retry retry : keyed) {
-        if (retry.after() <= reached) {
+        if (retry.catalogVersion() <= reached) {
           assertThat(
                   secondary.runUntilDone(
                       secondary

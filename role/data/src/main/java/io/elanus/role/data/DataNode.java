@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Runs index builds, compactions and imports, each kind on a separate thread pool. Every build has
-/// one dedicated thread and shares helper threads with other builds. A task runs in a
-/// [io.elanus.base.memory.Workspace] and stops when its call is cancelled.
+/// one dedicated thread and shares helper threads with other builds. A task runs in a [Workspace]
+/// and stops when its call is cancelled.
 ///
 /// | error | cause |
 /// | --- | --- |
@@ -140,24 +140,24 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   private <T> CompletableFuture<T> run(
       WorkPool pool, CallContext context, Function<Workspace, T> task) {
-    CompletableFuture<T> reply = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     try {
       pool.execute(() -> {
         if (context.deadline().hasPassed(clock)) {
-          reply.completeExceptionally(
+          response.completeExceptionally(
               DbException.described(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
           return;
         }
-        execute(context, task, reply);
+        execute(context, task, response);
       });
     } catch (RejectedExecutionException e) {
-      reply.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
+      response.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
-    return reply;
+    return response;
   }
 
   private <T> void execute(
-      CallContext context, Function<Workspace, T> task, CompletableFuture<T> reply) {
+      CallContext context, Function<Workspace, T> task, CompletableFuture<T> response) {
     long startNanos = clock.nanoTime();
     Cancellation cancellation = new Cancellation();
     T value;
@@ -168,19 +168,19 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       workspace.check();
       value = task.apply(workspace);
     } catch (DbException e) {
-      reply.completeExceptionally(e);
+      response.completeExceptionally(e);
       return;
     } catch (RuntimeException | Error e) {
       // Tasks share no state, so even an Error fails only the task and leaves the process healthy.
       LOG.atError().addKeyValue("task", context.requestId()).setCause(e).log("task failed");
-      reply.completeExceptionally(DbException.unexpected(e.toString(), e));
+      response.completeExceptionally(DbException.unexpected(e.toString(), e));
       return;
     }
     LOG.atInfo()
         .addKeyValue("task", context.requestId())
         .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
         .log("task done");
-    reply.complete(value);
+    response.complete(value);
   }
 
   /// Rejects new tasks and cancels running ones. This is safe because their output is unreferenced

@@ -147,7 +147,7 @@ class TaskResourcesTest {
         assertThat(written).as(task).isNotEmpty().isEqualTo(run(task, MemoryBudget.unlimited()));
       } else {
         // The bytes may differ: SIMD sums round differently before and after JIT compilation.
-        assertThat(rowsFoundByTheirVector()).as(task).isGreaterThan(280);
+        assertThat(countSelfMatches()).as(task).isGreaterThan(280);
       }
       assertThat(directory.resolve(task)).isEmptyDirectory();
     }
@@ -183,7 +183,7 @@ class TaskResourcesTest {
         .hasMessageContaining("no direct memory");
   }
 
-  private int rowsFoundByTheirVector() {
+  private int countSelfMatches() {
     SealedSegment opened = SealedSegment.open(store, segment.path());
     try {
       Column vectors = Objects.requireNonNull(opened.column(SegmentFixture.VECTOR));

@@ -102,8 +102,8 @@ final class AppendScheduler {
               LoopTimeouts.unlessClosed(loop),
               append(context, task, copy))
           .whenCompleteAsync(
-              (reply, failure) -> {
-                recordResponse(task, copy, reply, failure);
+              (response, failure) -> {
+                recordResponse(task, copy, response, failure);
                 countDown(task, outstanding);
               },
               loop);
@@ -124,13 +124,13 @@ final class AppendScheduler {
   private static void recordResponse(
       BroadcastTask task,
       BroadcastTask.Copy copy,
-      @Nullable AppendResponse reply,
+      @Nullable AppendResponse response,
       @Nullable Throwable failure) {
-    if (reply == null || failure != null) {
+    if (response == null || failure != null) {
       task.lastError = failure == null ? null : Futures.unwrap(failure);
       return;
     }
-    AppendResult result = reply.results().getFirst();
+    AppendResult result = response.results().getFirst();
     copy.position = result.id();
     copy.tick = result.timeTick();
     copy.appended = true;

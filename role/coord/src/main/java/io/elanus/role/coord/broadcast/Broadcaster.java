@@ -424,8 +424,7 @@ public final class Broadcaster implements AutoCloseable {
     loop.close();
   }
 
-  /// Only stops working: the process learns of the lost term through
-  /// [io.elanus.role.coord.context.FencedStore#lost].
+  /// Only stops working: the process learns of the lost term through [FencedStore#lost].
   private void onDeposed() {
     if (!stopped) {
       stop();

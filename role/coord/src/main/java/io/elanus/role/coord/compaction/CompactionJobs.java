@@ -113,28 +113,28 @@ public final class CompactionJobs {
   ///
   /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
-    CompletableFuture<CompactionStarted> reply = new CompletableFuture<>();
+    CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
     if (scheduler.manualPlans(collection, null).isEmpty()) {
-      reply.complete(NOTHING_TO_DO);
-      return reply;
+      response.complete(NOTHING_TO_DO);
+      return response;
     }
-    ids.next(id -> persistNew(id, collection, reply), reply::completeExceptionally);
-    return reply;
+    ids.next(id -> persistNew(id, collection, response), response::completeExceptionally);
+    return response;
   }
 
   private void persistNew(
-      long id, CollectionId collection, CompletableFuture<CompactionStarted> reply) {
+      long id, CollectionId collection, CompletableFuture<CompactionStarted> response) {
     List<CompactionPlan> plans = scheduler.manualPlans(collection, null);
     if (plans.isEmpty()) {
-      reply.complete(NOTHING_TO_DO);
+      response.complete(NOTHING_TO_DO);
       return;
     }
     CompactionJob job = new CompactionJob(id, collection, List.of(), null).with(plans);
-    persistNew(job, reply, () -> submit(job, plans));
+    persistNew(job, response, () -> submit(job, plans));
   }
 
   private void persistNew(
-      CompactionJob job, CompletableFuture<CompactionStarted> reply, Runnable callback) {
+      CompactionJob job, CompletableFuture<CompactionStarted> response, Runnable callback) {
     // Register the job first, so that a concurrent clustering request finds it.
     jobs.put(job.id(), job);
     loop.whenComplete(
@@ -143,12 +143,12 @@ public final class CompactionJobs {
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
             jobs.remove(job.id());
-            reply.completeExceptionally(error);
+            response.completeExceptionally(error);
             return;
           }
           callback.run();
           prune();
-          reply.complete(new CompactionStarted(job.id(), job.steps().size()));
+          response.complete(new CompactionStarted(job.id(), job.steps().size()));
         });
   }
 
@@ -178,16 +178,17 @@ public final class CompactionJobs {
     if (groups == 0) {
       return CompletableFuture.completedFuture(NOTHING_TO_DO);
     }
-    CompletableFuture<CompactionStarted> reply = new CompletableFuture<>();
+    CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
     ids.next(
         id -> {
           List<CompactionJob.Step> steps =
               Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
           CompactionJob job = new CompactionJob(id, collection, steps, clusteringKey);
-          persistNew(job, reply, () -> scheduler.whenIdle(collection, () -> planClustering(job)));
+          persistNew(
+              job, response, () -> scheduler.whenIdle(collection, () -> planClustering(job)));
         },
-        reply::completeExceptionally);
-    return reply;
+        response::completeExceptionally);
+    return response;
   }
 
   private void planClustering(CompactionJob job) {

@@ -44,7 +44,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final LoadDdl loads;
   private final RbacDdl access;
   private final ResourceGroupViews groups;
-  private final ResourceGroupDdl groupChanges;
+  private final ResourceGroupDdl resourceGroups;
   private final ReplicationDdl replication;
   private final ImportDdl imports;
   private final SnapshotDdl snapshots;
@@ -81,7 +81,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.aliases = new AliasDdl(catalog, runner);
     this.indexes = new IndexDdl(catalog, runner);
     this.loads = new LoadDdl(catalog, groups.manager(), runner);
-    this.groupChanges =
+    this.resourceGroups =
         new ResourceGroupDdl(
             catalog, groups.manager(), runner, config.limits().maxResourceGroups());
     this.access = deps.access();
@@ -128,8 +128,8 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.Load r -> loads.load(context, r);
       case DdlRequest.Release r -> loads.release(context, r);
       case DdlRequest.Access r -> access.alter(context, r);
-      case DdlRequest.ResourceGroups r -> groupChanges.alter(context, r);
-      case DdlRequest.TransferReplica r -> groupChanges.transfer(context, r);
+      case DdlRequest.ResourceGroups r -> resourceGroups.alter(context, r);
+      case DdlRequest.TransferReplica r -> resourceGroups.transfer(context, r);
       case DdlRequest.FileResources r -> files.alter(context, r);
       case DdlRequest.AlterReplication r -> replication.alter(context, r);
       case DdlRequest.Import r -> imports.start(context, r);

@@ -40,7 +40,7 @@ final class DdlRunner {
   private final Catalog catalog;
   private final Broadcaster broadcaster;
   private final TsoService tso;
-  private final BroadcastRouter addressing;
+  private final BroadcastRouter router;
   private final Threads threads;
   private final long maxCatalogBytes;
 
@@ -48,7 +48,7 @@ final class DdlRunner {
       Catalog catalog,
       Broadcaster broadcaster,
       TsoService tso,
-      BroadcastRouter addressing,
+      BroadcastRouter router,
       Threads threads,
       long maxCatalogBytes) {
     this.maxCatalogBytes = maxCatalogBytes;
@@ -56,7 +56,7 @@ final class DdlRunner {
     this.threads = threads;
     this.broadcaster = broadcaster;
     this.tso = tso;
-    this.addressing = addressing;
+    this.router = router;
   }
 
   /// Returns the limit on the catalog's estimated heap usage.
@@ -77,10 +77,10 @@ final class DdlRunner {
       DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {
     Ddl ddl = new Ddl(context, request, locks, idempotency, check);
-    CompletableFuture<DdlResponse> reply =
+    CompletableFuture<DdlResponse> response =
         run(ddl, 0).exceptionallyCompose(DdlRunner::translateFailure);
     return LoopTimeouts.withDeadline(
-        context.deadline(), threads, LoopTimeouts.unlessClosed(broadcaster.executor()), reply);
+        context.deadline(), threads, LoopTimeouts.unlessClosed(broadcaster.executor()), response);
   }
 
   /// Runs the most common kind of operation: one that locks a single collection and scopes its
@@ -150,7 +150,7 @@ final class DdlRunner {
       CompletableFuture<BroadcastResult> original =
           handle.findOriginal(ddl.idempotency().type(), properties);
       if (original != null) {
-        return original.thenApply(DdlRunner::replyOf);
+        return original.thenApply(DdlRunner::responseOf);
       }
     }
     verifyBindings(context.caller());
@@ -158,12 +158,12 @@ final class DdlRunner {
     return switch (ddl.check().get()) {
       case DdlPlan.NoOp() -> {
         handle.close();
-        yield noOpReply(context);
+        yield noOpResponse(context);
       }
       case DdlPlan.Change change -> {
-        CompletableFuture<DdlResponse> reply = broadcast(context, handle, change, properties);
+        CompletableFuture<DdlResponse> response = broadcast(context, handle, change, properties);
         catalog.size().add(ddl.request()); // Count creations while they are in flight.
-        yield reply.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
+        yield response.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
       }
     };
   }
@@ -196,7 +196,7 @@ final class DdlRunner {
   }
 
   /// Returns the response to a request that changes nothing.
-  CompletableFuture<DdlResponse> noOpReply(CallContext context) {
+  CompletableFuture<DdlResponse> noOpResponse(CallContext context) {
     return tso.allocTimestamp(context, new AllocTimestamp(1, null))
         .thenApply(range -> new DdlResponse(range.first()));
   }
@@ -215,7 +215,9 @@ final class DdlRunner {
         .thenComposeAsync(
             id -> {
               BroadcastMessage message = change.message().apply(id).withProperties(properties);
-              return handle.broadcast(message).thenApply(result -> replyOf(result, message.body()));
+              return handle
+                  .broadcast(message)
+                  .thenApply(result -> responseOf(result, message.body()));
             },
             broadcaster.executor())
         .whenCompleteAsync(
@@ -227,14 +229,14 @@ final class DdlRunner {
   }
 
   /// Builds the response to a deduplicated request.
-  private static DdlResponse replyOf(BroadcastResult original) {
-    return replyOf(original, Objects.requireNonNull(original.duplicated()));
+  private static DdlResponse responseOf(BroadcastResult original) {
+    return responseOf(original, Objects.requireNonNull(original.duplicated()));
   }
 
-  private static DdlResponse replyOf(BroadcastResult result, Message sent) {
-    Message first = result.duplicated() == null ? sent : result.duplicated();
+  private static DdlResponse responseOf(BroadcastResult result, Message sent) {
+    Message message = result.duplicated() == null ? sent : result.duplicated();
     long jobId =
-        switch (first) {
+        switch (message) {
           case Message.Import started -> started.jobId();
           case Message.PinSnapshot pinned when !pinned.pins().isEmpty() ->
               pinned.pins().getLast().id();
@@ -248,17 +250,17 @@ final class DdlRunner {
         result.copies().stream()
             .map(copy -> new DdlResponse.Copy(copy.vchannel(), copy.position(), copy.tick()))
             .toList(),
-        first instanceof Message.AlterAccess access && access.users().size() == 1
+        message instanceof Message.AlterAccess access && access.users().size() == 1
             ? access.users().getFirst().passwordHash()
             : null);
   }
 
   /// Routes a message that does not target a collection's shards.
   BroadcastMessage route(Message.Broadcast message) {
-    return addressing.route(message, List.of());
+    return router.route(message, List.of());
   }
 
   BroadcastMessage route(Message.Broadcast message, CollectionMeta collection) {
-    return addressing.route(message, collection.vchannels());
+    return router.route(message, collection.vchannels());
   }
 }

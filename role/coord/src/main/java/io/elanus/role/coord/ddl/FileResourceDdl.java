@@ -79,7 +79,7 @@ final class FileResourceDdl {
   private CompletableFuture<DdlResponse> add(CallContext context, AddFileResource request) {
     FileResourceMeta existing = catalog.fileResource(request.name());
     if (existing != null && existing.path().equals(request.path())) {
-      return runner.noOpReply(context);
+      return runner.noOpResponse(context);
     }
     return CompletableFuture.supplyAsync(() -> read(request), blocking)
         .thenCompose(bytes ->

@@ -47,10 +47,10 @@ final class ImportDdl {
     }
     AtomicLong createdJobId = new AtomicLong();
     return run(context, request, createdJobId)
-        .whenComplete((reply, failure) -> {
+        .whenComplete((response, failure) -> {
           imports.releaseAdmission();
-          if (failure == null && reply.jobId() != createdJobId.get()) {
-            imports.logDuplicateRequest(reply.jobId());
+          if (failure == null && response.jobId() != createdJobId.get()) {
+            imports.logDuplicateRequest(response.jobId());
           }
         });
   }
@@ -62,12 +62,12 @@ final class ImportDdl {
         .validateEnd(request.jobId(), request.commit())
         .thenCompose(collectionId ->
             collectionId.isEmpty()
-                ? runner.noOpReply(context)
+                ? runner.noOpResponse(context)
                 : end(context, request, collectionId.get())
-                    .thenCompose(reply ->
+                    .thenCompose(response ->
                         imports
                             .validateEnd(request.jobId(), request.commit())
-                            .thenApply(_ -> reply)));
+                            .thenApply(_ -> response)));
   }
 
   private CompletableFuture<DdlResponse> end(

@@ -143,8 +143,8 @@ final class LoadDdl {
     }
     List<String> unindexed = new ArrayList<>();
     for (FieldSchema field : meta.schema().vectorFields()) {
-      boolean toLoad = fields.isEmpty() || fields.contains(field.id());
-      if (toLoad && indexes.stream().noneMatch(index -> index.fieldId().equals(field.id()))) {
+      boolean isRequested = fields.isEmpty() || fields.contains(field.id());
+      if (isRequested && indexes.stream().noneMatch(index -> index.fieldId().equals(field.id()))) {
         unindexed.add(field.name());
       }
     }

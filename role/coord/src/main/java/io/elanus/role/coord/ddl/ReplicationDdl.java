@@ -29,13 +29,13 @@ final class ReplicationDdl {
   /// Applies a topology. One that is already in effect succeeds even on a secondary, so a client
   /// can send the same request to all clusters and retry it.
   CompletableFuture<DdlResponse> alter(CallContext context, AlterReplication request) {
-    CompletableFuture<DdlResponse> reply =
+    CompletableFuture<DdlResponse> response =
         request.forcePromote()
             ? tso.advanceIdsToNow().thenCompose(_ -> run(context, request))
             : run(context, request);
-    return reply.exceptionallyCompose(failure ->
+    return response.exceptionallyCompose(failure ->
         isAlreadyApplied(request)
-            ? runner.noOpReply(context)
+            ? runner.noOpResponse(context)
             : CompletableFuture.failedFuture(failure));
   }
 

@@ -80,7 +80,7 @@ final class SnapshotPinDdl {
   CompletableFuture<DdlResponse> unpin(CallContext context, UnpinSnapshotData request) {
     SnapshotMeta pinned = catalog.pinnedSnapshot(request.pinId());
     if (pinned == null) {
-      return runner.noOpReply(context);
+      return runner.noOpResponse(context);
     }
     return runner.run(
         context,

@@ -45,8 +45,7 @@ import org.slf4j.LoggerFactory;
 /// Builds the missing index files of live segments on DataNodes.
 ///
 /// Pending builds are derived from the catalogs alone, so they resume after a restart.
-/// [io.elanus.role.coord.segment.AttemptTracker] decides when a failed build is retried, and
-/// obsolete builds are cancelled.
+/// [AttemptTracker] decides when a failed build is retried, and obsolete builds are cancelled.
 ///
 /// Collections are served round-robin. If long builds occupy all slots of a node, a collection
 /// without a running build gets an extra slot.
@@ -281,15 +280,16 @@ public final class IndexScheduler {
     lastServed = task.collection();
     running.put(task, new Build(node, loop.nanoTime(), isSuspect(task), new Cancellation()));
     ids.next(
-        build -> begin(task, node, build), error -> onFailed(task, AttemptTracker.asOutage(error)));
+        buildId -> begin(task, node, buildId),
+        error -> onFailed(task, AttemptTracker.asOutage(error)));
   }
 
-  private void begin(Task task, NodeId node, long build) {
+  private void begin(Task task, NodeId node, long buildId) {
     attempts.begin(
         task.collection(),
         List.of(task.segment()),
         task.index().value(),
-        () -> send(task, node, build),
+        () -> send(task, node, buildId),
         error -> onFailed(task, error));
   }
 
@@ -309,13 +309,13 @@ public final class IndexScheduler {
     return null;
   }
 
-  private void send(Task task, NodeId node, long build) {
+  private void send(Task task, NodeId node, long buildId) {
     BuildIndex required = requiredBuild(task);
     if (required == null) {
       finish(task);
       return;
     }
-    String path = ObjectPaths.index(task.collection(), task.segment(), task.index(), build);
+    String path = ObjectPaths.index(task.collection(), task.segment(), task.index(), buildId);
     BuildIndex request =
         new BuildIndex(required.segment(), required.collection(), required.index(), path);
     loop.callTask(

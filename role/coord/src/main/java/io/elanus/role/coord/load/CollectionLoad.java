@@ -186,10 +186,10 @@ final class CollectionLoad {
     return waiter.response();
   }
 
-  private void completeWaiters(boolean all) {
+  private void completeWaiters(boolean evenIfLoading) {
     for (Waiter waiter : List.copyOf(waiters)) {
       LoadStatus status = status(waiter.filter());
-      if (all || status.state() != LoadState.LOADING) {
+      if (evenIfLoading || status.state() != LoadState.LOADING) {
         waiters.remove(waiter);
         waiter.response().complete(status);
       }
@@ -284,8 +284,9 @@ final class CollectionLoad {
   private DbException notFullyLoaded() {
     DbException error =
         DbException.withFields(ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", id);
-    String segments = firstReason(shard -> shard.loader().failureReason());
-    String message = segments == null ? firstReason(ShardLoad::failureReason) : segments;
+    String segmentFailure = firstReason(shard -> shard.loader().failureReason());
+    String message =
+        segmentFailure == null ? firstReason(ShardLoad::failureReason) : segmentFailure;
     if (message == null) {
       return error;
     }

@@ -45,8 +45,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The coordinator's service for loaded collections. It continuously reconciles delegators and
-/// QueryNodes with the loads recorded in the catalog. Start it after its
-/// [io.elanus.role.coord.datacoord.DataCoord].
+/// QueryNodes with the loads recorded in the catalog. Start it after its [DataCoord].
 ///
 /// Thread-safe unless a method states otherwise. Its state is confined to the data loop.
 public final class QueryCoord implements QueryCoordService, SubCoordinator {
@@ -66,8 +65,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private boolean started;
   private boolean closed;
 
-  /// Creates the service and attaches it to the [io.elanus.role.coord.datacoord.DataCoord], whose
-  /// loop it shares.
+  /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
   ///
   /// @param isBeingAltered tests whether a collection has a broadcast that the catalog does not
   ///   reflect yet
@@ -160,7 +158,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   private void releaseStrays(NodeId node, VChannel vchannel, List<HeldSegment> copies) {
-    List<SegmentId> dataCoord = copies.stream().map(HeldSegment::id).toList();
+    List<SegmentId> segmentIds = copies.stream().map(HeldSegment::id).toList();
     CollectionId id = copies.getFirst().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
     CollectionLoad load = loads.get(id);
@@ -171,13 +169,13 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
     ShardLoad shard = load == null ? null : load.shard(vchannel);
     if (shard != null) {
-      shard.releaseStrays(node, dataCoord);
+      shard.releaseStrays(node, segmentIds);
     } else if (collection == null) {
       loop.call(
-          "release segments " + dataCoord,
+          "release segments " + segmentIds,
           config.segmentTimeout(),
           context ->
-              loadContext.queryNodes.node(node).release(context, new ReleaseSegments(dataCoord)),
+              loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segmentIds)),
           (CallOutcome<Done> _) -> {}); // The next inventory retries a failure.
     }
   }

@@ -159,10 +159,13 @@ public final class ResourceGroupManager implements ReplicaNodes {
     Map<String, List<NodeId>> nodes = nodes();
     List<String> placed = load.replicaGroups();
     return new TreeSet<>(placed)
-        .stream().map(group -> share(group, placed, nodes.getOrDefault(group, List.of()))).toList();
+        .stream()
+            .map(group -> assignmentOf(group, placed, nodes.getOrDefault(group, List.of())))
+            .toList();
   }
 
-  private static GroupAssignment share(String group, List<String> placed, List<NodeId> nodes) {
+  private static GroupAssignment assignmentOf(
+      String group, List<String> placed, List<NodeId> nodes) {
     return new GroupAssignment(group, Collections.frequency(placed, group), nodes);
   }
 

@@ -157,7 +157,7 @@ public final class AttemptTracker {
       List<SegmentId> inputs,
       long task,
       UnaryOperator<TaskAttempts> next,
-      Consumer<CallOutcome<Done>> stored) {
+      Consumer<CallOutcome<Done>> callback) {
     loop.whenComplete(
         segments.change(
             collection,
@@ -177,7 +177,7 @@ public final class AttemptTracker {
               }
               return Done.INSTANCE;
             }),
-        stored);
+        callback);
   }
 
   private boolean exists(CollectionId collection, long task) {

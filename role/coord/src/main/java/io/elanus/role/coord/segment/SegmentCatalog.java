@@ -111,36 +111,36 @@ public final class SegmentCatalog {
   /// @param mutation runs on the loop once all earlier changes to the collection are durable, and
   ///   adds its writes to the [SegmentChange]. An empty change is not written.
   /// @return the mutation's result, once the change is durable and applied in memory. Fails with
-  ///   the [io.elanus.base.error.DbException] of the mutation or of the store.
+  ///   the [DbException] of the mutation or of the store.
   public <T> CompletableFuture<T> change(
       CollectionId collection, BiFunction<CollectionSegments, SegmentChange, T> mutation) {
-    CompletableFuture<T> reply = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     @Nullable Queue<Runnable> queue = queues.get(collection);
     if (queue != null) {
-      queue.add(() -> run(collection, mutation, reply));
-      return reply;
+      queue.add(() -> run(collection, mutation, response));
+      return response;
     }
     queues.put(collection, new ArrayDeque<>());
-    run(collection, mutation, reply);
-    return reply;
+    run(collection, mutation, response);
+    return response;
   }
 
   private <T> void run(
       CollectionId collection,
       BiFunction<CollectionSegments, SegmentChange, T> mutation,
-      CompletableFuture<T> reply) {
+      CompletableFuture<T> response) {
     SegmentChange change = new SegmentChange(collection);
     T result;
     try {
       result = mutation.apply(of(collection), change);
     } catch (DbException e) {
       runNext(collection);
-      reply.completeExceptionally(e);
+      response.completeExceptionally(e);
       return;
     }
     if (change.isEmpty()) {
       runNext(collection);
-      reply.complete(result);
+      response.complete(result);
       return;
     }
     commit(
@@ -149,7 +149,7 @@ public final class SegmentCatalog {
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<?>(var error)) {
             runNext(collection);
-            reply.completeExceptionally(error);
+            response.completeExceptionally(error);
             return;
           }
           CollectionSegments state = state(collection);
@@ -158,7 +158,7 @@ public final class SegmentCatalog {
             collections.remove(collection);
           }
           runNext(collection);
-          reply.complete(result);
+          response.complete(result);
         });
   }
 

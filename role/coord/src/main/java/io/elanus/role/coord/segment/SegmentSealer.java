@@ -36,18 +36,18 @@ public final class SegmentSealer {
   /// @return the sealed segments and the smallest tick of the messages. Each shard's checkpoint
   ///   reaches that tick once its sealed segments are flushed, even without further writes.
   public CompletableFuture<Sealed> seal(CallContext context, CollectionMeta collection) {
-    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
     for (VChannel vchannel : collection.vchannels()) {
       WalMessage message =
           WalMessage.of(vchannel, new Message.ManualFlush(collection.id(), List.of()));
-      replies.add(wal.append(context, new AppendRequest(vchannel, List.of(message), false)));
+      responses.add(wal.append(context, new AppendRequest(vchannel, List.of(message), false)));
     }
-    return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
         .thenApply(_ -> {
           TreeSet<SegmentId> sealed = new TreeSet<>();
           HybridTs tick = HybridTs.MAX;
-          for (CompletableFuture<AppendResponse> reply : replies) {
-            for (AppendResult result : reply.join().results()) {
+          for (CompletableFuture<AppendResponse> response : responses) {
+            for (AppendResult result : response.join().results()) {
               sealed.addAll(result.sealed());
               tick = HybridTs.min(tick, result.timeTick());
             }

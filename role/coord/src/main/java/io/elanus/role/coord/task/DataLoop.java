@@ -59,13 +59,13 @@ public final class DataLoop {
   /// @return the request's result. Fails with TOO_MANY_REQUESTS if the mailbox is full, or
   ///   SERVICE_UNAVAILABLE after [#close].
   public <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request) {
-    CompletableFuture<T> reply = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     try {
-      loop.runOrExecute(() -> respond(request, reply));
+      loop.runOrExecute(() -> respond(request, response));
     } catch (RejectedExecutionException e) {
-      reply.completeExceptionally(rejection(e));
+      response.completeExceptionally(rejection(e));
     }
-    return reply;
+    return response;
   }
 
   private DbException rejection(RejectedExecutionException e) {
@@ -76,19 +76,19 @@ public final class DataLoop {
   }
 
   private static <T> void respond(
-      Supplier<CompletableFuture<T>> request, CompletableFuture<T> reply) {
+      Supplier<CompletableFuture<T>> request, CompletableFuture<T> response) {
     CompletableFuture<T> result;
     try {
       result = request.get();
     } catch (DbException e) {
-      reply.completeExceptionally(e);
+      response.completeExceptionally(e);
       return;
     }
     result.whenComplete((value, failure) -> {
       if (failure == null) {
-        reply.complete(value);
+        response.complete(value);
       } else {
-        reply.completeExceptionally(CallOutcome.errorOf(failure));
+        response.completeExceptionally(CallOutcome.errorOf(failure));
       }
     });
   }

@@ -45,7 +45,7 @@ final class BroadcastFixture {
 
   private static final String REPLICATION = "effect-replication";
 
-  final MetaStore memory;
+  final MetaStore backingStore;
   final FaultyMetaStore meta;
   final FakeStreamingNodes wal = new FakeStreamingNodes();
   final RecordedTraces traces = new RecordedTraces();
@@ -57,7 +57,7 @@ final class BroadcastFixture {
   }
 
   BroadcastFixture(MetaStore store) {
-    memory = store;
+    backingStore = store;
     meta = new FaultyMetaStore(store);
   }
 
@@ -103,7 +103,7 @@ final class BroadcastFixture {
     }
 
     Instance recover() {
-      memory
+      backingStore
           .get(REPLICATION)
           .join()
           .ifPresent(stored -> role = roleIn(WireJson.read(stored.value(), ReplicateConfig.class)));
@@ -178,7 +178,7 @@ final class BroadcastFixture {
   }
 
   List<KeyValue> stored(String prefix) {
-    return memory.range(KeyRange.prefix(prefix)).join().entries();
+    return backingStore.range(KeyRange.prefix(prefix)).join().entries();
   }
 
   List<String> keys(String prefix) {
@@ -197,11 +197,13 @@ final class BroadcastFixture {
       int content = in.skip(3) + 3;
       byte[] message = in.blob();
       String messageKey = task.key().replace("/task/", "/message/");
-      Optional<KeyValue> separateMessage = memory.get(messageKey).join();
+      Optional<KeyValue> separateMessage = backingStore.get(messageKey).join();
       ByteWriter out = new ByteWriter(1024).u8(1).raw(current, 1, content - 1);
       out.blob(separateMessage.map(KeyValue::value).orElse(message));
       out.raw(current, in.position(), in.remaining());
-      memory.txn(Txn.builder().put(task.key(), out.toArray()).delete(messageKey).build()).join();
+      backingStore
+          .txn(Txn.builder().put(task.key(), out.toArray()).delete(messageKey).build())
+          .join();
     }
   }
 }

@@ -458,7 +458,7 @@ class BroadcasterTest {
     first.send("b", "2");
     first.threads.pump();
     List<KeyValue> stored = fixture.stored(BroadcastTaskCodec.PREFIX);
-    fixture.memory.txn(Txn.put(stored.get(1).key(), stored.get(0).value())).join();
+    fixture.backingStore.txn(Txn.put(stored.get(1).key(), stored.get(0).value())).join();
 
     BroadcastFixture.Instance second = fixture.new Instance();
 
@@ -484,9 +484,9 @@ class BroadcasterTest {
     first.send("a", "1");
     first.threads.pump();
     String key = fixture.keys(BroadcastTaskCodec.PREFIX).getFirst();
-    byte[] stored = fixture.memory.get(key).join().orElseThrow().value().clone();
+    byte[] stored = fixture.backingStore.get(key).join().orElseThrow().value().clone();
     change.accept(stored);
-    fixture.memory.txn(Txn.put(key, stored)).join();
+    fixture.backingStore.txn(Txn.put(key, stored)).join();
 
     BroadcastFixture.Instance second = fixture.new Instance();
 

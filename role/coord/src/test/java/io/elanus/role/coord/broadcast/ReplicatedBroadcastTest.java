@@ -26,7 +26,7 @@ class ReplicatedBroadcastTest {
   /// Starts a coordinator and makes its cluster a secondary.
   private BroadcastFixture.Instance secondary() {
     BroadcastFixture.Instance instance = fixture.new Instance().recover();
-    CompletableFuture<BroadcastResult> copies =
+    CompletableFuture<BroadcastResult> demoted =
         instance
             .broadcaster
             .withResourceKeys(CONTEXT, LockPattern.CLUSTER.of("", ""))
@@ -34,7 +34,7 @@ class ReplicatedBroadcastTest {
                 handle.broadcast(FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, false)));
     instance.threads.pump();
     primary.acknowledgeAll(instance);
-    instance.threads.await(copies);
+    instance.threads.await(demoted);
     instance.applied.clear();
     return instance;
   }
@@ -259,13 +259,13 @@ class ReplicatedBroadcastTest {
   @Test
   void promotionCompletesAfterCrashAtAnyStep() {
     int steps = 0;
-    while (!new ReplicatedBroadcastTest().crashesAfter(steps)) {
+    while (!new ReplicatedBroadcastTest().crashDuringPromotion(steps)) {
       steps++;
     }
     assertThat(steps).isGreaterThan(20);
   }
 
-  private boolean crashesAfter(int steps) {
+  private boolean crashDuringPromotion(int steps) {
     BroadcastFixture.Instance first = secondary();
     primary.deliver(
         first,

@@ -137,24 +137,24 @@ class CatalogSimulationTest {
         }
       }
       assertThat(instance.coordinator.lost()).isNotDone();
-      CatalogView image = instance.coordinator.catalogView();
-      checkNames(image);
-      checkStored(image);
+      CatalogView catalog = instance.coordinator.catalogView();
+      checkNames(catalog);
+      checkStored(catalog);
     }
 
-    private void checkNames(CatalogView image) {
+    private void checkNames(CatalogView catalog) {
       TreeSet<String> names = new TreeSet<>();
-      for (CollectionMeta meta : image.collections()) {
+      for (CollectionMeta meta : catalog.collections()) {
         assertThat(names.add(meta.name())).as("unique names, seed %d", seed).isTrue();
         assertThat(instance.collection(meta.name()).id()).isEqualTo(meta.id());
-        assertThat(image.startPositions(meta.id())).hasSize(meta.shards());
+        assertThat(catalog.startPositions(meta.id())).hasSize(meta.shards());
         for (FieldSchema field : meta.schema().fields()) {
-          assertThat(image.fileResources())
+          assertThat(catalog.fileResources())
               .extracting(FileResourceMeta::contentPath)
               .as("referenced file resources exist, seed %d", seed)
               .containsAll(field.files().values());
         }
-        LoadMeta load = image.load(meta.id());
+        LoadMeta load = catalog.load(meta.id());
         if (load != null) {
           assertThat(meta.partitions())
               .extracting(partition -> partition.id())
@@ -173,23 +173,23 @@ class CatalogSimulationTest {
       }
     }
 
-    private void checkStored(CatalogView image) {
+    private void checkStored(CatalogView catalog) {
       Catalog stored = new Catalog();
       stored
           .load(
-              new FencedStore(fixture.memory),
+              new FencedStore(fixture.backingStore),
               new RbacDefaults(CoordConfig.DEFAULT, () -> new UserMeta("nobody", "", "")))
           .join();
-      assertThat(image.collections()).isEqualTo(stored.collections());
-      assertThat(image.loads()).isEqualTo(stored.loads());
-      assertThat(image.fileResources()).isEqualTo(stored.fileResources());
+      assertThat(catalog.collections()).isEqualTo(stored.collections());
+      assertThat(catalog.loads()).isEqualTo(stored.loads());
+      assertThat(catalog.fileResources()).isEqualTo(stored.fileResources());
       long capacity = 0;
       for (CollectionMeta meta : stored.collections()) {
-        assertThat(image.indexes(meta.id())).isEqualTo(stored.indexes(meta.id()));
+        assertThat(catalog.indexes(meta.id())).isEqualTo(stored.indexes(meta.id()));
         assertThat(instance.view(meta.name()).aliases()).isEqualTo(stored.aliasesOf(meta.id()));
         capacity += (long) meta.shards() * meta.partitions().size();
       }
-      Catalog live = (Catalog) image;
+      Catalog live = (Catalog) catalog;
       assertThat(live.capacity()).isEqualTo(stored.capacity()).isEqualTo(capacity);
       assertThat(live.collectionCountOf(live.requireDatabase(DB)))
           .isEqualTo(stored.collectionCount());

@@ -1,8 +1,8 @@
 package io.elanus.role.coord.compaction;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static io.elanus.role.coord.fixture.DataCoordFixture.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,23 +22,24 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the cost of planning. [CompactionTest] covers the resulting plans.
 class CompactionPlannerTest {
-  private static final int FULL = 900_000;
+  private static final int ROWS_PER_SEGMENT = 900_000;
 
-  private final TestCollectionSegments state = new TestCollectionSegments(ID);
+  private final TestCollectionSegments state = new TestCollectionSegments(COLLECTION_ID);
 
   @Test
   void computesAffectedRowsOncePerDeltaLog() {
     for (long id = 1; id <= 20; id++) {
-      SegmentMeta.Location location = new SegmentMeta.Location(ID, P1, V0);
+      SegmentMeta.Location location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0);
       state.put(
           SegmentRecord.live(
-              SegmentMeta.flushed(new SegmentId(id), location, "segment", stats(id, FULL))));
+              SegmentMeta.flushed(
+                  new SegmentId(id), location, "segment", stats(id, ROWS_PER_SEGMENT))));
     }
     for (long id = 1; id <= 3; id++) {
       HybridTs ts = new HybridTs(1000 + id);
-      state.put(new DeltaLogMeta(id, ID, V0, "delta", 10, ts, ts));
+      state.put(new DeltaLogMeta(id, COLLECTION_ID, SHARD_0, "delta", 10, ts, ts));
     }
-    state.put(new ChannelCheckpoint(V0, new MessageId(1), new HybridTs(2000)));
+    state.put(new ChannelCheckpoint(SHARD_0, new MessageId(1), new HybridTs(2000)));
     List<Long> lookedUp = new ArrayList<>();
     CompactionPlanner planner =
         new CompactionPlanner(
@@ -49,7 +50,7 @@ class CompactionPlannerTest {
             null,
             delta -> {
               lookedUp.add(delta.id());
-              return 20L * FULL;
+              return 20L * ROWS_PER_SEGMENT;
             });
 
     assertThat(planner.plan(Set.of())).isEmpty();

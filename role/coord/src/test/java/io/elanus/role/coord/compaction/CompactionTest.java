@@ -1,11 +1,11 @@
 package io.elanus.role.coord.compaction;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER_FIELD;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,51 +38,51 @@ class CompactionTest {
 
   @Test
   void smallSegmentsAreMergedAndTheirFilesRemoved() {
-    fixture.flushFour();
-    fixture.flush(5, P2, V0, 100);
-    fixture.checkpoint(V0, 1000);
+    fixture.flushFourSmallSegments();
+    fixture.flush(5, PARTITION_2, SHARD_0, 100);
+    fixture.checkpoint(SHARD_0, 1000);
 
     fixture.threads.advance(Duration.ofSeconds(10));
 
-    assertThat(fixture.live()).hasSize(2);
-    assertThat(fixture.rows(P1)).isEqualTo(400);
+    assertThat(fixture.liveSegments()).hasSize(2);
+    assertThat(fixture.rows(PARTITION_1)).isEqualTo(400);
     fixture.threads.advance(Duration.ofMinutes(2));
     assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
     assertThat(fixture.objects.list("segments/1/11/")).hasSize(1);
-    assertThat(fixture.knownIds(V0)).hasSize(2);
+    assertThat(fixture.knownIds(SHARD_0)).hasSize(2);
   }
 
   @Test
   void replacedSegmentsAreKnownUntilTheCheckpointPassesThem() {
-    fixture.flushFour();
-    fixture.checkpoint(V0, 25);
+    fixture.flushFourSmallSegments();
+    fixture.checkpoint(SHARD_0, 25);
 
     fixture.threads.advance(Duration.ofMinutes(5));
 
-    assertThat(fixture.live()).hasSize(1);
-    assertThat(fixture.knownIds(V0)).contains(2L, 3L, 4L).doesNotContain(1L);
+    assertThat(fixture.liveSegments()).hasSize(1);
+    assertThat(fixture.knownIds(SHARD_0)).contains(2L, 3L, 4L).doesNotContain(1L);
     fixture.restart();
-    assertThat(fixture.knownIds(V0)).contains(2L, 3L, 4L);
-    fixture.checkpoint(V0, 100);
+    assertThat(fixture.knownIds(SHARD_0)).contains(2L, 3L, 4L);
+    fixture.checkpoint(SHARD_0, 100);
     fixture.threads.advance(Duration.ofMinutes(5));
-    assertThat(fixture.knownIds(V0)).hasSize(1);
+    assertThat(fixture.knownIds(SHARD_0)).hasSize(1);
 
     // A StreamingNode that replays from an older checkpoint reports the segment again.
     fixture.flush(2, 100);
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
     assertThat(fixture.rows(null)).isEqualTo(400);
   }
 
   @Test
   void keepsDataOfCollectionBeingCreatedAcrossRestart() {
     CollectionMeta collection = fixture.collection();
-    fixture.catalog.collections.remove(ID);
-    fixture.changing.add(ID);
+    fixture.catalog.collections.remove(COLLECTION_ID);
+    fixture.changing.add(COLLECTION_ID);
     fixture.flush(1, 100);
     fixture.restart();
     fixture.threads.advance(Duration.ofMinutes(3));
 
-    fixture.catalog.collections.put(ID, collection);
+    fixture.catalog.collections.put(COLLECTION_ID, collection);
     fixture.flush(2, 100);
 
     assertThat(fixture.liveIds()).containsExactly(1L, 2L);
@@ -92,13 +92,13 @@ class CompactionTest {
   @Test
   void crashBeforeTheSwapLeavesTheInputs() {
     fixture.dataNode.autoComplete = false;
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofSeconds(10));
-    assertThat(fixture.dataNode.merges).hasSize(1);
+    assertThat(fixture.dataNode.compactions).hasSize(1);
 
     fixture.restart();
     // The previous coordinator's task finishes late.
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
 
     assertThat(fixture.liveIds()).containsExactly(1L, 2L, 3L, 4L);
@@ -107,24 +107,24 @@ class CompactionTest {
 
   @Test
   void crashAfterTheSwapLeavesTheOutput() {
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofSeconds(10));
 
     fixture.restart();
 
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
     assertThat(fixture.rows(null)).isEqualTo(400);
   }
 
   @Test
   void retriesSwapWithUnknownOutcome() {
     fixture.dataNode.autoComplete = false;
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofSeconds(10));
     fixture.dataNode.autoComplete = true;
 
     fixture.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.advance(Duration.ofMinutes(1));
 
     assertThat(fixture.rows(null)).isEqualTo(400);
@@ -135,50 +135,51 @@ class CompactionTest {
   @Test
   void failedCompactionLeavesTheInputsAndRunsAgain() {
     fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofSeconds(10));
     assertThat(fixture.liveIds()).containsExactly(1L, 2L, 3L, 4L);
 
     fixture.dataNode.failure = null;
     fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
   }
 
   @Test
   void skipsCollectionWithAutoCompactionDisabled() {
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.put(
-        ID,
+        COLLECTION_ID,
         collection.withOptions(
             new CollectionMeta.Options(
                 collection.options().consistency(),
                 Map.of("collection.autocompaction.enabled", "false"))));
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
 
     fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(fixture.live()).hasSize(4);
+    assertThat(fixture.liveSegments()).hasSize(4);
   }
 
   @Test
   void rewritesHeavilyDeletedSegmentAndRemovesDeltaLog() {
     fixture.flush(1, 5000);
-    fixture.delta(1, V0, 1500, 50, 90);
-    fixture.checkpoint(V0, 89);
+    fixture.flushDeltaLog(1, SHARD_0, 1500, 50, 90);
+    fixture.checkpoint(SHARD_0, 89);
     fixture.threads.advance(Duration.ofMinutes(1));
-    assertThat(fixture.dataNode.started).isZero(); // The checkpoint is still below the last delete.
+    assertThat(fixture.dataNode.tasksStarted)
+        .isZero(); // The checkpoint is still below the last delete.
 
     fixture.dataNode.compactedRows = 3500;
-    fixture.checkpoint(V0, 100);
-    fixture.delta(2, V0, 1, 91, 91);
+    fixture.checkpoint(SHARD_0, 100);
+    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 91);
     fixture.threads.advance(Duration.ofMinutes(3));
 
     assertThat(fixture.rows(null)).isEqualTo(3500);
-    assertThat(fixture.live().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(100));
+    assertThat(fixture.liveSegments().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(100));
     assertThat(fixture.recovery().deltas()).isEmpty();
     assertThat(fixture.objects.list("deltas/")).isEmpty();
-    assertThat(fixture.dataNode.started).isOne();
+    assertThat(fixture.dataNode.tasksStarted).isOne();
   }
 
   @Test
@@ -186,27 +187,28 @@ class CompactionTest {
     Duration retention = DataCoordConfig.Compaction.DEFAULT.retention();
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
     fixture.flush(1, 5000);
-    fixture.delta(1, V0, 1500, now - 1, now);
-    fixture.checkpoint(V0, now + 1);
+    fixture.flushDeltaLog(1, SHARD_0, 1500, now - 1, now);
+    fixture.checkpoint(SHARD_0, now + 1);
     fixture.dataNode.compactedRows = 3500;
 
     fixture.threads.advance(retention.minusSeconds(30));
-    assertThat(fixture.dataNode.started).isZero();
+    assertThat(fixture.dataNode.tasksStarted).isZero();
 
     fixture.threads.advance(Duration.ofMinutes(2));
     assertThat(fixture.rows(null)).isEqualTo(3500);
-    assertThat(fixture.live().getFirst().deletesAppliedTs().isAtLeast(new HybridTs(now))).isTrue();
+    assertThat(fixture.liveSegments().getFirst().deletesAppliedTs().isAtLeast(new HybridTs(now)))
+        .isTrue();
   }
 
   @Test
   void manualCompactionIgnoresRetention() {
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
     fixture.flush(1, 5000);
-    fixture.delta(1, V0, 1500, now - 1, now);
-    fixture.checkpoint(V0, now + 1);
+    fixture.flushDeltaLog(1, SHARD_0, 1500, now - 1, now);
+    fixture.checkpoint(SHARD_0, now + 1);
     fixture.dataNode.compactedRows = 3500;
 
-    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
     fixture.threads.advance(Duration.ofSeconds(10));
 
     assertThat(fixture.rows(null)).isEqualTo(3500);
@@ -215,25 +217,25 @@ class CompactionTest {
   @Test
   void removesFullyDeletedSegment() {
     fixture.flush(1, 5000);
-    fixture.delta(1, V0, 5000, 50, 90);
-    fixture.checkpoint(V0, 100);
+    fixture.flushDeltaLog(1, SHARD_0, 5000, 50, 90);
+    fixture.checkpoint(SHARD_0, 100);
     fixture.dataNode.compactedRows = 0;
-    fixture.delta(2, V0, 1, 91, 91);
+    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 91);
 
     fixture.threads.advance(Duration.ofMinutes(3));
 
-    assertThat(fixture.live()).isEmpty();
+    assertThat(fixture.liveSegments()).isEmpty();
     assertThat(fixture.objects.list("segments/")).isEmpty();
   }
 
   @Test
   void keepsDeltaLogUntilCheckpointPassesIt() {
     fixture.flush(9, 5000); // Its rows start at tick 90, after the deletes.
-    fixture.delta(1, V0, 3, 50, 60);
-    fixture.checkpoint(V0, 55);
+    fixture.flushDeltaLog(1, SHARD_0, 3, 50, 60);
+    fixture.checkpoint(SHARD_0, 55);
     assertThat(fixture.recovery().deltas()).hasSize(1);
 
-    fixture.checkpoint(V0, 60);
+    fixture.checkpoint(SHARD_0, 60);
 
     assertThat(fixture.recovery().deltas()).isEmpty();
   }
@@ -245,12 +247,13 @@ class CompactionTest {
     fixture.dataNode.autoComplete = false;
 
     var started =
-        fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+        fixture.await(
+            fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
     fixture.threads.pump();
 
     assertThat(started.plans()).isOne();
     assertThat(status(started.compactionId()).executing()).isOne();
-    fixture.dataNode.merges.clear();
+    fixture.dataNode.compactions.clear();
     fixture.dataNode.autoComplete = true;
     fixture.restart();
     var status = status(started.compactionId());
@@ -259,28 +262,29 @@ class CompactionTest {
     assertThat(status.merges().getFirst().sources())
         .containsExactly(new SegmentId(1), new SegmentId(2));
     assertThat(status.merges().getFirst().targets())
-        .containsExactly(fixture.live().getFirst().id());
+        .containsExactly(fixture.liveSegments().getFirst().id());
   }
 
   @Test
   void manualCompactionCompletesWhenOneStepFailsWhileAnotherCommits() {
-    fixture.flush(1, P1, V0, 100);
-    fixture.flush(2, P1, V0, 100);
-    fixture.flush(3, P2, V0, 100);
-    fixture.flush(4, P2, V0, 100);
+    fixture.flush(1, PARTITION_1, SHARD_0, 100);
+    fixture.flush(2, PARTITION_1, SHARD_0, 100);
+    fixture.flush(3, PARTITION_2, SHARD_0, 100);
+    fixture.flush(4, PARTITION_2, SHARD_0, 100);
     fixture.dataNode.autoComplete = false;
     FakeDataNode other = new FakeDataNode(fixture.objects);
     other.autoComplete = false;
     other.failure = DbException.of(ErrorCode.DATA_INTEGRITY);
-    fixture.dataNodes.up(new NodeId(4), other);
+    fixture.dataNodes.add(new NodeId(4), other);
     var started =
-        fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+        fixture.await(
+            fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
     fixture.threads.pump();
 
     fixture.meta.hold();
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
-    other.finish(other.merges.getFirst());
+    other.finish(other.compactions.getFirst());
     fixture.threads.pump();
     fixture.meta.release();
     fixture.threads.pump();
@@ -300,7 +304,8 @@ class CompactionTest {
     fixture.flush(1, 100);
 
     var started =
-        fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+        fixture.await(
+            fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
 
     assertThat(started.compactionId()).isEqualTo(-1);
     assertThat(started.plans()).isZero();
@@ -309,21 +314,21 @@ class CompactionTest {
   @Test
   void compactsIdleCollectionAfterTtlIsSet() {
     fixture.flush(1, 100);
-    fixture.checkpoint(V0, HybridTs.of(fixture.threads.clock().wallMs(), 0).value());
+    fixture.checkpoint(SHARD_0, HybridTs.of(fixture.threads.clock().wallMs(), 0).value());
     fixture.dataNode.compactedRows = 0;
     fixture.threads.advance(Duration.ofHours(1));
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
 
     CollectionMeta before = fixture.collection();
     CollectionMeta after =
         before.withOptions(
             new CollectionMeta.Options(
                 before.options().consistency(), Map.of("collection.ttl.seconds", "1")));
-    fixture.catalog.collections.put(ID, after);
+    fixture.catalog.collections.put(COLLECTION_ID, after);
     fixture.dataCoord.collectionAltered(after);
     fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(fixture.live()).isEmpty();
+    assertThat(fixture.liveSegments()).isEmpty();
   }
 
   @Test
@@ -339,13 +344,13 @@ class CompactionTest {
     CollectionMeta after =
         before.withSchema(
             schema.nextVersion(schema.fields(), schema.structs(), List.of(function.since(next))));
-    fixture.catalog.collections.put(ID, after);
+    fixture.catalog.collections.put(COLLECTION_ID, after);
     fixture.dataCoord.collectionAltered(after);
 
     fixture.threads.advance(Duration.ofHours(1));
 
-    assertThat(fixture.dataNode.started).isEqualTo(2);
-    assertThat(fixture.live())
+    assertThat(fixture.dataNode.tasksStarted).isEqualTo(2);
+    assertThat(fixture.liveSegments())
         .extracting(s -> s.stats().schemaVersion())
         .containsExactly(next, next);
   }
@@ -354,61 +359,68 @@ class CompactionTest {
   void rewritesSegmentWhenManyRowsExpireByTtlField() {
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.put(
-        ID,
+        COLLECTION_ID,
         collection.withOptions(
             new CollectionMeta.Options(
                 collection.options().consistency(), Map.of("ttl_field", "num"))));
     long start = fixture.threads.clock().wallMs();
     long day = Duration.ofDays(1).toMillis();
     List<Long> expiryTimes = List.of((start + day) * 1000, (start + 2 * day) * 1000);
-    SegmentMeta.Location location = new SegmentMeta.Location(ID, P1, V0);
+    SegmentMeta.Location location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0);
     fixture.flush(
         1,
         location,
-        DataCoordFixture.stats(1, 5000, new SegmentStats.Quintiles(NUMBER, expiryTimes)));
+        DataCoordFixture.stats(1, 5000, new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes)));
     fixture.flush(2, location, DataCoordFixture.stats(2, 5000));
-    fixture.checkpoint(V0, HybridTs.of(start + 3 * day, 0).value());
+    fixture.checkpoint(SHARD_0, HybridTs.of(start + 3 * day, 0).value());
     fixture.dataNode.compactedRows = 4000;
 
     fixture.threads.advance(Duration.ofHours(23));
-    assertThat(fixture.dataNode.started).isZero();
+    assertThat(fixture.dataNode.tasksStarted).isZero();
 
     fixture.threads.advance(Duration.ofHours(2));
-    assertThat(fixture.dataNode.started).isOne();
-    assertThat(fixture.live()).extracting(s -> s.stats().rows()).containsExactly(5000, 4000);
+    assertThat(fixture.dataNode.tasksStarted).isOne();
+    assertThat(fixture.liveSegments())
+        .extracting(s -> s.stats().rows())
+        .containsExactly(5000, 4000);
   }
 
   @Test
   void manualCompactionSkipsSegmentsWithoutExpiredRows() {
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.put(
-        ID,
+        COLLECTION_ID,
         collection.withOptions(
             new CollectionMeta.Options(
                 collection.options().consistency(), Map.of("collection.ttl.seconds", "60"))));
     fixture.flush(1, 100);
-    fixture.checkpoint(V0, HybridTs.of(59_000, 0).value());
-    assertThat(fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false))))
+    fixture.checkpoint(SHARD_0, HybridTs.of(59_000, 0).value());
+    assertThat(
+            fixture.await(
+                fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false))))
         .satisfies(started -> assertThat(started.plans()).isZero());
 
-    fixture.checkpoint(V0, HybridTs.of(60_000, 0).value());
-    assertThat(fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false))))
+    fixture.checkpoint(SHARD_0, HybridTs.of(60_000, 0).value());
+    assertThat(
+            fixture.await(
+                fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false))))
         .satisfies(started -> assertThat(started.plans()).isOne());
   }
 
-  private CompactionStarted cluster() {
-    return fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true)));
+  private CompactionStarted startClustering() {
+    return fixture.await(
+        fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true)));
   }
 
   @Test
   void clustersEachPartitionIntoSegmentsOfTargetSize() {
     fixture.clusterBy(3000);
     for (int i = 1; i <= 3; i++) {
-      fixture.flush(i, P1, V0, 2500);
+      fixture.flush(i, PARTITION_1, SHARD_0, 2500);
     }
-    fixture.flush(4, P2, V0, 100);
+    fixture.flush(4, PARTITION_2, SHARD_0, 100);
 
-    var started = cluster();
+    var started = startClustering();
     fixture.threads.advance(Duration.ofSeconds(1));
 
     assertThat(started.plans()).isEqualTo(2);
@@ -418,7 +430,7 @@ class CompactionTest {
     assertThat(status.merges().getFirst().sources().stream().map(SegmentId::value))
         .containsExactly(1L, 2L, 3L);
     assertThat(status.merges().getFirst().targets()).hasSize(3);
-    assertThat(fixture.live())
+    assertThat(fixture.liveSegments())
         .extracting(s -> s.stats().rows())
         .containsExactly(2500, 2500, 2500, 100);
     assertThat(fixture.rows(null)).isEqualTo(7600);
@@ -428,22 +440,22 @@ class CompactionTest {
   void clusteringWaitsForRunningCompactionsAndIncludesTheirOutputs() {
     fixture.clusterBy(3000);
     fixture.dataNode.autoComplete = false;
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofSeconds(10));
-    assertThat(fixture.dataNode.merges).hasSize(1);
+    assertThat(fixture.dataNode.compactions).hasSize(1);
 
-    long job = cluster().compactionId();
-    assertThat(cluster().compactionId()).as("id of the running job").isEqualTo(job);
+    long job = startClustering().compactionId();
+    assertThat(startClustering().compactionId()).as("id of the running job").isEqualTo(job);
     fixture.threads.pump();
-    assertThat(fixture.dataNode.merges).hasSize(1);
+    assertThat(fixture.dataNode.compactions).hasSize(1);
     assertThat(status(job).completed()).isFalse();
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
 
-    FakeDataNode.Merge merge = fixture.dataNode.merges.getFirst();
-    assertThat(merge.request().sortedBy()).isEqualTo(DataCoordFixture.NUMBER);
-    assertThat(merge.request().inputs()).hasSize(1);
-    fixture.dataNode.finish(merge);
+    FakeDataNode.Compaction compaction = fixture.dataNode.compactions.getFirst();
+    assertThat(compaction.request().sortedBy()).isEqualTo(DataCoordFixture.NUMBER_FIELD);
+    assertThat(compaction.request().inputs()).hasSize(1);
+    fixture.dataNode.finish(compaction);
     fixture.threads.pump();
     assertThat(status(job).completed()).isTrue();
     assertThat(fixture.rows(null)).isEqualTo(400);
@@ -453,34 +465,35 @@ class CompactionTest {
   void clusteringResumesAfterCrashAtAnyStep() {
     fixture.clusterBy(3000);
     fixture.dataNode.autoComplete = false;
-    fixture.flush(1, P1, V0, 5000);
-    fixture.flush(2, P2, V0, 5000);
-    long job = cluster().compactionId();
+    fixture.flush(1, PARTITION_1, SHARD_0, 5000);
+    fixture.flush(2, PARTITION_2, SHARD_0, 5000);
+    long job = startClustering().compactionId();
     fixture.threads.pump();
-    FakeDataNode.Merge lost = fixture.dataNode.merges.getFirst();
+    FakeDataNode.Compaction lost = fixture.dataNode.compactions.getFirst();
 
     fixture.restart();
     fixture.dataNode.finish(lost); // The previous coordinator's task finishes late.
     fixture.threads.pump();
     assertThat(fixture.liveIds()).containsExactly(1L, 2L);
     assertThat(status(job).executing()).isEqualTo(2);
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
     assertThat(status(job).done()).isOne();
-    fixture.dataNode.merges.clear();
+    fixture.dataNode.compactions.clear();
     fixture.restart();
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
 
     assertThat(status(job).done()).isEqualTo(2);
-    assertThat(fixture.live()).hasSize(4).allMatch(segment -> segment.id().value() > 2);
+    assertThat(fixture.liveSegments()).hasSize(4).allMatch(segment -> segment.id().value() > 2);
     assertThat(fixture.rows(null)).isEqualTo(10_000);
   }
 
   @Test
   void clusteringCompactionNeedsAKey() {
     assertThatThrownBy(() ->
-            fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true))))
+            fixture.await(
+                fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true))))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.COMPACTION_CLUSTERING_UNSUPPORTED));

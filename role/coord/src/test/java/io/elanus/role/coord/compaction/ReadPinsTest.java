@@ -1,8 +1,8 @@
 package io.elanus.role.coord.compaction;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.time.HybridTs;
@@ -21,11 +21,11 @@ final class ReadPinsTest {
   private final DataCoordFixture fixture = new DataCoordFixture(1);
 
   private void fetchPage() {
-    fixture.await(fixture.dataCoord.pinReads(CONTEXT, new PinReads(ID, SNAPSHOT)));
+    fixture.await(fixture.dataCoord.pinReads(CONTEXT, new PinReads(COLLECTION_ID, SNAPSHOT)));
   }
 
   private void compact() {
-    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
     fixture.threads.advance(Duration.ofSeconds(1));
   }
 
@@ -34,18 +34,20 @@ final class ReadPinsTest {
     fetchPage();
     fixture.flush(1, 100);
     fixture.flush(2, 100);
-    fixture.delta(1, V0, 150, 600, 700);
-    fixture.checkpoint(V0, 1000);
+    fixture.flushDeltaLog(1, SHARD_0, 150, 600, 700);
+    fixture.checkpoint(SHARD_0, 1000);
 
     compact();
     for (int i = 0; i < 4; i++) {
       fetchPage();
       fixture.threads.advance(Duration.ofMinutes(9));
     }
-    assertThat(fixture.live()).extracting(SegmentMeta::deletesAppliedTs).containsExactly(SNAPSHOT);
+    assertThat(fixture.liveSegments())
+        .extracting(SegmentMeta::deletesAppliedTs)
+        .containsExactly(SNAPSHOT);
 
     fixture.threads.advance(Duration.ofMinutes(2));
-    assertThat(fixture.live())
+    assertThat(fixture.liveSegments())
         .extracting(SegmentMeta::deletesAppliedTs)
         .containsExactly(new HybridTs(1000));
   }
@@ -54,15 +56,15 @@ final class ReadPinsTest {
   void rejectsOlderReadsAfterCompactionWithoutOutput() {
     fixture.flush(1, 100);
     fixture.load();
-    fixture.delta(1, V0, 100, 600, 700);
-    fixture.checkpoint(V0, 1000);
+    fixture.flushDeltaLog(1, SHARD_0, 100, 600, 700);
+    fixture.checkpoint(SHARD_0, 1000);
     fixture.dataNode.compactedRows = 0;
 
     compact();
     assertThat(fixture.servedView().segments()).isEmpty();
     assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));
 
-    fixture.checkpoint(V0, 2000);
+    fixture.checkpoint(SHARD_0, 2000);
     fixture.threads.advance(Duration.ofMinutes(5));
     fixture.restart();
     assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));
@@ -73,11 +75,11 @@ final class ReadPinsTest {
     AtomicLong now = new AtomicLong();
     ReadPins pins = new ReadPins(Duration.ofNanos(1000), now::get);
     while (now.incrementAndGet() < 10_000) {
-      pins.pin(ID, new HybridTs(now.get()));
-      assertThat(pins.oldest(ID).value())
+      pins.pin(COLLECTION_ID, new HybridTs(now.get()));
+      assertThat(pins.oldest(COLLECTION_ID).value())
           .isBetween(now.get() - 1100, Math.max(1, now.get() - 1000));
     }
     now.addAndGet(1000);
-    assertThat(pins.oldest(ID)).isEqualTo(HybridTs.MAX);
+    assertThat(pins.oldest(COLLECTION_ID)).isEqualTo(HybridTs.MAX);
   }
 }

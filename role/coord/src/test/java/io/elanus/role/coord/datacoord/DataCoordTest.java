@@ -1,13 +1,13 @@
 package io.elanus.role.coord.datacoord;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER_FIELD;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -53,46 +53,46 @@ class DataCoordTest {
   void reportsAreDurableAndIdempotent() {
     SegmentMeta segment = fixture.flush(1, 500);
     fixture.flush(1, 500);
-    fixture.delta(7, V0, 3, 20, 30);
+    fixture.flushDeltaLog(7, SHARD_0, 3, 20, 30);
 
     fixture.restart();
 
     fixture.await(fixture.dataCoord.reportFlushed(CONTEXT, segment));
-    assertThat(fixture.live()).containsExactly(segment);
+    assertThat(fixture.liveSegments()).containsExactly(segment);
     assertThat(fixture.rows(null)).isEqualTo(500);
     assertThat(fixture.recovery().deltas()).hasSize(1);
   }
 
   @Test
   void countsRowsByPartition() {
-    fixture.flush(1, P1, V0, 500);
-    fixture.flush(2, P2, V1, 70);
+    fixture.flush(1, PARTITION_1, SHARD_0, 500);
+    fixture.flush(2, PARTITION_2, SHARD_1, 70);
 
     assertThat(fixture.rows(null)).isEqualTo(570);
-    assertThat(fixture.rows(P2)).isEqualTo(70);
+    assertThat(fixture.rows(PARTITION_2)).isEqualTo(70);
   }
 
   @Test
   void checkpointNeverMovesBackwards() {
-    fixture.checkpoint(V0, 50);
+    fixture.checkpoint(SHARD_0, 50);
 
-    fixture.checkpoint(V0, 40);
+    fixture.checkpoint(SHARD_0, 40);
     fixture.restart();
-    fixture.checkpoint(V0, 30);
+    fixture.checkpoint(SHARD_0, 30);
 
     assertThat(fixture.recovery().checkpoint())
-        .isEqualTo(new ChannelCheckpoint(V0, new MessageId(50), new HybridTs(50)));
+        .isEqualTo(new ChannelCheckpoint(SHARD_0, new MessageId(50), new HybridTs(50)));
   }
 
   @Test
   void dropsTruncatedSegmentsEvenIfReportedLate() {
-    fixture.flush(1, P1, V0, 10);
-    fixture.flush(2, P1, V1, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, 10);
+    fixture.flush(2, PARTITION_1, SHARD_1, 10);
 
-    fixture.truncate(V0, 50);
-    fixture.flush(3, P1, V0, 10);
-    fixture.flush(6, P1, V0, 10);
-    fixture.checkpoint(V0, 70);
+    fixture.truncate(SHARD_0, 50);
+    fixture.flush(3, PARTITION_1, SHARD_0, 10);
+    fixture.flush(6, PARTITION_1, SHARD_0, 10);
+    fixture.checkpoint(SHARD_0, 70);
 
     assertThat(fixture.liveIds()).containsExactly(2L, 6L);
     assertThat(fixture.recovery().checkpoint().truncatedTo()).isEqualTo(new HybridTs(50));
@@ -102,8 +102,8 @@ class DataCoordTest {
 
   @Test
   void recoversFromStartPositionWithoutCheckpoint() {
-    ChannelCheckpoint start = new ChannelCheckpoint(V0, new MessageId(5), new HybridTs(6));
-    fixture.catalog.starts.add(start);
+    ChannelCheckpoint start = new ChannelCheckpoint(SHARD_0, new MessageId(5), new HybridTs(6));
+    fixture.catalog.startPositions.add(start);
 
     assertThat(fixture.recovery().checkpoint()).isEqualTo(start);
   }
@@ -118,35 +118,37 @@ class DataCoordTest {
   @Test
   void flushReturnsSealedSegmentsAndCompletesWhenAllCheckpointsPass() {
     fixture.flush(1, 10);
-    fixture.wal.growing.put(V0, List.of(new SegmentId(5)));
-    fixture.wal.growing.put(V1, List.of(new SegmentId(4)));
+    fixture.wal.growing.put(SHARD_0, List.of(new SegmentId(5)));
+    fixture.wal.growing.put(SHARD_1, List.of(new SegmentId(4)));
 
-    FlushResponse reply = fixture.await(fixture.dataCoord.flush(CONTEXT, new FlushCollection(ID)));
+    FlushResponse response =
+        fixture.await(fixture.dataCoord.flush(CONTEXT, new FlushCollection(COLLECTION_ID)));
 
-    assertThat(reply.sealed()).containsExactly(new SegmentId(4), new SegmentId(5));
-    assertThat(reply.flushed()).containsExactly(new SegmentId(1));
-    assertThat(reply.flushTs()).isEqualTo(new HybridTs(1010));
-    assertThat(isFlushed(reply)).isFalse();
-    fixture.flush(4, P1, V1, 10);
-    fixture.flush(5, P1, V0, 10);
-    assertThat(isFlushed(reply)).isFalse();
-    fixture.checkpoint(V0, 1010);
-    assertThat(isFlushed(reply)).isFalse();
-    fixture.checkpoint(V1, 1011);
-    assertThat(isFlushed(reply)).isTrue();
+    assertThat(response.sealed()).containsExactly(new SegmentId(4), new SegmentId(5));
+    assertThat(response.flushed()).containsExactly(new SegmentId(1));
+    assertThat(response.flushTs()).isEqualTo(new HybridTs(1010));
+    assertThat(isFlushed(response)).isFalse();
+    fixture.flush(4, PARTITION_1, SHARD_1, 10);
+    fixture.flush(5, PARTITION_1, SHARD_0, 10);
+    assertThat(isFlushed(response)).isFalse();
+    fixture.checkpoint(SHARD_0, 1010);
+    assertThat(isFlushed(response)).isFalse();
+    fixture.checkpoint(SHARD_1, 1011);
+    assertThat(isFlushed(response)).isTrue();
   }
 
-  private boolean isFlushed(FlushResponse reply) {
+  private boolean isFlushed(FlushResponse response) {
     return fixture
         .await(
             fixture.dataCoord.flushState(
-                CONTEXT, new FindFlushState(ID, reply.sealed(), reply.flushTs())))
+                CONTEXT, new FindFlushState(COLLECTION_ID, response.sealed(), response.flushTs())))
         .flushed();
   }
 
   @Test
   void flushStateWithoutTimestampChecksSegments() {
-    FindFlushState request = new FindFlushState(ID, List.of(new SegmentId(1)), HybridTs.ZERO);
+    FindFlushState request =
+        new FindFlushState(COLLECTION_ID, List.of(new SegmentId(1)), HybridTs.ZERO);
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
 
     fixture.flush(1, 10);
@@ -162,10 +164,10 @@ class DataCoordTest {
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
 
     fixture.flush(1, 10);
-    fixture.checkpoint(V0, 1010);
+    fixture.checkpoint(SHARD_0, 1010);
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
 
-    fixture.checkpoint(V1, 1010);
+    fixture.checkpoint(SHARD_1, 1010);
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isTrue();
     FindFlushState nothing = new FindFlushState(unnamed, List.of(), new HybridTs(9999));
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, nothing)).flushed()).isTrue();
@@ -173,33 +175,33 @@ class DataCoordTest {
 
   @Test
   void indexOfAnEmptyCollectionIsFinished() {
-    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+    IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
 
     assertThat(fixture.indexStatus()).isEqualTo(new IndexStatus(index, FINISHED, "", 0, 0, 0));
   }
 
   @Test
   void smallSegmentsAndExactIndexesNeedNoFile() {
-    fixture.createIndex(1, VECTOR, "FLAT");
+    fixture.createIndex(1, VECTOR_FIELD, "FLAT");
     fixture.flush(1, 5000);
-    assertThat(fixture.dataNode.started).isZero();
-    assertThat(fixture.live().getFirst().indexes())
+    assertThat(fixture.dataNode.tasksStarted).isZero();
+    assertThat(fixture.liveSegments().getFirst().indexes())
         .singleElement()
         .satisfies(index -> assertThat(index.path()).isEmpty());
 
-    fixture.createIndex(3, VECTOR, "HNSW");
+    fixture.createIndex(3, VECTOR_FIELD, "HNSW");
     fixture.flush(2, 1023);
 
-    assertThat(fixture.dataNode.started).isOne(); // Segment 1 only.
+    assertThat(fixture.dataNode.tasksStarted).isOne(); // Segment 1 only.
     assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
   }
 
   @Test
   void buildsFilesForScalarIndexes() {
-    fixture.createIndex(2, NUMBER, "STL_SORT");
+    fixture.createIndex(2, NUMBER_FIELD, "STL_SORT");
     fixture.flush(1, 5000);
 
-    assertThat(fixture.live().getFirst().indexes())
+    assertThat(fixture.liveSegments().getFirst().indexes())
         .singleElement()
         .satisfies(index -> assertThat(index.path()).isNotEmpty());
   }
@@ -210,7 +212,7 @@ class DataCoordTest {
     fixture.flush(1, 2000);
     fixture.flush(2, 100);
 
-    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+    IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
 
     assertThat(fixture.indexStatus())
         .isEqualTo(new IndexStatus(index, IN_PROGRESS, "", 2100, 100, 2000));
@@ -220,19 +222,21 @@ class DataCoordTest {
         .isEqualTo(new IndexStatus(index, FINISHED, "", 2100, 2100, 0));
     fixture.restart();
     assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
-    assertThat(fixture.dataNode.started).isOne();
+    assertThat(fixture.dataNode.tasksStarted).isOne();
   }
 
   @Test
   void progressAsOfTimestampExcludesLaterSegments() {
     fixture.dataNode.autoComplete = false;
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 100);
     fixture.flush(50, 2000); // Its rows start at tick 500.
 
     IndexStatus before =
         fixture
-            .await(fixture.dataCoord.indexes(CONTEXT, new ListIndexes(ID, new HybridTs(400))))
+            .await(
+                fixture.dataCoord.indexes(
+                    CONTEXT, new ListIndexes(COLLECTION_ID, new HybridTs(400))))
             .indexes()
             .getFirst();
 
@@ -244,7 +248,7 @@ class DataCoordTest {
   @Test
   void restartResumesIndexBuilds() {
     fixture.dataNode.autoComplete = false;
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     fixture.dataNode.builds.clear(); // The node loses the task.
     fixture.dataNode.autoComplete = true;
@@ -257,7 +261,7 @@ class DataCoordTest {
   @Test
   void boundsBuildsPerNode() {
     fixture.dataNode.autoComplete = false;
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     for (int i = 1; i <= 5; i++) {
       fixture.flush(i, 2000);
     }
@@ -271,7 +275,7 @@ class DataCoordTest {
   @Test
   void failedBuildIsRetriedAndShownWithItsReason() {
     fixture.dataNode.failure = DbException.described(ErrorCode.IO_FAILED, "disk on fire");
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     assertThat(fixture.indexStatus().state()).isEqualTo(IN_PROGRESS);
 
@@ -287,18 +291,18 @@ class DataCoordTest {
   @Test
   void rejectedIndexFailsWithoutRetry() {
     fixture.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
 
     fixture.threads.advance(Duration.ofMinutes(10));
 
     assertThat(fixture.indexStatus().state()).isEqualTo(FAILED);
-    assertThat(fixture.dataNode.started).isOne();
+    assertThat(fixture.dataNode.tasksStarted).isOne();
   }
 
   @Test
   void removesFilesOfDroppedIndex() {
-    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+    IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     assertThat(fixture.objects.list("indexes/")).hasSize(1);
 
@@ -307,7 +311,7 @@ class DataCoordTest {
     fixture.threads.advance(Duration.ofMinutes(2));
 
     assertThat(fixture.objects.list("indexes/")).isEmpty();
-    assertThat(fixture.live().getFirst().indexes()).isEmpty();
+    assertThat(fixture.liveSegments().getFirst().indexes()).isEmpty();
   }
 
   @Test
@@ -326,12 +330,12 @@ class DataCoordTest {
 
   @Test
   void droppedCollectionLeavesNothing() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
-    fixture.delta(1, V0, 3, 50, 60);
-    fixture.checkpoint(V0, 100);
+    fixture.flushDeltaLog(1, SHARD_0, 3, 50, 60);
+    fixture.checkpoint(SHARD_0, 100);
     CollectionMeta collection = fixture.collection();
-    fixture.catalog.collections.remove(ID);
+    fixture.catalog.collections.remove(COLLECTION_ID);
 
     fixture.dataCoord.collectionDropped(collection);
     fixture.threads.advance(Duration.ofSeconds(30));
@@ -345,19 +349,19 @@ class DataCoordTest {
 
   @Test
   void removesSegmentsOfDroppedPartition() {
-    fixture.flush(1, P1, V0, 100);
-    fixture.flush(2, P2, V0, 100);
-    fixture.checkpoint(V0, 1000);
+    fixture.flush(1, PARTITION_1, SHARD_0, 100);
+    fixture.flush(2, PARTITION_2, SHARD_0, 100);
+    fixture.checkpoint(SHARD_0, 1000);
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.put(
-        ID, collection.withPartitions(List.of(collection.partitions().getFirst())));
+        COLLECTION_ID, collection.withPartitions(List.of(collection.partitions().getFirst())));
 
     fixture.dataCoord.partitionDropped(collection, collection.partitions().get(1));
     fixture.threads.advance(Duration.ofMinutes(2));
 
     assertThat(fixture.liveIds()).containsExactly(1L);
     assertThat(fixture.objects.list("segments/1/12/")).isEmpty();
-    fixture.flush(3, P2, V0, 100); // A flush that was in flight during the drop.
+    fixture.flush(3, PARTITION_2, SHARD_0, 100); // A flush that was in flight during the drop.
     assertThat(fixture.liveIds()).containsExactly(1L);
   }
 
@@ -379,7 +383,7 @@ class DataCoordTest {
     assertThat(fixture.objects.exists("file-resources/8/x")).isFalse();
     assertThat(fixture.objects.exists("file-resources/9/x")).isTrue();
     assertThat(fixture.objects.exists("segments/1/11/1/manifest")).isTrue();
-    SegmentMeta late = fixture.live().getFirst();
+    SegmentMeta late = fixture.liveSegments().getFirst();
     SegmentMeta lost =
         new SegmentMeta(
             new SegmentId(77),
@@ -396,7 +400,7 @@ class DataCoordTest {
 
   @Test
   void armsOnlyPeriodicTimersWhenIdle() {
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofMinutes(5));
 
     // The node check and the orphan scan remain.

@@ -43,7 +43,7 @@ final class CallerDdlTest {
         instance.coordinator.catalog().ddl(context, request), Duration.ofSeconds(10));
   }
 
-  private CallContext bound(String name) {
+  private CallContext authorizedFor(String name) {
     CollectionMeta meta = instance.find(DB, name);
     CallContext context = context("ann", "");
     context
@@ -56,9 +56,9 @@ final class CallerDdlTest {
   /// for locks.
   private void assertRejected(CallContext context, DdlRequest request, DdlRequest... ahead) {
     var earlier = Arrays.stream(ahead).map(instance::send).toList();
-    CompletableFuture<DdlResponse> reply = instance.coordinator.catalog().ddl(context, request);
-    assertThat(reply).isNotDone();
-    assertThatThrownBy(() -> instance.threads.await(reply, Duration.ofSeconds(10)))
+    CompletableFuture<DdlResponse> response = instance.coordinator.catalog().ddl(context, request);
+    assertThat(response).isNotDone();
+    assertThatThrownBy(() -> instance.threads.await(response, Duration.ofSeconds(10)))
         .extracting("code")
         .isEqualTo(ErrorCode.COLLECTION_SCHEMA_MISMATCH);
     assertThat(earlier).allSatisfy(current -> assertThat(current).isCompleted());
@@ -69,8 +69,9 @@ final class CallerDdlTest {
     instance.ddl(newCollection("mine"));
     instance.ddl(newCollection("hidden"));
     instance.ddl(alias("mine", "a"));
-    ddl(bound("a"), partition("a", "allowed"));
-    assertRejected(bound("a"), partition("a", "p"), new DdlRequest.AlterAlias(DB, "hidden", "a"));
+    ddl(authorizedFor("a"), partition("a", "allowed"));
+    assertRejected(
+        authorizedFor("a"), partition("a", "p"), new DdlRequest.AlterAlias(DB, "hidden", "a"));
     assertThat(instance.collection("hidden").partition("p")).isNull();
   }
 
@@ -78,9 +79,9 @@ final class CallerDdlTest {
   void rejectsANameThatAnotherCollectionTookOver() {
     instance.ddl(newCollection("a"));
     instance.ddl(newCollection("b"));
-    assertRejected(bound("a"), drop("a"), drop("a"), newCollection("a"));
-    assertRejected(bound("a"), drop("a"), rename("a", "c"), rename("b", "a"));
-    assertRejected(bound("x"), new DdlRequest.DropAlias(DB, "x"), alias("a", "x"));
+    assertRejected(authorizedFor("a"), drop("a"), drop("a"), newCollection("a"));
+    assertRejected(authorizedFor("a"), drop("a"), rename("a", "c"), rename("b", "a"));
+    assertRejected(authorizedFor("x"), new DdlRequest.DropAlias(DB, "x"), alias("a", "x"));
     assertThat(instance.view("a").aliases()).containsExactly("x");
   }
 

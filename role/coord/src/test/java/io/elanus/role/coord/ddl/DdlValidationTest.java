@@ -64,7 +64,7 @@ class DdlValidationTest {
     return FieldSchema.of(0, name, type).withFlags(FieldSchema.Flags.NONE.nullable(nullable));
   }
 
-  private static CreateCollection keyed(String name, int partitions) {
+  private static CreateCollection withPartitionKey(String name, int partitions) {
     FieldSchema key =
         FieldSchema.of(0, "key", DataType.INT64).withFlags(FieldSchema.Flags.PARTITION_KEY);
     return new CreateCollection(
@@ -75,7 +75,7 @@ class DdlValidationTest {
         new CreateCollection.Options(ConsistencyLevel.STRONG, Map.of()));
   }
 
-  private static DdlRequest set(String collection, String key, String value) {
+  private static DdlRequest setProperty(String collection, String key, String value) {
     return new AlterCollection(DB, collection, Map.of(key, value), List.of());
   }
 
@@ -86,7 +86,7 @@ class DdlValidationTest {
     CollectionSchema base = schema("c", field("title", DataType.VARCHAR, true));
     CollectionSchema dynamic = new CollectionSchema("c", "", true, 0, base.fields());
 
-    var reply = instance.ddl(newCollection(dynamic, 2));
+    var response = instance.ddl(newCollection(dynamic, 2));
 
     CollectionMeta meta = instance.collection("c");
     assertThat(meta.schema().fields())
@@ -100,7 +100,7 @@ class DdlValidationTest {
     assertThat(meta.vchannels()).hasSize(2).doesNotHaveDuplicates();
     assertThat(meta.options().properties()).containsEntry("timezone", "UTC");
     assertThat(meta.schema().version()).isZero();
-    assertThat(meta.updateTs()).isEqualTo(reply.effectiveTs());
+    assertThat(meta.updateTs()).isEqualTo(response.effectiveTs());
     assertThat(meta.updateTs()).isEqualTo(fixture.wal.log().getLast().timeTick());
     assertThat(instance.coordinator.catalogView().startPositions(meta.id()))
         .extracting(start -> start.vchannel())
@@ -401,8 +401,8 @@ class DdlValidationTest {
 
   @Test
   void partitionKeyModeRejectsManualPartitions() {
-    instance.ddl(keyed("k", 0));
-    instance.ddl(keyed("k3", 3));
+    instance.ddl(withPartitionKey("k", 0));
+    instance.ddl(withPartitionKey("k3", 3));
 
     assertThat(instance.collection("k").partitions()).hasSize(16);
     assertThat(instance.collection("k3").partitions())
@@ -471,9 +471,9 @@ class DdlValidationTest {
   @Test
   void setsAndDeletesProperties() {
     instance.ddl(newCollection("c"));
-    instance.ddl(set("c", "collection.ttl.seconds", "60"));
-    instance.ddl(set("c", "collection.description", "about"));
-    instance.ddl(set("c", "consistency_level", "Strong"));
+    instance.ddl(setProperty("c", "collection.ttl.seconds", "60"));
+    instance.ddl(setProperty("c", "collection.description", "about"));
+    instance.ddl(setProperty("c", "consistency_level", "Strong"));
 
     CollectionMeta meta = instance.collection("c");
     assertThat(meta.options().properties()).containsEntry("collection.ttl.seconds", "60");
@@ -483,8 +483,11 @@ class DdlValidationTest {
     assertThat(instance.collection("c").options().properties())
         .doesNotContainKey("collection.ttl.seconds");
     assertRejected(
-        set("c", "collection.ttl.seconds", "x"), 1100, "TTL is not a valid positive integer");
-    assertRejected(set("c", "timezone", "Mars/Base"), 1100, "invalid IANA Time Zone ID: Mars/Base");
+        setProperty("c", "collection.ttl.seconds", "x"),
+        1100,
+        "TTL is not a valid positive integer");
+    assertRejected(
+        setProperty("c", "timezone", "Mars/Base"), 1100, "invalid IANA Time Zone ID: Mars/Base");
     assertRejected(
         new AlterCollection(DB, "c", Map.of("a", "b"), List.of("d")),
         1100,
@@ -495,9 +498,9 @@ class DdlValidationTest {
   void rejectsOversizedChangeAndReleasesLocks() {
     instance.ddl(newCollection("c"));
 
-    assertRejected(set("c", "notes", "x".repeat(2_000_000)), 1102, "the limit is 1048576");
+    assertRejected(setProperty("c", "notes", "x".repeat(2_000_000)), 1102, "the limit is 1048576");
 
-    instance.ddl(set("c", "notes", "x".repeat(1_000_000)));
+    instance.ddl(setProperty("c", "notes", "x".repeat(1_000_000)));
     instance.ddl(partition("c", "p"));
     assertThat(fixture.start().collection("c")).isEqualTo(instance.collection("c"));
   }
@@ -506,11 +509,11 @@ class DdlValidationTest {
   void rejectsMmapChangeWhileLoaded() {
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
-    instance.ddl(set("c", "mmap.enabled", "true"));
+    instance.ddl(setProperty("c", "mmap.enabled", "true"));
     instance.ddl(load("c"));
 
     assertRejected(
-        set("c", "mmap.enabled", "false"),
+        setProperty("c", "mmap.enabled", "false"),
         104,
         "can not alter mmap properties if collection loaded: collection already loaded");
     assertRejected(
@@ -545,7 +548,7 @@ class DdlValidationTest {
   void enablesDynamicFieldAfterCreation() {
     instance.ddl(newCollection("c"));
 
-    instance.ddl(set("c", "dynamicfield.enabled", "true"));
+    instance.ddl(setProperty("c", "dynamicfield.enabled", "true"));
 
     CollectionMeta meta = instance.collection("c");
     assertThat(meta.schema().dynamicFieldEnabled()).isTrue();
@@ -554,7 +557,7 @@ class DdlValidationTest {
     assertThat(meta.schema().fields().getLast().isNullable()).isTrue();
     assertThat(meta.updateTs().isAfter(meta.createdTs())).isTrue();
     assertRejected(
-        set("c", "dynamicfield.enabled", "false"),
+        setProperty("c", "dynamicfield.enabled", "false"),
         1100,
         "dynamic schema cannot supported to be disabled");
   }
@@ -745,9 +748,10 @@ class DdlValidationTest {
         "can't change the replica number for loaded partitions");
   }
 
-  private void assertLoad(CollectionMeta meta, boolean whole, List<PartitionMeta> partitions) {
+  private void assertLoad(
+      CollectionMeta meta, boolean wholeCollection, List<PartitionMeta> partitions) {
     LoadMeta load = requireNonNull(instance.coordinator.catalogView().load(meta.id()));
-    assertThat(load.wholeCollection()).isEqualTo(whole);
+    assertThat(load.wholeCollection()).isEqualTo(wholeCollection);
     assertThat(load.partitions())
         .containsExactlyInAnyOrderElementsOf(partitions.stream().map(PartitionMeta::id).toList());
   }

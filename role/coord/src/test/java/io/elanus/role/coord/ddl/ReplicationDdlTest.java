@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 
 /// Tests topology validation, the secondary role and force promotion.
 class ReplicationDdlTest {
-  private static final Cluster OWN = cluster("by-dev", 16);
+  private static final Cluster LOCAL = cluster("by-dev", 16);
   private static final Cluster OTHER = cluster("other", 16);
   private static final ReplicateConfig SECONDARY =
-      new ReplicateConfig(List.of(OTHER, OWN), List.of(new Link("other", "by-dev")));
-  private static final ReplicateConfig ALONE = new ReplicateConfig(List.of(OWN), List.of());
+      new ReplicateConfig(List.of(OTHER, LOCAL), List.of(new Link("other", "by-dev")));
+  private static final ReplicateConfig LOCAL_ONLY = new ReplicateConfig(List.of(LOCAL), List.of());
 
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final FakeWalConsumers consumers = new FakeWalConsumers(fixture.wal);
@@ -43,20 +43,21 @@ class ReplicationDdlTest {
   }
 
   private CompletableFuture<DdlResponse> alter(ReplicateConfig config, boolean forcePromote) {
-    CompletableFuture<DdlResponse> reply =
+    CompletableFuture<DdlResponse> response =
         instance.send(new AlterReplication(config, forcePromote));
-    for (int i = 0; i < 10 && !reply.isDone(); i++) {
+    for (int i = 0; i < 10 && !response.isDone(); i++) {
       instance.threads.pump();
-      OWN.pchannels()
+      LOCAL
+          .pchannels()
           .forEach(pchannel -> consumers.step(pchannel, instance.coordinator.broadcaster()));
     }
-    return reply;
+    return response;
   }
 
   private void assertRejected(ReplicateConfig config, ErrorCode code, String reason) {
-    CompletableFuture<DdlResponse> reply = alter(config, false);
-    assertThat(reply).isCompletedExceptionally();
-    assertThat(reply.exceptionNow())
+    CompletableFuture<DdlResponse> response = alter(config, false);
+    assertThat(response).isCompletedExceptionally();
+    assertThat(response.exceptionNow())
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.code()).isEqualTo(code))
         .hasMessageContaining(reason);
   }
@@ -87,23 +88,23 @@ class ReplicationDdlTest {
     assertThat(alter(SECONDARY, false)).isCompleted();
 
     assertThat(fixture.wal.log()).hasSize(before);
-    assertRejected(ALONE, ErrorCode.UNEXPECTED, "cluster is not primary");
+    assertRejected(LOCAL_ONLY, ErrorCode.UNEXPECTED, "cluster is not primary");
   }
 
   @Test
   void forcePromoteIsIdempotent() {
-    CompletableFuture<DdlResponse> early = alter(ALONE, true);
+    CompletableFuture<DdlResponse> early = alter(LOCAL_ONLY, true);
     assertThat(early.exceptionNow()).hasMessageContaining("cluster is not secondary");
     alter(SECONDARY, false);
     CompletableFuture<DdlResponse> notAlone = alter(SECONDARY, true);
     assertThat(notAlone.exceptionNow()).hasMessageContaining("only the local cluster");
 
-    assertThat(alter(ALONE, true)).isCompleted();
+    assertThat(alter(LOCAL_ONLY, true)).isCompleted();
     int before = fixture.wal.log().size();
-    assertThat(alter(ALONE, true)).isCompleted();
+    assertThat(alter(LOCAL_ONLY, true)).isCompleted();
 
     assertThat(fixture.wal.log()).hasSize(before);
-    assertThat(stored()).isEqualTo(ALONE.withoutTokens());
+    assertThat(stored()).isEqualTo(LOCAL_ONLY.withoutTokens());
     instance.ddl(newCollection("a"));
   }
 
@@ -113,7 +114,7 @@ class ReplicationDdlTest {
     instance.threads.clock().advance(Duration.ofHours(1));
     long now = instance.threads.clock().wallMs() << 18;
 
-    alter(ALONE, true);
+    alter(LOCAL_ONLY, true);
 
     assertThat(
             instance
@@ -130,36 +131,40 @@ class ReplicationDdlTest {
   @Test
   void rejectsInvalidTopologies() {
     Cluster third = cluster("third", 16);
-    Link out = new Link("by-dev", "other");
+    Link toOther = new Link("by-dev", "other");
     Cluster noUri = new Cluster("other", new Connection("", ""), OTHER.pchannels());
-    Cluster sameUri = new Cluster("other", OWN.connection(), OTHER.pchannels());
-    Cluster sameChannels = new Cluster("other", OTHER.connection(), OWN.pchannels());
+    Cluster sameUri = new Cluster("other", LOCAL.connection(), OTHER.pchannels());
+    Cluster sameChannels = new Cluster("other", OTHER.connection(), LOCAL.pchannels());
 
     ErrorCode invalid = ErrorCode.PARAMETER_INVALID;
     assertRejected(config(List.of(OTHER)), invalid, "does not include the local cluster");
     assertRejected(config(List.of(cluster("by-dev", 8))), invalid, "pchannels of by-dev");
-    assertRejected(config(List.of(OWN, cluster("", 16))), invalid, "cluster id is empty");
-    assertRejected(config(List.of(OWN, cluster("a b", 16))), invalid, "whitespace");
-    assertRejected(config(List.of(OWN, OWN)), invalid, "duplicate cluster id");
-    assertRejected(config(List.of(OWN, noUri)), invalid, "no valid URI");
-    assertRejected(config(List.of(OWN, sameUri)), invalid, "duplicate URI");
-    assertRejected(config(List.of(OWN, sameChannels)), invalid, "duplicate pchannel");
-    assertRejected(config(List.of(OWN, cluster("other", 0))), invalid, "no pchannels");
-    assertRejected(config(List.of(OWN, cluster("other", 8))), invalid, "same number of pchannels");
-    assertRejected(config(List.of(OWN), out), invalid, "unknown cluster");
-    assertRejected(config(List.of(OWN, OTHER), out, out), invalid, "duplicate replication target");
+    assertRejected(config(List.of(LOCAL, cluster("", 16))), invalid, "cluster id is empty");
+    assertRejected(config(List.of(LOCAL, cluster("a b", 16))), invalid, "whitespace");
+    assertRejected(config(List.of(LOCAL, LOCAL)), invalid, "duplicate cluster id");
+    assertRejected(config(List.of(LOCAL, noUri)), invalid, "no valid URI");
+    assertRejected(config(List.of(LOCAL, sameUri)), invalid, "duplicate URI");
+    assertRejected(config(List.of(LOCAL, sameChannels)), invalid, "duplicate pchannel");
+    assertRejected(config(List.of(LOCAL, cluster("other", 0))), invalid, "no pchannels");
     assertRejected(
-        config(List.of(OWN, OTHER, third), out), invalid, "all other clusters must replicate");
+        config(List.of(LOCAL, cluster("other", 8))), invalid, "same number of pchannels");
+    assertRejected(config(List.of(LOCAL), toOther), invalid, "unknown cluster");
     assertRejected(
-        config(List.of(OWN, OTHER, third), out, new Link("other", "third")),
+        config(List.of(LOCAL, OTHER), toOther, toOther), invalid, "duplicate replication target");
+    assertRejected(
+        config(List.of(LOCAL, OTHER, third), toOther),
+        invalid,
+        "all other clusters must replicate");
+    assertRejected(
+        config(List.of(LOCAL, OTHER, third), toOther, new Link("other", "third")),
         invalid,
         "single source cluster");
 
-    assertThat(alter(config(List.of(OWN, OTHER), out), false)).isCompleted();
+    assertThat(alter(config(List.of(LOCAL, OTHER), toOther), false)).isCompleted();
     assertRejected(config(List.of()), ErrorCode.PARAMETER_MISSING, "no clusters");
     Cluster moved = new Cluster("other", new Connection("http://new", ""), OTHER.pchannels());
-    assertRejected(config(List.of(OWN, moved), out), invalid, "connection of a cluster");
+    assertRejected(config(List.of(LOCAL, moved), toOther), invalid, "connection of a cluster");
     Cluster renamed = new Cluster("other", OTHER.connection(), third.pchannels());
-    assertRejected(config(List.of(OWN, renamed), out), invalid, "can only be appended");
+    assertRejected(config(List.of(LOCAL, renamed), toOther), invalid, "can only be appended");
   }
 }

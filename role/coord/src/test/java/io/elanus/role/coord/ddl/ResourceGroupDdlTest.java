@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 /// Tests resource group DDL and the placement of nodes and replicas.
 class ResourceGroupDdlTest {
   private static final String DEFAULT = ResourceGroupMeta.DEFAULT.name();
-  private static final NodeId N1 = new NodeId(1);
-  private static final NodeId N2 = new NodeId(2);
+  private static final NodeId NODE_1 = new NodeId(1);
+  private static final NodeId NODE_2 = new NodeId(2);
 
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -86,29 +86,29 @@ class ResourceGroupDdlTest {
   void persistsNodeMembershipAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(1, 1)));
-    fixture.queryNodes = List.of(N2);
-    assertThat(group(instance, "a").nodes()).containsExactly(N2);
-    fixture.queryNodes = List.of(N1, N2);
-    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N1);
+    fixture.queryNodes = List.of(NODE_2);
+    assertThat(group(instance, "a").nodes()).containsExactly(NODE_2);
+    fixture.queryNodes = List.of(NODE_1, NODE_2);
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_1);
 
     for (Instance next : new Instance[] {fixture.start(), fixture.start()}) {
-      assertThat(group(next, "a").nodes()).containsExactly(N2);
-      assertThat(group(next, DEFAULT).nodes()).containsExactly(N1);
+      assertThat(group(next, "a").nodes()).containsExactly(NODE_2);
+      assertThat(group(next, DEFAULT).nodes()).containsExactly(NODE_1);
     }
   }
 
   @Test
   void transfersNodesBetweenGroups() {
-    fixture.queryNodes = List.of(N1, N2);
+    fixture.queryNodes = List.of(NODE_1, NODE_2);
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
-    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N1, N2);
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_1, NODE_2);
 
     instance.ddl(new TransferNode(DEFAULT, "a", 1));
 
-    assertThat(group(instance, "a").nodes()).containsExactly(N1);
+    assertThat(group(instance, "a").nodes()).containsExactly(NODE_1);
     assertThat(group(instance, "a").meta().config()).isEqualTo(nodes(1, 1));
-    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N2);
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_2);
     assertThat(instance.expectFailure(new DropResourceGroup("a")))
         .hasMessage(
             "resource group's limits node num is not 0: invalid parameter[expected=not empty"
@@ -118,13 +118,13 @@ class ResourceGroupDdlTest {
 
     instance.ddl(new TransferNode("a", DEFAULT, 1));
 
-    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N1, N2);
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_1, NODE_2);
     instance.ddl(new DropResourceGroup("a"));
   }
 
   @Test
   void placesReplicasInRequestedGroup() {
-    fixture.queryNodes = List.of(N1);
+    fixture.queryNodes = List.of(NODE_1);
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
@@ -150,7 +150,7 @@ class ResourceGroupDdlTest {
 
   @Test
   void loadUsesDatabaseReplicaProperties() {
-    fixture.queryNodes = List.of(N1, N2);
+    fixture.queryNodes = List.of(NODE_1, NODE_2);
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));

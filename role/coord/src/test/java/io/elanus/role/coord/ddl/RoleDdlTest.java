@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 class RoleDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
-  private static RbacMeta access(Instance instance) {
+  private static RbacMeta rbac(Instance instance) {
     return instance.threads.await(instance.coordinator.catalog().access(CONTEXT, new FindAccess()));
   }
 
@@ -67,20 +67,20 @@ class RoleDdlTest {
   }
 
   private static List<String> grants(Instance instance) {
-    return access(instance).grantsOf("reader").stream()
+    return rbac(instance).grantsOf("reader").stream()
         .map(grant -> grant.scope().object() + ":" + grant.privilege())
         .toList();
   }
 
   @Test
   void createsDefaultRolesOnFirstStart() {
-    RbacMeta access = access(fixture.start());
+    RbacMeta rbac = rbac(fixture.start());
 
-    assertThat(access.roles()).containsOnlyKeys(RoleMeta.ADMIN, RoleMeta.PUBLIC);
-    assertThat(access.grantsOf(RoleMeta.PUBLIC))
+    assertThat(rbac.roles()).containsOnlyKeys(RoleMeta.ADMIN, RoleMeta.PUBLIC);
+    assertThat(rbac.grantsOf(RoleMeta.PUBLIC))
         .extracting(GrantMeta::privilege)
         .containsExactlyInAnyOrder("DescribeCollection", "ListAliases", "IndexDetail");
-    assertThat(access.builtIn()).isEqualTo(Privileges.BUILT_IN);
+    assertThat(rbac.builtIn()).isEqualTo(Privileges.BUILT_IN);
   }
 
   @Test
@@ -94,9 +94,9 @@ class RoleDdlTest {
     instance.ddl(revoke(grant("Search", "default", "c")));
 
     for (Instance current : new Instance[] {instance, fixture.start()}) {
-      assertThat(requireNonNull(access(current).users().get("ann")).roles())
+      assertThat(requireNonNull(rbac(current).users().get("ann")).roles())
           .containsExactly("reader");
-      assertThat(access(current).roles()).containsEntry("reader", new RoleMeta("reader", "reads"));
+      assertThat(rbac(current).roles()).containsEntry("reader", new RoleMeta("reader", "reads"));
       assertThat(grants(current))
           .containsExactly("c:GetLoadState", "c:GetLoadingProgress", "c:Load");
     }
@@ -115,8 +115,8 @@ class RoleDdlTest {
     instance.ddl(new DropRole("reader", true));
 
     for (Instance current : new Instance[] {instance, fixture.start()}) {
-      assertThat(access(current).roles()).doesNotContainKey("reader");
-      assertThat(requireNonNull(access(current).users().get("ann")).roles()).isEmpty();
+      assertThat(rbac(current).roles()).doesNotContainKey("reader");
+      assertThat(requireNonNull(rbac(current).users().get("ann")).roles()).isEmpty();
       assertThat(grants(current)).isEmpty();
     }
   }
@@ -239,7 +239,7 @@ class RoleDdlTest {
     instance.ddl(new OperatePrivilegeGroup("mine", List.of("Query"), false));
     instance.ddl(grant("mine", "default", "c"));
 
-    assertThat(access(instance).groups())
+    assertThat(rbac(instance).groups())
         .containsEntry("mine", new PrivilegeGroupMeta("mine", List.of("Search")));
     assertThat(
             instance.expectFailure(
@@ -251,7 +251,7 @@ class RoleDdlTest {
         .hasMessageContaining("privilege group [mine] is used by role [reader]");
     instance.ddl(revoke(grant("mine", "default", "c")));
     instance.ddl(new DropPrivilegeGroup("mine"));
-    assertThat(access(fixture.start()).groups()).isEmpty();
+    assertThat(rbac(fixture.start()).groups()).isEmpty();
   }
 
   @Test
@@ -268,7 +268,7 @@ class RoleDdlTest {
     assertThat(grants(instance)).containsExactly("c:mine");
     instance.ddl(new DropRole("reader", true));
     assertThat(instance.expectFailure(backup)).hasMessageContaining("already exists");
-    assertThat(access(instance).roles()).doesNotContainKey("reader");
+    assertThat(rbac(instance).roles()).doesNotContainKey("reader");
   }
 
   @Test
@@ -295,7 +295,7 @@ class RoleDdlTest {
         .hasMessageContaining("is a builtin role, which can't be dropped");
     assertThat(instance.expectFailure(grant("Query", "default", "*")))
         .hasMessageContaining("is a builtin role, which can't be altered");
-    assertThat(access(instance).group("CollectionReadOnly"))
+    assertThat(rbac(instance).group("CollectionReadOnly"))
         .isEqualTo(new PrivilegeGroupMeta("CollectionReadOnly", List.of("Search", "Query")));
   }
 
@@ -315,8 +315,8 @@ class RoleDdlTest {
             {"object_type": "Collection", "object_name": "*", "privilege": "Search"}]}}\
             """);
 
-    assertThat(access(instance).roles()).containsKey("none");
-    assertThat(access(instance).grantsOf("reader"))
+    assertThat(rbac(instance).roles()).containsKey("none");
+    assertThat(rbac(instance).grantsOf("reader"))
         .extracting(grant -> grant.scope().database())
         .containsExactly("default");
     instance.ddl(newCollection("c"));
@@ -379,7 +379,7 @@ class RoleDdlTest {
     CompletableFuture<DdlResponse> dropped = instance.send(new DropRole("reader", true));
     instance.threads.pump();
     assertThat(renamed).isNotDone();
-    assertThat(access(instance).roles()).containsKey("reader");
+    assertThat(rbac(instance).roles()).containsKey("reader");
 
     instance.proxies.unresponsive = false;
     instance.threads.await(dropped, Duration.ofMinutes(1));
@@ -403,7 +403,7 @@ class RoleDdlTest {
 
   /// Counts the large backup's grants by object name.
   private static Map<String, Long> largeGrants(Instance instance) {
-    return access(instance).grants().values().stream()
+    return rbac(instance).grants().values().stream()
         .filter(grant -> grant.role().startsWith("r"))
         .collect(
             Collectors.groupingBy(
@@ -445,7 +445,8 @@ class RoleDdlTest {
         finished = !first.threads.step();
       }
 
-      int stored = fresh.memory.range(KeyRange.prefix("catalog/grant/r")).join().entries().size();
+      int stored =
+          fresh.backingStore.range(KeyRange.prefix("catalog/grant/r")).join().entries().size();
       sawPartialWrite |= stored > all;
       Instance second = fresh.start();
       second.threads.advance(Duration.ofSeconds(1));

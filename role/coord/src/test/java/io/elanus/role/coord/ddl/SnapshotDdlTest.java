@@ -52,9 +52,9 @@ class SnapshotDdlTest {
 
   /// Creates a snapshot, reporting the flush checkpoints that it waits for.
   private static DdlResponse snapshot(Instance instance, String collection, String name) {
-    CompletableFuture<DdlResponse> reply = instance.send(create(collection, name));
+    CompletableFuture<DdlResponse> response = instance.send(create(collection, name));
     checkpointAllShards(instance, collection);
-    return instance.threads.await(reply, Duration.ofSeconds(10));
+    return instance.threads.await(response, Duration.ofSeconds(10));
   }
 
   private static void checkpointAllShards(Instance instance, String collection) {
@@ -132,11 +132,11 @@ class SnapshotDdlTest {
   void rejectsOversizedSnapshotMetadata() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
-    CompletableFuture<DdlResponse> reply =
+    CompletableFuture<DdlResponse> response =
         instance.send(new DdlRequest.CreateSnapshot(DB, "a", "s", "x".repeat(600_000)));
     checkpointAllShards(instance, "a");
 
-    assertThatThrownBy(() -> instance.threads.await(reply, Duration.ofSeconds(10)))
+    assertThatThrownBy(() -> instance.threads.await(response, Duration.ofSeconds(10)))
         .hasMessageContaining("the limit is 600000");
   }
 
@@ -150,7 +150,7 @@ class SnapshotDdlTest {
 
     assertThat(names(instance, "a")).isEmpty();
     assertThat(names(fixture.start(), "a")).isEmpty();
-    assertThat(fixture.memory.range(KeyRange.prefix("catalog/snapshot/")).join().entries())
+    assertThat(fixture.backingStore.range(KeyRange.prefix("catalog/snapshot/")).join().entries())
         .isEmpty();
   }
 

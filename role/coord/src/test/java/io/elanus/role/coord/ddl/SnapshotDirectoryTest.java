@@ -1,8 +1,8 @@
 package io.elanus.role.coord.ddl;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,10 +28,11 @@ class SnapshotDirectoryTest {
   private final MemoryObjectStore objects = fixture.objects;
 
   private SnapshotMeta snapshot() {
-    SegmentMeta segment = fixture.flush(1, P1, V0, 10);
+    SegmentMeta segment = fixture.flush(1, PARTITION_1, SHARD_0, 10);
     objects.put(segment.path() + "/f100.col", new byte[] {1, 2, 3});
     DeltaLogMeta delta =
-        new DeltaLogMeta(5, ID, V0, "deltas/1/v/5", 1, new HybridTs(20), new HybridTs(20));
+        new DeltaLogMeta(
+            5, COLLECTION_ID, SHARD_0, "deltas/1/v/5", 1, new HybridTs(20), new HybridTs(20));
     objects.put(delta.path(), new byte[] {4});
     return new SnapshotMeta(
         7,

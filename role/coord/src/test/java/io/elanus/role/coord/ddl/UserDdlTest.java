@@ -66,15 +66,15 @@ class UserDdlTest {
     instance.proxies.invalidated.clear();
     instance.proxies.unresponsive = true;
 
-    CompletableFuture<DdlResponse> reply =
+    CompletableFuture<DdlResponse> response =
         instance.send(new UpdateCredential("root", "hash", null));
     instance.threads.pump();
 
     assertThat(instance.proxies.invalidated).containsExactly(InvalidateCache.ACCESS);
-    assertThat(reply).isNotDone();
+    assertThat(response).isNotDone();
     instance.proxies.unresponsive = false;
     instance.threads.advance(Duration.ofSeconds(4));
-    assertThat(reply).isCompleted();
+    assertThat(response).isCompleted();
   }
 
   @Test

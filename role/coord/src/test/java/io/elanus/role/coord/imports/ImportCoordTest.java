@@ -1,11 +1,11 @@
 package io.elanus.role.coord.imports;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,20 +44,22 @@ class ImportCoordTest {
 
   private DataCoordFixture fixture = new DataCoordFixture(2);
 
-  private Effect acked(PartitionId partition, Map<String, String> options, String... files) {
-    Message.Import message = new Message.Import(JOB, ID, partition, units(files), options);
+  private Effect runAckCallback(
+      PartitionId partition, Map<String, String> options, String... files) {
+    Message.Import message =
+        new Message.Import(JOB, COLLECTION_ID, partition, units(files), options);
     AckedBroadcast acked =
         new AckedBroadcast(
             new BroadcastId(5),
             message,
             List.of(
                 new AckedBroadcast.Copy(
-                    V0.pchannel().controlChannel(), new MessageId(1), new HybridTs(5))));
+                    SHARD_0.pchannel().controlChannel(), new MessageId(1), new HybridTs(5))));
     return fixture.importCoord.onImportAcked(message, acked);
   }
 
   private void start(PartitionId partition, Map<String, String> options, String... files) {
-    Effect effect = acked(partition, options, files);
+    Effect effect = runAckCallback(partition, options, files);
     if (!effect.changes().build().puts().isEmpty()) {
       fixture.await(fixture.store.commit(effect.changes()));
     }
@@ -66,7 +68,7 @@ class ImportCoordTest {
   }
 
   private void start(String... files) {
-    start(P1, Map.of(), files);
+    start(PARTITION_1, Map.of(), files);
   }
 
   private ImportStatus status() {
@@ -74,10 +76,10 @@ class ImportCoordTest {
   }
 
   private long liveRows() {
-    return fixture.live().stream().mapToLong(segment -> segment.stats().rows()).sum();
+    return fixture.liveSegments().stream().mapToLong(segment -> segment.stats().rows()).sum();
   }
 
-  private void finishOne() {
+  private void finishNextFileTask() {
     if (!fixture.dataNode.checks.isEmpty()) {
       fixture.dataNode.finish(fixture.dataNode.checks.getFirst());
     } else if (!fixture.dataNode.writes.isEmpty()) {
@@ -91,21 +93,21 @@ class ImportCoordTest {
     fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
-    finishOne();
-    finishOne();
+    finishNextFileTask();
+    finishNextFileTask();
     assertThat(status().phase()).isEqualTo(ImportPhase.IMPORTING);
     assertThat(status().totalRows()).isEqualTo(200);
 
-    finishOne();
+    finishNextFileTask();
     assertThat(status().importedRows()).isEqualTo(100);
     assertThat(status().progress()).isEqualTo(55);
     assertThat(liveRows()).isZero();
 
-    finishOne();
+    finishNextFileTask();
     assertThat(liveRows()).isEqualTo(200);
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(status().progress()).isEqualTo(100);
-    assertThat(fixture.live().stream().map(s -> s.stats().minTs()).distinct()).hasSize(1);
+    assertThat(fixture.liveSegments().stream().map(s -> s.stats().minTs()).distinct()).hasSize(1);
   }
 
   @Test
@@ -115,11 +117,11 @@ class ImportCoordTest {
       fixture.dataNode.autoComplete = false;
       start("import/a.json", "import/b.json");
       for (int i = 0; i < steps; i++) {
-        finishOne();
+        finishNextFileTask();
       }
 
       fixture.restart();
-      finishOne(); // Completes either a task of the previous coordinator or its retry.
+      finishNextFileTask(); // Completes either a task of the previous coordinator or its retry.
       fixture.dataNode.autoComplete = true;
       fixture.restart();
 
@@ -161,9 +163,9 @@ class ImportCoordTest {
     start("import/a.json");
 
     interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
-    finishOne();
+    finishNextFileTask();
     interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
-    finishOne();
+    finishNextFileTask();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
@@ -171,7 +173,8 @@ class ImportCoordTest {
 
   /// Commits the broadcast's transaction without running its follow-up action.
   private Effect persistEnd(boolean commit) {
-    Effect effect = fixture.importCoord.onEndImportAcked(new Message.EndImport(JOB, ID, commit));
+    Effect effect =
+        fixture.importCoord.onEndImportAcked(new Message.EndImport(JOB, COLLECTION_ID, commit));
     fixture.await(fixture.store.commit(effect.changes()));
     return effect;
   }
@@ -201,7 +204,7 @@ class ImportCoordTest {
   }
 
   private void startManual() {
-    start(P1, Map.of("auto_commit", "false"), "import/a.json");
+    start(PARTITION_1, Map.of("auto_commit", "false"), "import/a.json");
   }
 
   @Test
@@ -224,7 +227,7 @@ class ImportCoordTest {
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
-    assertThat(fixture.live()).allMatch(segment -> segment.stats().minTs().isAfter(before));
+    assertThat(fixture.liveSegments()).allMatch(segment -> segment.stats().minTs().isAfter(before));
     assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, true))).isEmpty();
     assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, false)))
         .hasMessageContaining("terminal/committed state Completed, abort not allowed");
@@ -271,17 +274,17 @@ class ImportCoordTest {
   void invalidRowFailsJobAndRemovesItsSegments() {
     fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
-    finishOne();
-    finishOne();
+    finishNextFileTask();
+    finishNextFileTask();
     HybridTs ts = fixture.dataNode.writes.getFirst().request().output().ts();
-    finishOne();
+    finishNextFileTask();
     fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "row 7 is odd");
-    finishOne();
+    finishNextFileTask();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().reason()).contains("row 7 is odd");
     assertThat(fixture.dataNode.stopped).containsExactly(ts);
-    assertThat(fixture.live()).isEmpty();
+    assertThat(fixture.liveSegments()).isEmpty();
     fixture.threads.advance(Duration.ofMinutes(2));
     assertThat(fixture.objects.list("segments/")).isEmpty();
   }
@@ -298,11 +301,11 @@ class ImportCoordTest {
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
   }
 
-  private int deltas() {
+  private int deltaLogCount() {
     return fixture
         .await(
             fixture.dataCoord.channelRecovery(
-                DataCoordFixture.CONTEXT, new FindChannelRecovery(V0)))
+                DataCoordFixture.CONTEXT, new FindChannelRecovery(SHARD_0)))
         .deltas()
         .size();
   }
@@ -312,48 +315,50 @@ class ImportCoordTest {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
     long later = 10_000_000_000L;
-    fixture.delta(1, V0, 3, 10, 20);
-    fixture.delta(2, V0, 3, later, later + 5);
-    fixture.checkpoint(V0, later + 10);
-    assertThat(deltas()).as("only the later delta log can affect imported rows").isEqualTo(1);
+    fixture.flushDeltaLog(1, SHARD_0, 3, 10, 20);
+    fixture.flushDeltaLog(2, SHARD_0, 3, later, later + 5);
+    fixture.checkpoint(SHARD_0, later + 10);
+    assertThat(deltaLogCount())
+        .as("only the later delta log can affect imported rows")
+        .isEqualTo(1);
 
-    finishOne();
-    finishOne();
+    finishNextFileTask();
+    finishNextFileTask();
 
-    SegmentMeta segment = fixture.live().getFirst();
+    SegmentMeta segment = fixture.liveSegments().getFirst();
     assertThat(segment.stats().minTs().isAfter(new HybridTs(20))).isTrue();
-    assertThat(deltas()).isEqualTo(1);
+    assertThat(deltaLogCount()).isEqualTo(1);
   }
 
   @Test
   void uncommittedJobRetainsNoDeltaLogs() {
     startManual();
-    fixture.delta(2, V0, 3, 10_000_000_000L, 10_000_000_005L);
-    fixture.checkpoint(V0, 10_000_000_010L);
+    fixture.flushDeltaLog(2, SHARD_0, 3, 10_000_000_000L, 10_000_000_005L);
+    fixture.checkpoint(SHARD_0, 10_000_000_010L);
 
-    assertThat(deltas()).isZero();
+    assertThat(deltaLogCount()).isZero();
   }
 
   @Test
   void failedJobReleasesDeltaLogs() {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
-    fixture.delta(2, V0, 3, 10_000_000_000L, 10_000_000_005L);
-    fixture.checkpoint(V0, 10_000_000_010L);
+    fixture.flushDeltaLog(2, SHARD_0, 3, 10_000_000_000L, 10_000_000_005L);
+    fixture.checkpoint(SHARD_0, 10_000_000_010L);
     fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "odd");
 
-    finishOne();
+    finishNextFileTask();
 
-    assertThat(deltas()).isZero();
+    assertThat(deltaLogCount()).isZero();
   }
 
   @Test
   void failsJobWhenPartitionIsDropped() {
     fixture.dataNode.autoComplete = false;
-    start(P2, Map.of(), "import/a.json");
+    start(PARTITION_2, Map.of(), "import/a.json");
     var collection = fixture.collection();
     var rest = collection.withPartitions(List.of(collection.partitions().getFirst()));
-    fixture.catalog.collections.put(ID, rest);
+    fixture.catalog.collections.put(COLLECTION_ID, rest);
     fixture.importCoord.partitionDropped(rest, collection.partitions().getLast());
     fixture.threads.pump();
 
@@ -364,7 +369,7 @@ class ImportCoordTest {
   @Test
   void timeoutStartsAtRequest() {
     fixture.dataNode.autoComplete = false;
-    start(P1, Map.of("timeout", "1m30s"), "import/a.json");
+    start(PARTITION_1, Map.of("timeout", "1m30s"), "import/a.json");
     fixture.threads.advance(Duration.ofSeconds(89));
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
 
@@ -387,20 +392,20 @@ class ImportCoordTest {
 
   @Test
   void completesOnLoadedCollectionWhenRowsAreServed() {
-    fixture.createIndex(3, VECTOR, "HNSW");
+    fixture.createIndex(3, VECTOR_FIELD, "HNSW");
     fixture.load();
     fixture.dataNode.fileRows = 10_000;
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
-    finishOne();
-    finishOne();
+    finishNextFileTask();
+    finishNextFileTask();
     assertThat(status().phase()).isEqualTo(ImportPhase.INDEX_BUILDING);
-    assertThat(fixture.view(V0)).isEmpty();
+    assertThat(fixture.idsInView(SHARD_0)).isEmpty();
 
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
     fixture.threads.advance(Duration.ofSeconds(1));
-    assertThat(fixture.view(V0)).as("waits for the other shard").isEmpty();
-    assertThat(fixture.view(V1)).isEmpty();
+    assertThat(fixture.idsInView(SHARD_0)).as("waits for the other shard").isEmpty();
+    assertThat(fixture.idsInView(SHARD_1)).isEmpty();
 
     while (!fixture.dataNode.builds.isEmpty()) {
       fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
@@ -409,8 +414,8 @@ class ImportCoordTest {
     fixture.threads.advance(Duration.ofSeconds(1));
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
-    assertThat(fixture.view(V0)).hasSize(1);
-    assertThat(fixture.view(V1)).hasSize(1);
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(1);
+    assertThat(fixture.idsInView(SHARD_1)).hasSize(1);
   }
 
   /// Finishes all index builds other than those of the segment `except`.
@@ -425,26 +430,28 @@ class ImportCoordTest {
 
   @Test
   void defersCompactionUntilAllShardsAreReady() {
-    fixture.createIndex(3, VECTOR, "HNSW");
+    fixture.createIndex(3, VECTOR_FIELD, "HNSW");
     fixture.load();
     fixture.dataNode.fileRows = 80_000;
     fixture.dataNode.segmentsPerShard = 4;
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
-    finishOne();
-    finishOne();
+    finishNextFileTask();
+    finishNextFileTask();
     fixture.threads.advance(Duration.ofMinutes(1));
-    finishBuildsExcept(fixture.live().getLast());
+    finishBuildsExcept(fixture.liveSegments().getLast());
 
-    assertThat(fixture.dataNode.merges).as("an output would enter the view too early").isEmpty();
-    assertThat(fixture.view(V0)).isEmpty();
-    assertThat(fixture.view(V1)).isEmpty();
+    assertThat(fixture.dataNode.compactions)
+        .as("an output would enter the view too early")
+        .isEmpty();
+    assertThat(fixture.idsInView(SHARD_0)).isEmpty();
+    assertThat(fixture.idsInView(SHARD_1)).isEmpty();
 
     finishBuildsExcept(null);
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
-    assertThat(fixture.view(V0)).hasSize(4);
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(4);
     fixture.threads.advance(Duration.ofMinutes(1));
-    assertThat(fixture.dataNode.merges).isNotEmpty();
+    assertThat(fixture.dataNode.compactions).isNotEmpty();
   }
 
   @Test
@@ -452,7 +459,8 @@ class ImportCoordTest {
     int before = fixture.tso.timestampsGranted;
     CompletableFuture<Void> gate = new CompletableFuture<>();
     fixture.tso.timestampsAfter = gate;
-    CompletableFuture<Void> created = acked(P1, Map.of(), "import/a.json").afterDurable().get();
+    CompletableFuture<Void> created =
+        runAckCallback(PARTITION_1, Map.of(), "import/a.json").afterDurable().get();
     fixture.threads.pump();
     CompletableFuture<Void> started = fixture.importCoord.start();
     fixture.threads.pump();
@@ -479,9 +487,11 @@ class ImportCoordTest {
     assertThat(status().phase()).as("a restart resets the age").isEqualTo(ImportPhase.COMPLETED);
 
     fixture.threads.advance(Duration.ofMinutes(2));
-    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, ID))).imports()).isEmpty();
+    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, COLLECTION_ID))).imports())
+        .isEmpty();
     fixture.restart();
-    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, ID))).imports()).isEmpty();
+    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, COLLECTION_ID))).imports())
+        .isEmpty();
   }
 
   @Test

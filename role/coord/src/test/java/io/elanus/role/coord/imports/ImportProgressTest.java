@@ -1,7 +1,7 @@
 package io.elanus.role.coord.imports;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.wire.meta.ImportPhase;
@@ -12,13 +12,14 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the progress and phase that [ImportProgress] reports.
 class ImportProgressTest {
-  private static final ImportStatus.Target TARGET = new ImportStatus.Target(ID, "c");
+  private static final ImportStatus.Target TARGET = new ImportStatus.Target(COLLECTION_ID, "c");
   private final ImportProgress progress = new ImportProgress();
 
   private ImportStatus status(ImportPhase phase, Map<String, String> options) {
     List<List<String>> files = List.of(List.of("a.json"), List.of("b.json"));
     ImportJob job =
-        ImportJob.pending(new ImportJob.Request(1, TARGET, P1, files, options, 0, 0), null);
+        ImportJob.pending(
+            new ImportJob.Request(1, TARGET, PARTITION_1, files, options, 0, 0), null);
     return progress.status(job.withPhase(phase), TARGET, _ -> false);
   }
 

@@ -1,11 +1,11 @@
 package io.elanus.role.coord.imports;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -36,10 +36,10 @@ import org.junit.jupiter.api.Test;
 class RestoreTest {
   private static final long JOB = 77;
   private static final long SNAPSHOT = 7;
-  private static final CollectionId COPY = new CollectionId(2);
-  private static final PartitionId C1 = new PartitionId(21);
-  private static final VChannel W0 = new VChannel("by-dev-rootcoord-dml_2_2v0");
-  private static final VChannel W1 = new VChannel("by-dev-rootcoord-dml_3_2v1");
+  private static final CollectionId TARGET_ID = new CollectionId(2);
+  private static final PartitionId TARGET_PARTITION = new PartitionId(21);
+  private static final VChannel TARGET_SHARD_0 = new VChannel("by-dev-rootcoord-dml_2_2v0");
+  private static final VChannel TARGET_SHARD_1 = new VChannel("by-dev-rootcoord-dml_3_2v1");
 
   private final DataCoordFixture fixture = new DataCoordFixture(2);
 
@@ -60,19 +60,20 @@ class RestoreTest {
     CollectionMeta from = fixture.collection();
     CollectionMeta copy =
         new CollectionMeta(
-            new CollectionMeta.Owner(from.owner().databaseId(), "default", COPY),
+            new CollectionMeta.Owner(from.owner().databaseId(), "default", TARGET_ID),
             from.schema().withName("copy"),
-            from.shards() == 1 ? List.of(W0) : List.of(W0, W1),
-            List.of(new PartitionMeta(C1, "_default", HybridTs.ZERO)),
+            from.shards() == 1 ? List.of(TARGET_SHARD_0) : List.of(TARGET_SHARD_0, TARGET_SHARD_1),
+            List.of(new PartitionMeta(TARGET_PARTITION, "_default", HybridTs.ZERO)),
             from.options(),
             HybridTs.ZERO,
             HybridTs.ZERO);
     Txn.Builder txn = Txn.builder();
-    Supplier<CompletableFuture<Void>> applied =
-        fixture.importCoord.begin(copy, new Restore(JOB, ID, SNAPSHOT, "s", List.of(), null), txn);
+    Supplier<CompletableFuture<Void>> startJob =
+        fixture.importCoord.begin(
+            copy, new Restore(JOB, COLLECTION_ID, SNAPSHOT, "s", List.of(), null), txn);
     fixture.await(fixture.store.commit(txn));
-    fixture.catalog.collections.put(COPY, copy);
-    fixture.await(applied.get());
+    fixture.catalog.collections.put(TARGET_ID, copy);
+    fixture.await(startJob.get());
     fixture.threads.pump();
   }
 
@@ -84,13 +85,17 @@ class RestoreTest {
   }
 
   private List<SegmentMeta> restored() {
-    return fixture.await(fixture.dataCoord.segments(CONTEXT, new ListSegments(COPY))).segments();
+    return fixture
+        .await(fixture.dataCoord.segments(CONTEXT, new ListSegments(TARGET_ID)))
+        .segments();
   }
 
   @Test
   void mapsShardsByIndexAndPartitionsByName() {
     snapshot(
-        fixture.flush(1, P1, V0, 10), fixture.flush(2, P1, V1, 20), fixture.flush(3, P2, V1, 40));
+        fixture.flush(1, PARTITION_1, SHARD_0, 10),
+        fixture.flush(2, PARTITION_1, SHARD_1, 20),
+        fixture.flush(3, PARTITION_2, SHARD_1, 40));
 
     restore();
 
@@ -100,7 +105,8 @@ class RestoreTest {
     assertThat(restored())
         .extracting(SegmentMeta::location)
         .containsExactly(
-            new SegmentMeta.Location(COPY, C1, W0), new SegmentMeta.Location(COPY, C1, W1));
+            new SegmentMeta.Location(TARGET_ID, TARGET_PARTITION, TARGET_SHARD_0),
+            new SegmentMeta.Location(TARGET_ID, TARGET_PARTITION, TARGET_SHARD_1));
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
     assertThat(fixture.importCoord.isRestoring(SNAPSHOT)).isFalse();
     assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, null))).imports())
@@ -113,7 +119,8 @@ class RestoreTest {
 
   @Test
   void resumesAfterRestartAndRestoresEachRowOnce() {
-    snapshot(fixture.flush(1, P1, V0, 10), fixture.flush(2, P1, V1, 20));
+    snapshot(
+        fixture.flush(1, PARTITION_1, SHARD_0, 10), fixture.flush(2, PARTITION_1, SHARD_1, 20));
     fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     restore();
     assertThat(status().job().phase()).isEqualTo(ImportPhase.IMPORTING);
@@ -129,7 +136,7 @@ class RestoreTest {
 
   @Test
   void failsJobWhenSnapshotIsDropped() {
-    snapshot(fixture.flush(1, P1, V0, 10));
+    snapshot(fixture.flush(1, PARTITION_1, SHARD_0, 10));
     fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     restore();
     fixture.catalog.snapshots.clear();

@@ -1,8 +1,8 @@
 package io.elanus.role.coord.load;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING_NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,24 +21,29 @@ import org.junit.jupiter.api.Test;
 /// Tests the state transitions of [DelegatorSession] against a fake delegator.
 class DelegatorSessionTest {
   private static final LoadMeta LOAD =
-      new LoadMeta(ID, true, List.of(), List.of(), 1, HybridTs.ZERO);
+      new LoadMeta(COLLECTION_ID, true, List.of(), List.of(), 1, HybridTs.ZERO);
 
   private final DataCoordFixture fixture = new DataCoordFixture(1);
   private final DelegatorSession session =
       new DelegatorSession(
-          fixture.dataCoord.loop(), fixture.delegators, LoadConfig.DEFAULT, V0, false, () -> {});
+          fixture.dataCoord.loop(),
+          fixture.delegators,
+          LoadConfig.DEFAULT,
+          SHARD_0,
+          false,
+          () -> {});
   private long version;
 
   @Test
   void watchesAndUnwatches() {
     watch();
     assertThat(session.state()).isEqualTo(State.IN_SYNC);
-    assertThat(session.leader()).isEqualTo(STREAMING);
+    assertThat(session.leader()).isEqualTo(STREAMING_NODE);
 
-    session.unwatch(STREAMING);
+    session.unwatch(STREAMING_NODE);
     fixture.threads.pump();
     assertThat(session.state()).isEqualTo(State.UNWATCHED);
-    assertThat(session.nodeToUnwatch(STREAMING)).isNull();
+    assertThat(session.nodeToUnwatch(STREAMING_NODE)).isNull();
   }
 
   @Test
@@ -76,7 +81,7 @@ class DelegatorSessionTest {
 
   private void watch() {
     session.watch(
-        STREAMING,
+        STREAMING_NODE,
         new WatchShard(fixture.recovery(), LOAD, List.of(), nextView()),
         PlannedView.EMPTY,
         () -> {});
@@ -85,7 +90,7 @@ class DelegatorSessionTest {
 
   private void updateView() {
     session.updateView(
-        new UpdateView(V0, LOAD, List.of(), nextView()), PlannedView.EMPTY, () -> {});
+        new UpdateView(SHARD_0, LOAD, List.of(), nextView()), PlannedView.EMPTY, () -> {});
     fixture.threads.pump();
   }
 

@@ -1,14 +1,14 @@
 package io.elanus.role.coord.load;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
-import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
-import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY_NODE;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING_NODE;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -98,7 +98,7 @@ class LoadSimulationTest {
     /// The contents of each compaction output.
     private final TreeMap<SegmentId, List<RowSlice>> compacted = new TreeMap<>();
 
-    private final FakeQueryNode second;
+    private final FakeQueryNode secondNode;
     private long nextId = 1;
     private long nextDelta = 1;
     private boolean faultsDisabled;
@@ -106,12 +106,12 @@ class LoadSimulationTest {
     Run(Rng rng) {
       this.rng = rng;
       this.fixture = new DataCoordFixture(2, new TestThreads(rng.split("threads")));
-      fixture.delegators.up(STREAMING, delegator);
+      fixture.delegators.add(STREAMING_NODE, delegator);
       fixture.dataNode.autoComplete = false;
       fixture.queryNode.autoComplete = false;
-      second = fixture.addQueryNode(9);
-      second.autoComplete = false;
-      fixture.createIndex(1, VECTOR, "HNSW");
+      secondNode = fixture.addQueryNode(9);
+      secondNode.autoComplete = false;
+      fixture.createIndex(1, VECTOR_FIELD, "HNSW");
       fixture.clusterBy(3000);
     }
 
@@ -130,9 +130,9 @@ class LoadSimulationTest {
         case 0, 1, 2 -> flush();
         case 3, 4, 5, 6 -> finishLoad();
         case 7, 8 -> finishBuild();
-        case 9, 10 -> finishMerge();
-        case 11 -> checkpoint(rng.nextInt(2) == 0 ? V0 : V1);
-        case 12 -> delta(rng.nextInt(2) == 0 ? V0 : V1);
+        case 9, 10 -> finishCompaction();
+        case 11 -> checkpoint(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
+        case 12 -> delta(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
         case 13, 14 -> load();
         case 15 -> {
           if (Seeds.oneIn(rng, 3)) {
@@ -143,15 +143,15 @@ class LoadSimulationTest {
         case 17 -> fixture.threads.advance(Duration.ofMillis(rng.nextInt(8000)));
         case 18 -> fixture.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
         case 19 -> restart();
-        case 20 -> toggleSecond();
+        case 20 -> toggleSecondNode();
         case 21 -> delegator.shards.clear();
         case 22 -> {
           if (Seeds.oneIn(rng, 3)) {
-            truncate(rng.nextInt(2) == 0 ? V0 : V1);
+            truncate(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
           }
         }
         case 23 -> {
-          var _ = fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true));
+          var _ = fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true));
         }
         case 24 -> regroup();
         default -> throw new AssertionError();
@@ -160,8 +160,8 @@ class LoadSimulationTest {
 
     /// Reassigns the replicas to random nodes, which may be down.
     private void regroup() {
-      List<NodeId> first = List.of(QUERY);
-      List<NodeId> both = List.of(QUERY, new NodeId(9));
+      List<NodeId> first = List.of(QUERY_NODE);
+      List<NodeId> both = List.of(QUERY_NODE, new NodeId(9));
       fixture.replicaNodes =
           switch (rng.nextInt(5)) {
             case 0 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, first));
@@ -174,15 +174,15 @@ class LoadSimulationTest {
 
     private void flush() {
       long id = nextId++;
-      PartitionId partition = rng.nextInt(2) == 0 ? P1 : P2;
-      VChannel vchannel = rng.nextInt(2) == 0 ? V0 : V1;
-      String path = "segments/" + ID + "/" + partition + "/" + id;
+      PartitionId partition = rng.nextInt(2) == 0 ? PARTITION_1 : PARTITION_2;
+      VChannel vchannel = rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1;
+      String path = "segments/" + COLLECTION_ID + "/" + partition + "/" + id;
       fixture.objects.put(path + "/manifest", new byte[] {1});
       int rows = rng.nextInt(2) == 0 ? 100 : 2000;
       SegmentMeta meta =
           SegmentMeta.flushed(
               new SegmentId(id),
-              new SegmentMeta.Location(ID, partition, vchannel),
+              new SegmentMeta.Location(COLLECTION_ID, partition, vchannel),
               path,
               DataCoordFixture.stats(id, rows));
       originals.put(meta.id(), new Original(meta));
@@ -203,9 +203,10 @@ class LoadSimulationTest {
     }
 
     private void finishLoad() {
-      FakeQueryNode node = rng.nextInt(2) == 0 ? fixture.queryNode : second;
-      if (!node.loading.isEmpty()) {
-        FakeQueryNode.Loading load = node.loading.get(rng.nextInt(node.loading.size()));
+      FakeQueryNode node = rng.nextInt(2) == 0 ? fixture.queryNode : secondNode;
+      if (!node.pendingLoads.isEmpty()) {
+        FakeQueryNode.PendingLoad load =
+            node.pendingLoads.get(rng.nextInt(node.pendingLoads.size()));
         if (!faultsDisabled && Seeds.oneIn(rng, 4)) {
           node.fail(load);
         } else {
@@ -229,23 +230,23 @@ class LoadSimulationTest {
       }
     }
 
-    private void finishMerge() {
-      List<FakeDataNode.Merge> merges = fixture.dataNode.merges;
-      if (!merges.isEmpty()) {
+    private void finishCompaction() {
+      List<FakeDataNode.Compaction> compactions = fixture.dataNode.compactions;
+      if (!compactions.isEmpty()) {
         maybeInjectFailure(4);
-        FakeDataNode.Merge merge = merges.get(rng.nextInt(merges.size()));
+        FakeDataNode.Compaction compaction = compactions.get(rng.nextInt(compactions.size()));
         List<RowSlice> rows =
-            merge.request().inputs().stream()
+            compaction.request().inputs().stream()
                 .flatMap(input -> slicesOf(input.id()).stream())
                 .sorted()
                 .toList();
-        int outputs = merge.request().outputs().size();
+        int outputs = compaction.request().outputs().size();
         for (int i = 0; i < outputs; i++) {
           compacted.put(
-              merge.request().outputs().get(i).id(),
+              compaction.request().outputs().get(i).id(),
               rows.subList(rows.size() * i / outputs, rows.size() * (i + 1) / outputs));
         }
-        fixture.dataNode.finish(merge);
+        fixture.dataNode.finish(compaction);
         fixture.dataNode.failure = null;
       }
     }
@@ -266,7 +267,7 @@ class LoadSimulationTest {
     private void delta(VChannel vchannel) {
       long id = 100_000 + nextDelta++;
       delegator.onDeltaPersisted(id);
-      fixture.delta(id, vchannel, 200, nextId * 10, nextId * 10 + 5);
+      fixture.flushDeltaLog(id, vchannel, 200, nextId * 10, nextId * 10 + 5);
       nextId++;
     }
 
@@ -281,14 +282,15 @@ class LoadSimulationTest {
     private void load() {
       List<PartitionId> partitions =
           switch (rng.nextInt(4)) {
-            case 0 -> List.of(P1);
-            case 1 -> List.of(P1, P2);
-            case 2 -> List.of(P2);
+            case 0 -> List.of(PARTITION_1);
+            case 1 -> List.of(PARTITION_1, PARTITION_2);
+            case 2 -> List.of(PARTITION_2);
             default -> List.of();
           };
       LoadMeta load =
-          new LoadMeta(ID, partitions.isEmpty(), partitions, List.of(), 1, new HybridTs(1));
-      fixture.catalog.loads.put(ID, load);
+          new LoadMeta(
+              COLLECTION_ID, partitions.isEmpty(), partitions, List.of(), 1, new HybridTs(1));
+      fixture.catalog.loads.put(COLLECTION_ID, load);
       fixture.queryCoord.loadChanged(load);
     }
 
@@ -296,29 +298,29 @@ class LoadSimulationTest {
       if (Seeds.oneIn(rng, 2)) {
         // These tasks are lost. Compactions finish, but their responses are ignored.
         fixture.dataNode.builds.clear();
-        fixture.queryNode.loading.clear();
-        second.loading.clear();
+        fixture.queryNode.pendingLoads.clear();
+        secondNode.pendingLoads.clear();
         fixture.restart();
       }
     }
 
-    private void toggleSecond() {
+    private void toggleSecondNode() {
       NodeId id = new NodeId(9);
       if (fixture.queryNodes.nodes().contains(id)) {
-        fixture.queryNodes.down(id);
-        second.loaded.clear();
-        second.loading.clear();
+        fixture.queryNodes.remove(id);
+        secondNode.loaded.clear();
+        secondNode.pendingLoads.clear();
       } else if (Seeds.oneIn(rng, 3)) {
-        fixture.queryNodes.up(id, second);
+        fixture.queryNodes.add(id, secondNode);
       }
     }
 
     private void settle() {
       faultsDisabled = true;
       fixture.queryNode.autoComplete = true;
-      second.autoComplete = true;
+      secondNode.autoComplete = true;
       if (fixture.queryNodes.nodes().size() == 1) {
-        fixture.queryNodes.up(new NodeId(9), second);
+        fixture.queryNodes.add(new NodeId(9), secondNode);
       }
       regroup();
       if (fixture.replicaNodes.stream().allMatch(assignment -> assignment.nodes().isEmpty())) {
@@ -327,34 +329,34 @@ class LoadSimulationTest {
       load();
       for (int i = 0; i < 40; i++) {
         report();
-        checkpoint(V0);
-        checkpoint(V1);
-        while (!fixture.queryNode.loading.isEmpty() || !second.loading.isEmpty()) {
+        checkpoint(SHARD_0);
+        checkpoint(SHARD_1);
+        while (!fixture.queryNode.pendingLoads.isEmpty() || !secondNode.pendingLoads.isEmpty()) {
           finishLoad();
         }
         while (!fixture.dataNode.builds.isEmpty()) {
           finishBuild();
         }
-        while (!fixture.dataNode.merges.isEmpty()) {
-          finishMerge();
+        while (!fixture.dataNode.compactions.isEmpty()) {
+          finishCompaction();
         }
         fixture.threads.advance(Duration.ofSeconds(30));
       }
       fixture.threads.advance(Duration.ofMinutes(5));
-      var loads = fixture.queryCoord;
-      if (fixture.status().state() == LoadState.LOADED) {
-        fixture.await(loads.shards(CONTEXT, new FindShards(ID)));
+      var queryCoord = fixture.queryCoord;
+      if (fixture.loadStatus().state() == LoadState.LOADED) {
+        fixture.await(queryCoord.shards(CONTEXT, new FindShards(COLLECTION_ID)));
         fixture.threads.advance(Duration.ofMinutes(1)); // Lets the probe detect a lost watch.
       }
       assertConverged();
     }
 
     private void assertConverged() {
-      assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
-      LoadMeta load = Objects.requireNonNull(fixture.catalog.loads.get(ID));
+      assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+      LoadMeta load = Objects.requireNonNull(fixture.catalog.loads.get(COLLECTION_ID));
       TreeSet<SegmentId> expected = new TreeSet<>();
       long rows = 0;
-      for (SegmentMeta segment : fixture.live()) {
+      for (SegmentMeta segment : fixture.liveSegments()) {
         rows += segment.stats().rows();
         if (load.wholeCollection()
             || load.partitions().contains(segment.location().partitionId())) {
@@ -367,8 +369,8 @@ class LoadSimulationTest {
       delegator.shards.values().forEach(shard -> viewed.addAll(shard.viewed()));
       assertThat(viewed).as("views of %s", delegator.shards).isEqualTo(expected);
       delegator.shards.values().forEach(this::assertPlacement);
-      assertThat(fixture.queryNode.loaded.keySet()).isEqualTo(viewedOn(QUERY));
-      assertThat(second.loaded.keySet()).isEqualTo(viewedOn(new NodeId(9)));
+      assertThat(fixture.queryNode.loaded.keySet()).isEqualTo(viewedOn(QUERY_NODE));
+      assertThat(secondNode.loaded.keySet()).isEqualTo(viewedOn(new NodeId(9)));
       delegator.shards.values().forEach(shard -> assertThat(servedGrowing(shard)).isEmpty());
       assertThat(fixture.indexStatus().state()).isEqualTo(3);
     }
@@ -445,7 +447,7 @@ class LoadSimulationTest {
         }
       }
 
-      private CompletableFuture<Done> maybeLost() {
+      private CompletableFuture<Done> maybeLoseResponse() {
         return !faultsDisabled && Seeds.oneIn(rng, 5)
             ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
             : CompletableFuture.completedFuture(Done.INSTANCE);
@@ -470,13 +472,13 @@ class LoadSimulationTest {
           shards.put(from.vchannel(), new Shard(request.view(), request.load(), growing));
           check(from.vchannel());
         }
-        return maybeLost();
+        return maybeLoseResponse();
       }
 
       @Override
       public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
         shards.remove(request.vchannel());
-        return maybeLost();
+        return maybeLoseResponse();
       }
 
       @Override
@@ -502,7 +504,7 @@ class LoadSimulationTest {
                     && request.view().readableFrom().isAtLeast(truncated.get(id)));
         shards.put(request.vchannel(), next);
         check(request.vchannel());
-        return maybeLost();
+        return maybeLoseResponse();
       }
 
       /// Asserts that a joining copy has the deletes that the delegator has evicted: it either
@@ -510,13 +512,13 @@ class LoadSimulationTest {
       private void checkDeletes(
           DelegatorService.QueryView before, DelegatorService.QueryView next) {
         for (DelegatorService.ViewSegment copy : next.segments()) {
-          FakeQueryNode node = copy.node().equals(QUERY) ? fixture.queryNode : second;
+          FakeQueryNode node = copy.node().equals(QUERY_NODE) ? fixture.queryNode : secondNode;
           var loaded = node.loaded.get(copy.segment());
           if (loaded == null || before.segments().contains(copy)) {
             continue;
           }
           for (DeltaLogMeta delta :
-              fixture.dataCoord.segmentCatalog().of(ID).deltasFor(loaded.segment())) {
+              fixture.dataCoord.segmentCatalog().of(COLLECTION_ID).deltasFor(loaded.segment())) {
             assertThat(
                     loaded.deltas().contains(delta)
                         || delta.maxTs().isAfter(before.deltaTick())
@@ -566,16 +568,16 @@ class LoadSimulationTest {
       @Override
       public CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request) {
         Shard shard = shards.get(request.vchannel());
-        HybridTs read = new HybridTs(nextId * 10 - (faultsDisabled ? 0 : rng.nextInt(100)));
+        HybridTs serviceTime = new HybridTs(nextId * 10 - (faultsDisabled ? 0 : rng.nextInt(100)));
         if (shard != null) {
-          deltaLimits.merge(request.vchannel(), read, HybridTs::max);
+          deltaLimits.merge(request.vchannel(), serviceTime, HybridTs::max);
         }
         return shard == null
             ? CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE))
             : CompletableFuture.completedFuture(
                 new ShardStatus(
                     request.vchannel(),
-                    read,
+                    serviceTime,
                     shard.view().version(),
                     List.of(),
                     Seeds.oneIn(rng, 4)));

@@ -1,14 +1,14 @@
 package io.elanus.role.coord.load;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
-import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
-import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY_NODE;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING_NODE;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -63,24 +63,25 @@ class QueryCoordTest {
 
   @Test
   void emptyCollectionIsLoadedWithoutAnyTimePassing() {
-    assertThat(fixture.status()).isEqualTo(new LoadStatus(LoadState.NOT_LOADED, 0, List.of()));
+    assertThat(fixture.loadStatus()).isEqualTo(new LoadStatus(LoadState.NOT_LOADED, 0, List.of()));
     assertRejected(ErrorCode.COLLECTION_NOT_LOADED, "collection not loaded[collection=1]");
 
     fixture.load();
 
-    assertThat(fixture.status()).isEqualTo(new LoadStatus(LoadState.LOADED, 100, List.of(P1, P2)));
+    assertThat(fixture.loadStatus())
+        .isEqualTo(new LoadStatus(LoadState.LOADED, 100, List.of(PARTITION_1, PARTITION_2)));
     assertThat(fixture.shards())
         .isEqualTo(
             new ShardList(
-                List.of(new Shard(V0, STREAMING), new Shard(V1, STREAMING)),
-                List.of(P1, P2),
+                List.of(new Shard(SHARD_0, STREAMING_NODE), new Shard(SHARD_1, STREAMING_NODE)),
+                List.of(PARTITION_1, PARTITION_2),
                 List.of(new Replica(ResourceGroupMeta.DEFAULT.name(), List.of()))));
   }
 
   /// The delegator could otherwise start after an alter message that the catalog does not reflect.
   @Test
   void defersWatchWhileCollectionIsBeingAltered() {
-    fixture.changing.add(ID);
+    fixture.changing.add(COLLECTION_ID);
     fixture.load();
     fixture.threads.advance(Duration.ofSeconds(2));
     assertThat(fixture.delegator.shards).isEmpty();
@@ -88,73 +89,75 @@ class QueryCoordTest {
     fixture.changing.clear();
     fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(fixture.delegator.shards).containsKeys(V0, V1);
+    assertThat(fixture.delegator.shards).containsKeys(SHARD_0, SHARD_1);
   }
 
   @Test
   void progressCountsSegmentsAndChannels() {
-    fixture.flush(1, P1, V0, 10);
-    fixture.flush(2, P1, V0, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, 10);
+    fixture.flush(2, PARTITION_1, SHARD_0, 10);
     fixture.queryNode.autoComplete = false;
 
     fixture.load();
 
-    assertThat(fixture.status()).isEqualTo(new LoadStatus(LoadState.LOADING, 25, List.of(P1, P2)));
+    assertThat(fixture.loadStatus())
+        .isEqualTo(new LoadStatus(LoadState.LOADING, 25, List.of(PARTITION_1, PARTITION_2)));
     assertRejected(
         ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection not fully loaded[collection=1]");
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
-    assertThat(fixture.status().progress()).isEqualTo(50);
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    assertThat(fixture.loadStatus().progress()).isEqualTo(50);
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L);
-    assertThat(fixture.view(V1)).isEmpty();
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L);
+    assertThat(fixture.idsInView(SHARD_1)).isEmpty();
   }
 
   @Test
   void reportsMemoryRejectionUntilLoadSucceeds() {
-    fixture.flush(1, P1, V0, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, 10);
     fixture.queryNode.autoComplete = false;
     fixture.load();
-    assertThat(fixture.status().memoryError()).isNull();
+    assertThat(fixture.loadStatus().memoryError()).isNull();
 
-    fixture.queryNode.fail(fixture.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.queryNode.fail(
+        fixture.queryNode.pendingLoads.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
     fixture.threads.pump();
-    assertThat(fixture.status().memoryError()).isEqualTo("memory limit exceeded");
+    assertThat(fixture.loadStatus().memoryError()).isEqualTo("memory limit exceeded");
 
     fixture.queryNode.autoComplete = true;
     fixture.threads.advance(Duration.ofMinutes(1));
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(fixture.status().memoryError()).isNull();
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().memoryError()).isNull();
   }
 
   @Test
   void statusOfNewLoadWaitsBrieflyForCompletion() {
-    fixture.flush(1, P1, V0, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, 10);
     fixture.queryNode.autoComplete = false;
     fixture.load();
 
-    var first = fixture.queryCoord.loadStatus(CONTEXT, new FindLoad(ID, List.of()));
+    var first = fixture.queryCoord.loadStatus(CONTEXT, new FindLoad(COLLECTION_ID, List.of()));
     fixture.threads.advance(Duration.ofMillis(49));
     assertThat(first).isNotDone();
     fixture.threads.advance(Duration.ofMillis(1));
     assertThat(first.join().state()).isEqualTo(LoadState.LOADING);
 
-    var second = fixture.queryCoord.loadStatus(CONTEXT, new FindLoad(ID, List.of()));
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    var second = fixture.queryCoord.loadStatus(CONTEXT, new FindLoad(COLLECTION_ID, List.of()));
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
     assertThat(second.join().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
-  void segmentsThatAreNotIndexedAreLoadedRawAndAgainWithTheirIndex() {
+  void reloadsUnindexedSegmentOnceIndexIsBuilt() {
     fixture.dataNode.autoComplete = false;
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
 
     fixture.load();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertThat(indexPaths(1)).isEmpty();
     long version = fixture.servedView().version();
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
@@ -166,26 +169,26 @@ class QueryCoordTest {
 
   @Test
   void flushedSegmentJoinsTheViewOnceIndexed() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.load();
     fixture.dataNode.autoComplete = false;
 
     fixture.flush(1, 2000);
     fixture.flush(2, 100);
 
-    assertThat(fixture.view(V0)).containsExactly(2L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(2L);
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
     fixture.threads.pump();
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L);
     assertThat(indexPaths(1)).hasSize(1);
   }
 
   @Test
   void loadsUnindexedSegmentsUnderMemoryPressure() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.load();
     fixture.dataNode.autoComplete = false;
-    SegmentMeta.Location location = new SegmentMeta.Location(ID, P1, V0);
+    SegmentMeta.Location location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0);
     for (long id = 1; id <= 3; id++) {
       SegmentStats small = DataCoordFixture.stats(id, 2000);
       fixture.flush(
@@ -195,34 +198,34 @@ class QueryCoordTest {
     }
     fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(fixture.view(V0)).isEmpty();
+    assertThat(fixture.idsInView(SHARD_0)).isEmpty();
 
     fixture.delegator.shortOfMemory = true;
     fixture.threads.advance(Duration.ofSeconds(2));
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L, 3L);
   }
 
   /// Starts compacting the segments of a loaded shard before their indexes are built.
   private void compactFourWithoutIndexes() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.load();
     fixture.dataNode.autoComplete = false;
     for (int i = 1; i <= 4; i++) {
       fixture.flush(i, 1500);
     }
-    fixture.checkpoint(V0, 100);
+    fixture.checkpoint(SHARD_0, 100);
     fixture.threads.advance(Duration.ofSeconds(10));
   }
 
   @Test
   void loadsUnindexedCompactionOutputUnderMemoryPressure() {
     compactFourWithoutIndexes();
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
     fixture.delegator.shortOfMemory = true;
     fixture.threads.advance(Duration.ofSeconds(10));
 
-    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds()).hasSize(1);
+    assertThat(fixture.idsInView(SHARD_0)).isEqualTo(fixture.liveIds()).hasSize(1);
   }
 
   @Test
@@ -231,22 +234,24 @@ class QueryCoordTest {
     fixture.queryNode.autoComplete = false;
     fixture.flush(1, 100);
 
-    fixture.queryNode.fail(fixture.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.queryNode.fail(
+        fixture.queryNode.pendingLoads.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
     fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(fixture.queryNode.loading.getFirst().request().modes().of(VECTOR).isMapped())
+    assertThat(
+            fixture.queryNode.pendingLoads.getFirst().request().modes().of(VECTOR_FIELD).isMapped())
         .isTrue();
   }
 
   @Test
-  void flushedSegmentWhoseIndexFailsJoinsRaw() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+  void segmentJoinsViewWithoutIndexWhenBuildFails() {
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.load();
     fixture.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
 
     fixture.flush(1, 2000);
 
-    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
     assertThat(indexPaths(1)).isEmpty();
   }
 
@@ -255,16 +260,17 @@ class QueryCoordTest {
     fixture.load();
     fixture.queryNode.autoComplete = false;
     fixture.flush(1, 100);
-    fixture.delta(5, V0, 3, 50, 60);
-    fixture.checkpoint(V0, 70);
+    fixture.flushDeltaLog(5, SHARD_0, 3, 50, 60);
+    fixture.checkpoint(SHARD_0, 70);
 
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
-    assertThat(fixture.view(V0)).isEmpty(); // The load began before the delta log existed.
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    assertThat(fixture.idsInView(SHARD_0))
+        .isEmpty(); // The load began before the delta log existed.
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
 
-    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
     assertThat(fixture.loadRequestOf(1).deltas()).hasSize(1);
     assertThat(fixture.servedView().deltaTick()).isEqualTo(new HybridTs(70));
   }
@@ -273,26 +279,26 @@ class QueryCoordTest {
   void laterDeltaLogsOnlyRaiseTheDeltaTick() {
     fixture.flush(1, 100);
     fixture.load();
-    int loads = fixture.queryNode.loads;
+    int loads = fixture.queryNode.loadCount;
 
-    fixture.delta(5, V0, 3, 50, 60);
-    fixture.checkpoint(V0, 70);
+    fixture.flushDeltaLog(5, SHARD_0, 3, 50, 60);
+    fixture.checkpoint(SHARD_0, 70);
 
-    assertThat(fixture.queryNode.loads).isEqualTo(loads);
+    assertThat(fixture.queryNode.loadCount).isEqualTo(loads);
     assertThat(fixture.servedView().deltaTick()).isEqualTo(new HybridTs(70));
   }
 
   @Test
   void rebuildsCorruptIndexWhileServingSegmentWithoutIt() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
-    String path = fixture.live().getFirst().indexes().getFirst().path();
+    String path = fixture.liveSegments().getFirst().indexes().getFirst().path();
     fixture.objects.put(path, new byte[] {0});
     fixture.dataNode.autoComplete = false;
 
     fixture.load();
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertThat(fixture.indexStatus().indexedRows()).isZero();
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
     fixture.threads.pump();
@@ -303,17 +309,17 @@ class QueryCoordTest {
 
   @Test
   void rebuildsOnlyCorruptIndexOfSegment() {
-    fixture.createIndex(1, VECTOR, "HNSW");
-    fixture.createIndex(2, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
+    fixture.createIndex(2, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
-    List<String> paths = indexPaths(fixture.live().getFirst());
+    List<String> paths = indexPaths(fixture.liveSegments().getFirst());
     assertThat(paths).hasSize(2).doesNotContain("");
     fixture.objects.put(paths.get(1), new byte[] {0});
     fixture.dataNode.autoComplete = false;
 
     fixture.load();
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertThat(indexPaths(fixture.loadRequestOf(1).segment())).containsExactly(paths.get(0));
     assertThat(fixture.dataNode.builds).hasSize(1);
     assertThat(fixture.dataNode.builds.getFirst().request().index().id()).isEqualTo(new IndexId(2));
@@ -327,23 +333,23 @@ class QueryCoordTest {
 
   @Test
   void keepsIndexAfterTransientDataReadError() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     SegmentMeta segment = fixture.flush(1, 2000);
-    List<String> paths = indexPaths(fixture.live().getFirst());
+    List<String> paths = indexPaths(fixture.liveSegments().getFirst());
     fixture.objects.put(segment.path() + "/manifest", new byte[] {0});
     fixture.queryNode.autoComplete = false;
     fixture.load();
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.objects.put(segment.path() + "/manifest", new byte[] {1});
     fixture.queryNode.autoComplete = true;
 
     fixture.threads.pump();
-    List.copyOf(fixture.queryNode.loading).forEach(fixture.queryNode::finish);
+    List.copyOf(fixture.queryNode.pendingLoads).forEach(fixture.queryNode::finish);
     fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertThat(indexPaths(fixture.loadRequestOf(1).segment())).isEqualTo(paths);
-    assertThat(indexPaths(fixture.live().getFirst())).isEqualTo(paths);
+    assertThat(indexPaths(fixture.liveSegments().getFirst())).isEqualTo(paths);
   }
 
   private static List<String> indexPaths(SegmentMeta segment) {
@@ -359,36 +365,36 @@ class QueryCoordTest {
     fixture.load();
     fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADING);
     assertRejected(ErrorCode.COLLECTION_NOT_FULLY_LOADED, key);
     assertThatThrownBy(fixture::shards)
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isFalse());
     fixture.objects.put(key, new byte[] {1}); // Repairs the file.
     fixture.threads.advance(Duration.ofMinutes(1));
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
   void loadsAndReleasesPartitions() {
-    fixture.flush(1, P1, V0, 100);
-    fixture.flush(2, P2, V0, 100);
-    fixture.load(P1);
-    assertThat(fixture.view(V0)).containsExactly(1L);
-    assertThat(fixture.status(P2).state()).isEqualTo(LoadState.NOT_LOADED);
-    assertThat(fixture.shards().loadedPartitions()).containsExactly(P1);
+    fixture.flush(1, PARTITION_1, SHARD_0, 100);
+    fixture.flush(2, PARTITION_2, SHARD_0, 100);
+    fixture.load(PARTITION_1);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
+    assertThat(fixture.loadStatus(PARTITION_2).state()).isEqualTo(LoadState.NOT_LOADED);
+    assertThat(fixture.shards().loadedPartitions()).containsExactly(PARTITION_1);
 
     fixture.queryNode.autoComplete = false;
-    fixture.load(P1, P2);
-    assertThat(fixture.status(P2).state()).isEqualTo(LoadState.LOADING);
-    assertThat(fixture.status(P1).state()).isEqualTo(LoadState.LOADED);
-    assertThat(fixture.shards().loadedPartitions()).containsExactly(P1);
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.load(PARTITION_1, PARTITION_2);
+    assertThat(fixture.loadStatus(PARTITION_2).state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.loadStatus(PARTITION_1).state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.shards().loadedPartitions()).containsExactly(PARTITION_1);
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L);
-    assertThat(fixture.shards().loadedPartitions()).containsExactly(P1, P2);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L);
+    assertThat(fixture.shards().loadedPartitions()).containsExactly(PARTITION_1, PARTITION_2);
 
-    fixture.load(P2);
-    assertThat(fixture.view(V0)).containsExactly(2L);
+    fixture.load(PARTITION_2);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(2L);
     assertThat(fixture.loadedIds()).containsExactly(2L);
   }
 
@@ -401,7 +407,7 @@ class QueryCoordTest {
 
     assertThat(fixture.delegator.shards).isEmpty();
     assertThat(fixture.queryNode.loaded).isEmpty();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.NOT_LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.NOT_LOADED);
   }
 
   @Test
@@ -411,41 +417,42 @@ class QueryCoordTest {
     fixture.load();
 
     fixture.release();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.NOT_LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.NOT_LOADED);
     fixture.load();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADING);
     fixture.queryNode.autoComplete = true;
-    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
     assertThat(fixture.loadedIds()).containsExactly(1L);
   }
 
   @Test
   void compactionOutputReplacesInputsInOneView() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     for (int i = 1; i <= 4; i++) {
       fixture.flush(i, 500);
     }
-    fixture.checkpoint(V0, 100);
+    fixture.checkpoint(SHARD_0, 100);
     fixture.load();
     fixture.threads.advance(Duration.ofSeconds(1));
     int views = fixture.delegator.history.size();
     fixture.dataNode.autoComplete = false;
     fixture.threads.advance(Duration.ofSeconds(10));
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
 
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L, 4L); // The output has no index yet.
+    assertThat(fixture.idsInView(SHARD_0))
+        .containsExactly(1L, 2L, 3L, 4L); // The output has no index yet.
     fixture.threads.advance(Duration.ofMinutes(5));
     assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
 
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
     fixture.threads.pump();
     long output = fixture.liveIds().getFirst();
-    assertThat(fixture.view(V0)).containsExactly(output);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(output);
     assertThat(fixture.delegator.history).hasSize(views + 1);
     assertThat(fixture.servedView().replaced().stream().map(SegmentId::value))
         .containsExactly(1L, 2L, 3L, 4L);
@@ -457,41 +464,41 @@ class QueryCoordTest {
   @Test
   void segmentsOfOneCompactionJoinTheViewTogether() {
     fixture.clusterBy(1500);
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     fixture.flush(2, 2000);
-    fixture.checkpoint(V0, 100);
+    fixture.checkpoint(SHARD_0, 100);
     fixture.load();
     fixture.threads.advance(Duration.ofSeconds(1));
     fixture.dataNode.autoComplete = false;
-    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true)));
+    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true)));
     fixture.threads.pump();
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
     assertThat(fixture.liveIds()).hasSize(3);
 
     while (!fixture.dataNode.builds.isEmpty()) {
-      assertThat(fixture.view(V0)).containsExactly(1L, 2L);
+      assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L);
       fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
       fixture.threads.pump();
     }
 
-    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds());
+    assertThat(fixture.idsInView(SHARD_0)).isEqualTo(fixture.liveIds());
   }
 
   @Test
   void dropsGrowingCopiesOfCompactedSegmentsAfterSlowIndexBuild() {
     compactFourWithoutIndexes();
-    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.advance(Duration.ofMinutes(10));
-    assertThat(fixture.view(V0)).isEmpty();
+    assertThat(fixture.idsInView(SHARD_0)).isEmpty();
 
     while (!fixture.dataNode.builds.isEmpty()) {
       fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
       fixture.threads.pump();
     }
 
-    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds()).hasSize(1);
+    assertThat(fixture.idsInView(SHARD_0)).isEqualTo(fixture.liveIds()).hasSize(1);
     assertThat(fixture.servedView().replaced().stream().map(SegmentId::value))
         .containsExactly(1L, 2L, 3L, 4L);
   }
@@ -501,32 +508,32 @@ class QueryCoordTest {
     fixture.flush(1, 2000);
     fixture.load();
     fixture.delegator.serviceTime = new HybridTs(99);
-    fixture.delta(1, V0, 1500, 50, 90);
-    fixture.checkpoint(V0, 100);
-    fixture.delta(2, V0, 1, 91, 92);
+    fixture.flushDeltaLog(1, SHARD_0, 1500, 50, 90);
+    fixture.checkpoint(SHARD_0, 100);
+    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 92);
     fixture.dataNode.compactedRows = 500;
     fixture.threads.advance(Duration.ofSeconds(20));
-    assertThat(fixture.live().getFirst().stats().rows()).isEqualTo(500);
-    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.liveSegments().getFirst().stats().rows()).isEqualTo(500);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
 
     fixture.delegator.serviceTime = new HybridTs(100);
     fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds());
+    assertThat(fixture.idsInView(SHARD_0)).isEqualTo(fixture.liveIds());
   }
 
   @Test
   void fullyDeletedSegmentLeavesView() {
     fixture.flush(1, 2000);
     fixture.load();
-    fixture.delta(1, V0, 2000, 50, 90);
-    fixture.checkpoint(V0, 100);
-    fixture.delta(2, V0, 1, 91, 92);
+    fixture.flushDeltaLog(1, SHARD_0, 2000, 50, 90);
+    fixture.checkpoint(SHARD_0, 100);
+    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 92);
     fixture.dataNode.compactedRows = 0;
 
     fixture.threads.advance(Duration.ofMinutes(3));
 
-    assertThat(fixture.view(V0)).isEmpty();
+    assertThat(fixture.idsInView(SHARD_0)).isEmpty();
     assertThat(fixture.queryNode.loaded).isEmpty();
     assertThat(fixture.objects.list("segments/")).isEmpty();
   }
@@ -540,9 +547,9 @@ class QueryCoordTest {
 
     fixture.restart();
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertThat(fixture.servedView().version()).isGreaterThan(before);
-    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
   }
 
   @Test
@@ -550,20 +557,20 @@ class QueryCoordTest {
     for (int i = 1; i <= 4; i++) {
       fixture.flush(i, 500);
     }
-    fixture.checkpoint(V0, 100);
+    fixture.checkpoint(SHARD_0, 100);
     fixture.load();
     fixture.queryNode.autoComplete = false; // The output's load never ends.
     fixture.delegator.keepsOldViewOnWatch = true;
     fixture.threads.advance(Duration.ofSeconds(10));
-    assertThat(fixture.live()).hasSize(1);
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L, 4L);
-    fixture.queryNode.loading.clear();
+    assertThat(fixture.liveSegments()).hasSize(1);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L, 2L, 3L, 4L);
+    fixture.queryNode.pendingLoads.clear();
     fixture.queryNode.autoComplete = true;
 
     fixture.restart();
     fixture.threads.advance(Duration.ofMinutes(5));
 
-    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds());
+    assertThat(fixture.idsInView(SHARD_0)).isEqualTo(fixture.liveIds());
     assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
   }
 
@@ -571,7 +578,8 @@ class QueryCoordTest {
   void segmentsOfLostNodeStayInViewWhileMoving() {
     FakeQueryNode second = fixture.addQueryNode(9);
     for (int i = 1; i <= 20; i++) {
-      fixture.flush(i, P1, i % 2 == 0 ? V0 : V1, 600_000); // Too large to be merged.
+      fixture.flush(
+          i, PARTITION_1, i % 2 == 0 ? SHARD_0 : SHARD_1, 600_000); // Too large to be merged.
     }
     fixture.load();
     int kept = fixture.queryNode.loaded.size();
@@ -579,15 +587,17 @@ class QueryCoordTest {
     assertThat(second.loaded).hasSize(20 - kept);
 
     fixture.queryNode.autoComplete = false;
-    fixture.queryNodes.down(new NodeId(9));
+    fixture.queryNodes.remove(new NodeId(9));
     fixture.threads.advance(Duration.ofSeconds(1));
-    assertThat(fixture.view(V0)).hasSize(10);
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(10);
     fixture.queryNode.autoComplete = true;
-    List.copyOf(fixture.queryNode.loading).forEach(fixture.queryNode::finish);
+    List.copyOf(fixture.queryNode.pendingLoads).forEach(fixture.queryNode::finish);
     fixture.threads.advance(Duration.ofSeconds(1));
 
     assertThat(fixture.queryNode.loaded).hasSize(20);
-    assertThat(fixture.servedView().segments()).hasSize(10).allMatch(s -> s.node().equals(QUERY));
+    assertThat(fixture.servedView().segments())
+        .hasSize(10)
+        .allMatch(s -> s.node().equals(QUERY_NODE));
   }
 
   @Test
@@ -595,13 +605,13 @@ class QueryCoordTest {
     fixture.flush(1, 100);
     fixture.load();
     FakeDelegator other = new FakeDelegator(_ -> {});
-    fixture.delegators.up(new NodeId(8), other);
+    fixture.delegators.add(new NodeId(8), other);
 
-    fixture.owner = new NodeId(8);
+    fixture.channelOwner = new NodeId(8);
     fixture.queryCoord.ownersChanged();
     fixture.threads.pump();
 
-    assertThat(other.shards).containsOnlyKeys(V0, V1);
+    assertThat(other.shards).containsOnlyKeys(SHARD_0, SHARD_1);
     assertThat(fixture.shards().shards().getFirst().leader()).isEqualTo(new NodeId(8));
   }
 
@@ -614,20 +624,20 @@ class QueryCoordTest {
     fixture.shards();
     fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(fixture.delegator.shards).containsOnlyKeys(V0, V1);
+    assertThat(fixture.delegator.shards).containsOnlyKeys(SHARD_0, SHARD_1);
   }
 
   @Test
   void retriesFailedWatch() {
     fixture.delegator.failure = DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE);
     fixture.load();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADING);
     assertRejected(ErrorCode.COLLECTION_NOT_FULLY_LOADED, "channel not available");
 
     fixture.delegator.failure = null;
     fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
@@ -637,15 +647,16 @@ class QueryCoordTest {
 
     var segments =
         fixture
-            .await(fixture.queryCoord.loadedSegments(CONTEXT, new ListLoadedSegments(ID)))
+            .await(
+                fixture.queryCoord.loadedSegments(CONTEXT, new ListLoadedSegments(COLLECTION_ID)))
             .segments();
 
     assertThat(segments)
         .singleElement()
         .satisfies(segment -> {
-          assertThat(segment.node()).isEqualTo(QUERY);
+          assertThat(segment.node()).isEqualTo(QUERY_NODE);
           assertThat(segment.rows()).isEqualTo(100);
-          assertThat(segment.partitionId()).isEqualTo(P1);
+          assertThat(segment.partitionId()).isEqualTo(PARTITION_1);
         });
   }
 }

@@ -1,7 +1,7 @@
 package io.elanus.role.coord.load;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY_NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.NodeId;
@@ -40,7 +40,7 @@ class ReplicaLoadTest {
     fixture.addQueryNode(8);
     fixture.replicaNodes =
         List.of(
-            new GroupAssignment("g", 1, List.of(QUERY)),
+            new GroupAssignment("g", 1, List.of(QUERY_NODE)),
             new GroupAssignment("g", 1, List.of(new NodeId(7), new NodeId(8))));
     for (int i = 1; i <= 20; i++) {
       fixture.flush(i, 10);
@@ -50,12 +50,12 @@ class ReplicaLoadTest {
 
     assertThat(nodesBySegment()).hasSize(20);
     assertThat(nodesBySegment().values())
-        .allSatisfy(nodes -> assertThat(nodes).hasSize(2).contains(QUERY.value()))
+        .allSatisfy(nodes -> assertThat(nodes).hasSize(2).contains(QUERY_NODE.value()))
         .anySatisfy(nodes -> assertThat(nodes).contains(7L))
         .anySatisfy(nodes -> assertThat(nodes).contains(8L));
     assertThat(fixture.shards().replicas())
         .containsExactly(
-            new Replica("g", List.of(QUERY)),
+            new Replica("g", List.of(QUERY_NODE)),
             new Replica("g", List.of(new NodeId(7), new NodeId(8))));
   }
 
@@ -64,37 +64,37 @@ class ReplicaLoadTest {
     NodeId other = new NodeId(7);
     FakeQueryNode second = fixture.addQueryNode(other.value());
     second.autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 3, List.of(QUERY, other)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 3, List.of(QUERY_NODE, other)));
     fixture.flush(1, 10);
 
     fixture.load();
-    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
-    assertThat(fixture.status().progress()).isBetween(1, 99);
-    second.finish(second.loading.getFirst());
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.loadStatus().progress()).isBetween(1, 99);
+    second.finish(second.pendingLoads.getFirst());
     fixture.threads.pump();
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED); // There is no third node.
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED); // There is no third node.
     fixture.addQueryNode(8).autoComplete = false;
     fixture.replicaNodes =
-        List.of(new GroupAssignment("g", 3, List.of(QUERY, other, new NodeId(8))));
+        List.of(new GroupAssignment("g", 3, List.of(QUERY_NODE, other, new NodeId(8))));
     fixture.threads.advance(Duration.ofSeconds(2));
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
   void loadCompletesWithoutCopyOnLostNode() {
     NodeId other = new NodeId(7);
     fixture.addQueryNode(other.value()).autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY, other)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE, other)));
     fixture.flush(1, 10);
     fixture.load();
 
-    fixture.queryNodes.down(other);
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY)));
+    fixture.queryNodes.remove(other);
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE)));
     fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
@@ -106,15 +106,15 @@ class ReplicaLoadTest {
     fixture.flush(1, 10);
     fixture.load();
     for (int i = 0; i < 10; i++) {
-      List.copyOf(failing.loading).forEach(failing::fail);
+      List.copyOf(failing.pendingLoads).forEach(failing::fail);
       fixture.threads.advance(Duration.ofSeconds(10));
     }
-    List.copyOf(failing.loading).forEach(failing::fail);
+    List.copyOf(failing.pendingLoads).forEach(failing::fail);
 
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY, bad)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE, bad)));
     fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
   }
 
   /// Loads a segment on the node `first`, then reassigns the replica to another node.
@@ -124,7 +124,7 @@ class ReplicaLoadTest {
     fixture.flush(1, 10);
     fixture.load();
     assertThat(node.loaded).hasSize(1);
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY_NODE)));
     return node;
   }
 
@@ -135,7 +135,7 @@ class ReplicaLoadTest {
     fixture.restart();
     fixture.threads.advance(Duration.ofSeconds(20));
 
-    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
     assertThat(previousNode.loaded).isEmpty();
   }
 
@@ -143,22 +143,22 @@ class ReplicaLoadTest {
   void finishesReleaseOfPreviousCoordinator() {
     FakeQueryNode previousNode = loadThenReassign(new NodeId(7));
 
-    fixture.catalog.loads.remove(ID);
+    fixture.catalog.loads.remove(COLLECTION_ID);
     fixture.restart();
     fixture.threads.advance(Duration.ofSeconds(20));
 
     assertThat(previousNode.loaded).isEmpty();
     assertThat(fixture.delegator.shards).isEmpty();
     fixture.load();
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
   void segmentsOfADroppedCollectionAreReleased() {
     FakeQueryNode previousNode = loadThenReassign(new NodeId(7));
 
-    fixture.catalog.loads.remove(ID);
-    fixture.catalog.collections.remove(ID);
+    fixture.catalog.loads.remove(COLLECTION_ID);
+    fixture.catalog.collections.remove(COLLECTION_ID);
     fixture.restart();
     fixture.threads.advance(Duration.ofSeconds(20));
 
@@ -181,16 +181,16 @@ class ReplicaLoadTest {
     NodeId other = new NodeId(7);
     FakeQueryNode target = fixture.addQueryNode(other.value());
     target.autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY_NODE)));
     fixture.flush(1, 10);
     fixture.load();
 
     fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(other)));
     fixture.threads.advance(Duration.ofSeconds(2));
-    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
     assertThat(fixture.await(fixture.queryCoord.servingNodes()))
-        .isEqualTo(Map.of(ID, Set.of(QUERY)));
-    target.finish(target.loading.getFirst());
+        .isEqualTo(Map.of(COLLECTION_ID, Set.of(QUERY_NODE)));
+    target.finish(target.pendingLoads.getFirst());
     fixture.threads.pump();
 
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(other.value())));
@@ -200,14 +200,14 @@ class ReplicaLoadTest {
 
   @Test
   void keepsReplicaWhenGroupLosesAllNodes() {
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY_NODE)));
     fixture.flush(1, 10);
     fixture.load();
 
     fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of()));
     fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
   }
 
   @Test
@@ -219,23 +219,23 @@ class ReplicaLoadTest {
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(nodesBySegment())
-        .isEqualTo(Map.of(1L, List.of(QUERY.value()), 2L, List.of(QUERY.value())));
+        .isEqualTo(Map.of(1L, List.of(QUERY_NODE.value()), 2L, List.of(QUERY_NODE.value())));
   }
 
   @Test
   void keepsRemainingCopiesWhenNodeIsLost() {
     NodeId other = new NodeId(7);
     fixture.addQueryNode(other.value());
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY, other)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE, other)));
     fixture.flush(1, 10);
     fixture.load();
-    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value(), other.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value(), other.value())));
 
-    fixture.queryNodes.down(QUERY);
+    fixture.queryNodes.remove(QUERY_NODE);
     fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(other)));
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(other.value())));
-    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
 }

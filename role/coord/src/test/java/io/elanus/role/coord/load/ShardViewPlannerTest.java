@@ -1,9 +1,9 @@
 package io.elanus.role.coord.load;
 
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY_NODE;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.NodeId;
@@ -26,14 +26,14 @@ class ShardViewPlannerTest {
   private static final SegmentId FIRST_OUTPUT = new SegmentId(2);
   private static final SegmentId SECOND_OUTPUT = new SegmentId(3);
 
-  private final TestCollectionSegments stored = new TestCollectionSegments(ID);
+  private final TestCollectionSegments stored = new TestCollectionSegments(COLLECTION_ID);
   private final Set<SegmentId> loaded = new TreeSet<>();
   private ShardViewState views = ShardViewState.EMPTY;
 
   private final class FakeAvailability implements ShardViewPlanner.Availability {
     @Override
     public SortedSet<NodeId> readyNodes(SegmentRecord record) {
-      return isLoaded(record.id()) ? new TreeSet<>(Set.of(QUERY)) : new TreeSet<>();
+      return isLoaded(record.id()) ? new TreeSet<>(Set.of(QUERY_NODE)) : new TreeSet<>();
     }
 
     @Override
@@ -103,17 +103,17 @@ class ShardViewPlannerTest {
     return SegmentRecord.live(
         SegmentMeta.flushed(
             id,
-            new SegmentMeta.Location(ID, P1, V0),
+            new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0),
             "segment",
             DataCoordFixture.stats(id.value(), 100)));
   }
 
   private ShardViewPlanner planner() {
-    return new ShardViewPlanner(V0, stored.get(), views, new FakeAvailability());
+    return new ShardViewPlanner(SHARD_0, stored.get(), views, new FakeAvailability());
   }
 
   private ShardViewPlanner.Target target() {
-    return planner().target(new TreeSet<>(Set.of(P1)), false);
+    return planner().target(new TreeSet<>(Set.of(PARTITION_1)), false);
   }
 
   private PlannedView nextView() {

@@ -1,10 +1,10 @@
 package io.elanus.role.coord.segment;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -42,8 +42,8 @@ class SnapshotCapturerTest {
   }
 
   private void checkpointAll() {
-    fixture.checkpoint(V0, fixture.wal.nextTick);
-    fixture.checkpoint(V1, fixture.wal.nextTick);
+    fixture.checkpoint(SHARD_0, fixture.wal.lastTick);
+    fixture.checkpoint(SHARD_1, fixture.wal.lastTick);
   }
 
   private static List<Long> ids(Contents contents) {
@@ -59,15 +59,15 @@ class SnapshotCapturerTest {
   void capturesAllShardsUpToFlushTimestamp() {
     fixture.flush(1, 100);
     CompletableFuture<Contents> pending = capture();
-    fixture.flush(2, P1, V1, 100); // Still growing when the capture began.
+    fixture.flush(2, PARTITION_1, SHARD_1, 100); // Still growing when the capture began.
     fixture.flush(900, 100); // All its rows are newer than the capture.
-    fixture.delta(1, V0, 1, 500, 600);
-    fixture.delta(2, V0, 1, 5000, 6000);
-    fixture.checkpoint(V0, 2000);
+    fixture.flushDeltaLog(1, SHARD_0, 1, 500, 600);
+    fixture.flushDeltaLog(2, SHARD_0, 1, 5000, 6000);
+    fixture.checkpoint(SHARD_0, 2000);
     fixture.threads.advance(Duration.ofSeconds(1));
     assertThat(pending).isNotDone();
 
-    fixture.checkpoint(V1, 2000);
+    fixture.checkpoint(SHARD_1, 2000);
 
     Contents contents = await(pending);
     assertThat(contents.ts()).isEqualTo(new HybridTs(1010));
@@ -81,12 +81,12 @@ class SnapshotCapturerTest {
       fixture.flush(i, 100);
     }
     CompletableFuture<Contents> pending = capture();
-    fixture.checkpoint(V0, 5000);
+    fixture.checkpoint(SHARD_0, 5000);
     fixture.threads.advance(Duration.ofSeconds(10));
-    assertThat(fixture.live().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(5000));
-    fixture.wal.nextTick = 6000;
+    assertThat(fixture.liveSegments().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(5000));
+    fixture.wal.lastTick = 6000;
 
-    fixture.checkpoint(V1, 5000);
+    fixture.checkpoint(SHARD_1, 5000);
     fixture.threads.advance(Duration.ofSeconds(1));
     assertThat(pending).isNotDone();
     checkpointAll();
@@ -98,11 +98,11 @@ class SnapshotCapturerTest {
   @Test
   void retriesAfterConcurrentTruncation() {
     fixture.flush(1, 100);
-    fixture.flush(2, P1, V1, 100);
+    fixture.flush(2, PARTITION_1, SHARD_1, 100);
     CompletableFuture<Contents> pending = capture();
-    fixture.wal.nextTick = 2000;
-    fixture.truncate(V0, 1500);
-    fixture.truncate(V1, 1500);
+    fixture.wal.lastTick = 2000;
+    fixture.truncate(SHARD_0, 1500);
+    fixture.truncate(SHARD_1, 1500);
     fixture.flush(160, 100);
     fixture.threads.advance(Duration.ofSeconds(1));
     assertThat(pending).isNotDone();
@@ -117,12 +117,13 @@ class SnapshotCapturerTest {
     fixture.flush(1, 100);
     fixture.flush(90, 100);
     CompletableFuture<Contents> pending = capture();
-    fixture.checkpoint(V1, 2000);
+    fixture.checkpoint(SHARD_1, 2000);
     fixture.meta.hold();
     CompletableFuture<?> reported =
         fixture.dataCoord.reportCheckpoint(
             CONTEXT,
-            new ChannelCheckpoint(V0, new MessageId(2000), new HybridTs(2000), new HybridTs(500)));
+            new ChannelCheckpoint(
+                SHARD_0, new MessageId(2000), new HybridTs(2000), new HybridTs(500)));
     fixture.threads.pump();
     fixture.meta.failNext(1, DbException.of(ErrorCode.SERVICE_UNAVAILABLE)); // Fails the drop.
     fixture.meta.release();
@@ -140,7 +141,7 @@ class SnapshotCapturerTest {
     fixture.threads.advance(Duration.ofSeconds(30));
     fixture.restartWithoutGarbageCollection();
     fixture.threads.advance(Duration.ofHours(30));
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
 
     addSnapshot(contents);
     fixture.dataCoord.startGarbageCollection(_ -> false);
@@ -154,10 +155,10 @@ class SnapshotCapturerTest {
     for (int i = 1; i <= 4; i++) {
       fixture.flush(i, 100);
     }
-    fixture.delta(1, V0, 1, 50, 60);
+    fixture.flushDeltaLog(1, SHARD_0, 1, 50, 60);
     addSnapshot(captured());
     fixture.threads.advance(Duration.ofHours(30)); // Well past compaction and the drop tolerance.
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
     assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
     fixture.restart();
     fixture.threads.advance(Duration.ofHours(30));
@@ -165,7 +166,7 @@ class SnapshotCapturerTest {
     assertThat(fixture.objects.list("deltas/")).isNotEmpty();
 
     fixture.catalog.snapshots.clear();
-    fixture.dataCoord.snapshotDropped(ID);
+    fixture.dataCoord.snapshotDropped(COLLECTION_ID);
     fixture.threads.advance(Duration.ofMinutes(2));
 
     assertThat(fixture.objects.list("segments/1/11/")).hasSize(1);

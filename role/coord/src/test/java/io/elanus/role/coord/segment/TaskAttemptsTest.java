@@ -1,10 +1,10 @@
 package io.elanus.role.coord.segment;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
 import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
-import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
-import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
-import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
-import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.cancel.Cancellation;
@@ -33,7 +33,7 @@ class TaskAttemptsTest {
 
   private IndexMeta startBuild() {
     fixture.dataNode.autoComplete = false;
-    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+    IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     return index;
   }
@@ -50,11 +50,11 @@ class TaskAttemptsTest {
     startBuild();
     crash(8, Duration.ofSeconds(10));
 
-    assertThat(fixture.dataNode.started).isEqualTo(TaskAttempts.MAX_FAILURES);
+    assertThat(fixture.dataNode.tasksStarted).isEqualTo(TaskAttempts.MAX_FAILURES);
     assertThat(fixture.indexStatus().state()).isEqualTo(FAILED);
     assertThat(fixture.indexStatus().failReason()).contains("5 attempts", "the server stopped");
     fixture.load();
-    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
   }
 
   @Test
@@ -62,7 +62,7 @@ class TaskAttemptsTest {
     IndexMeta index = startBuild();
     crash(5, Duration.ofSeconds(10));
     crash(5, Duration.ofHours(7));
-    assertThat(fixture.dataNode.started).isEqualTo(TaskAttempts.MAX_FAILURES + 2);
+    assertThat(fixture.dataNode.tasksStarted).isEqualTo(TaskAttempts.MAX_FAILURES + 2);
 
     fixture.dataNode.autoComplete = true;
     fixture.dataCoord.indexAltered(index);
@@ -78,7 +78,8 @@ class TaskAttemptsTest {
     fixture.threads.advance(Duration.ofMinutes(10));
 
     assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
-    assertThat(fixture.dataCoord.segmentCatalog().of(ID).live().getFirst().attempts()).isEmpty();
+    assertThat(fixture.dataCoord.segmentCatalog().of(COLLECTION_ID).live().getFirst().attempts())
+        .isEmpty();
   }
 
   @Test
@@ -89,7 +90,7 @@ class TaskAttemptsTest {
     fixture.dataNode.autoComplete = true;
     crash(1, Duration.ofSeconds(10));
 
-    assertThat(fixture.live())
+    assertThat(fixture.liveSegments())
         .extracting(segment -> segment.indexes().size())
         .containsExactly(0, 1);
   }
@@ -97,11 +98,11 @@ class TaskAttemptsTest {
   @Test
   void quarantinesBuildThatCrashesRemoteDataNodes() {
     fixture.dataNode.failure = DbException.of(ErrorCode.NODE_NOT_AVAILABLE);
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     for (int i = 0; i < 6; i++) {
-      fixture.dataNodes.nodes().forEach(fixture.dataNodes::down);
-      fixture.dataNodes.up(new NodeId(100 + i), fixture.dataNode);
+      fixture.dataNodes.nodes().forEach(fixture.dataNodes::remove);
+      fixture.dataNodes.add(new NodeId(100 + i), fixture.dataNode);
       fixture.threads.advance(Duration.ofMinutes(1));
     }
     assertThat(fixture.indexStatus().failReason()).contains("5 attempts", "node not available");
@@ -109,7 +110,7 @@ class TaskAttemptsTest {
 
   @Test
   void outagesUseNoAttempts() {
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     for (ErrorCode code :
         List.of(ErrorCode.IO_FAILED, ErrorCode.RATE_LIMIT, ErrorCode.NODE_NOT_AVAILABLE)) {
       fixture.dataNode.failure = DbException.of(code);
@@ -125,10 +126,10 @@ class TaskAttemptsTest {
   @Test
   void oversizedBuildFailsUntilRestartWithMoreMemory() {
     fixture.dataNode.failure = DbException.described(ErrorCode.MEMORY_LIMIT_EXCEEDED, "too large");
-    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, 2000);
     fixture.threads.advance(Duration.ofHours(1));
-    assertThat(fixture.dataNode.started).isOne();
+    assertThat(fixture.dataNode.tasksStarted).isOne();
 
     fixture.dataNode.autoComplete = false;
     fixture.dataNode.failure = null;
@@ -142,11 +143,11 @@ class TaskAttemptsTest {
   @Test
   void crashingCompactionFailsUntilRequestedAgain() {
     fixture.dataNode.autoComplete = false;
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     long job = compact();
     crash(8, Duration.ofMinutes(1));
 
-    assertThat(fixture.dataNode.started).isEqualTo(TaskAttempts.MAX_FAILURES);
+    assertThat(fixture.dataNode.tasksStarted).isEqualTo(TaskAttempts.MAX_FAILURES);
     var status =
         fixture.await(fixture.dataCoord.compactionStatus(CONTEXT, new FindCompaction(job)));
     assertThat(status.failed()).isOne();
@@ -154,13 +155,13 @@ class TaskAttemptsTest {
 
     fixture.dataNode.autoComplete = true;
     compact();
-    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.liveSegments()).hasSize(1);
   }
 
   @Test
   void manualCompactionWaitsForMemory() {
     fixture.dataNode.failure = DbException.of(ErrorCode.RATE_LIMIT);
-    fixture.flushFour();
+    fixture.flushFourSmallSegments();
     long job = compact();
     fixture.dataNode.failure = null;
     fixture.threads.advance(Duration.ofMinutes(1));
@@ -174,7 +175,7 @@ class TaskAttemptsTest {
 
   private long compact() {
     return fixture
-        .await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)))
+        .await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)))
         .compactionId();
   }
 
@@ -205,9 +206,9 @@ class TaskAttemptsTest {
     fixture.flush(2, 100);
     compact();
     CollectionMeta collection = fixture.collection();
-    fixture.catalog.collections.put(ID, collection.withPartitions(List.of()));
+    fixture.catalog.collections.put(COLLECTION_ID, collection.withPartitions(List.of()));
     fixture.dataCoord.partitionDropped(
-        fixture.collection(), Objects.requireNonNull(collection.partition(P1)));
+        fixture.collection(), Objects.requireNonNull(collection.partition(PARTITION_1)));
     assertCancelled(true, true);
   }
 
@@ -236,12 +237,13 @@ class TaskAttemptsTest {
         new IndexMeta(
             new IndexId(2),
             other,
-            VECTOR,
+            VECTOR_FIELD,
             "other",
             index.userParams(),
             index.buildParams(),
             index.createdTs()));
-    fixture.flush(4, new SegmentMeta.Location(other, P1, V0), DataCoordFixture.stats(4, 2000));
+    fixture.flush(
+        4, new SegmentMeta.Location(other, PARTITION_1, SHARD_0), DataCoordFixture.stats(4, 2000));
     fixture.threads.advance(Duration.ofSeconds(10));
 
     assertThat(fixture.dataNode.builds)

@@ -39,12 +39,12 @@ class DataNodeSlotsTest {
     List<NodeId> used = new ArrayList<>();
     slots.submit(used::add);
     slots.submit(used::add);
-    fixture.dataNodes.down(used.getFirst());
+    fixture.dataNodes.remove(used.getFirst());
     slots.submit(used::add);
     assertThat(used).hasSize(1);
 
     NodeId next = new NodeId(9);
-    fixture.dataNodes.up(next, fixture.dataNode);
+    fixture.dataNodes.add(next, fixture.dataNode);
     fixture.threads.advance(Duration.ofSeconds(1));
 
     assertThat(used).last().isEqualTo(next);

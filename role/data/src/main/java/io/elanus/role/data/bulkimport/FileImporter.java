@@ -43,8 +43,9 @@ public final class FileImporter {
   public record Limits(long maxFileBytes, long stagedBytes, long heapBytes) {
     /// Derives the limits from the memory budget; a larger budget produces larger segments.
     public static Limits of(long maxFileBytes, MemoryBudget budget) {
-      long share = budget.pool(MemoryUse.TASKS).guaranteedBytes();
-      return new Limits(maxFileBytes, Math.clamp(3 * share, 32L << 20, 256L << 20), share);
+      long guaranteedBytes = budget.pool(MemoryUse.TASKS).guaranteedBytes();
+      return new Limits(
+          maxFileBytes, Math.clamp(3 * guaranteedBytes, 32L << 20, 256L << 20), guaranteedBytes);
     }
   }
 

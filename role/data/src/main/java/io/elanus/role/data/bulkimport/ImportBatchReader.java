@@ -155,16 +155,16 @@ final class ImportBatchReader implements AutoCloseable {
 
   private ColumnBatch assemble(List<JsonNode> batch, long firstKey) {
     JsonRows read = JsonRows.read(schema, batch, JsonRows.Mode.IMPORT);
-    RowAssembler assembly = new RowAssembler(collection, read.columns(), read.rows());
+    RowAssembler assembler = new RowAssembler(collection, read.columns(), read.rows());
     FieldSchema key = schema.primaryKey();
-    if (rejectsKeys && assembly.has(key)) {
+    if (rejectsKeys && assembler.has(key)) {
       throw DbException.invalid(
           "the primary key '" + key.name() + "' is auto-generated, no need to provide");
     }
-    if (generatesKeys && !assembly.has(key)) {
-      assembly.put(key, RowPartitioner.autoIdColumn(key, firstKey, read.rows()));
+    if (generatesKeys && !assembler.has(key)) {
+      assembler.put(key, RowPartitioner.autoIdColumn(key, firstKey, read.rows()));
     }
-    ColumnBatch complete = assembly.build();
+    ColumnBatch complete = assembler.build();
     EmbeddingFiller.pendingFunctions(schema, complete)
         .forEach(function -> checkEmbeddingInput(function.inputs().getFirst(), complete));
     return complete;

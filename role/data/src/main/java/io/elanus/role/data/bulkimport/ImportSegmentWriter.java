@@ -32,7 +32,7 @@ final class ImportSegmentWriter implements AutoCloseable {
   private final ImportFile request;
   private final FileImporter.Limits limits;
   private final Workspace workspace;
-  private final RowPartitioner groups;
+  private final RowPartitioner partitioner;
   private final List<SegmentMeta> written = new ArrayList<>();
   private final List<String> paths = new ArrayList<>();
   private StagedRows staged;
@@ -44,13 +44,14 @@ final class ImportSegmentWriter implements AutoCloseable {
     this.request = request;
     this.limits = limits;
     this.workspace = workspace;
-    this.groups = new RowPartitioner(request.collection());
-    this.staged = new StagedRows(workspace, groups.groupCount());
+    this.partitioner = new RowPartitioner(request.collection());
+    this.staged = new StagedRows(workspace, partitioner.groupCount());
   }
 
   void add(ColumnBatch rows) {
-    staged.add(rows, groups.groupsOf(rows));
-    if (staged.sizeBytes() >= Math.min(MAX_STAGED_BYTES, limits.stagedBytes() * groups.groupCount())
+    staged.add(rows, partitioner.groupsOf(rows));
+    if (staged.sizeBytes()
+            >= Math.min(MAX_STAGED_BYTES, limits.stagedBytes() * partitioner.groupCount())
         || staged.heapBytes() >= limits.heapBytes()) {
       flush();
     }
@@ -63,14 +64,14 @@ final class ImportSegmentWriter implements AutoCloseable {
   }
 
   private void flush() {
-    requireIds(IntStream.range(0, groups.groupCount()).filter(staged::hasRows).count());
-    for (int group = 0; group < groups.groupCount(); group++) {
+    requireIds(IntStream.range(0, partitioner.groupCount()).filter(staged::hasRows).count());
+    for (int group = 0; group < partitioner.groupCount(); group++) {
       while (staged.hasRows(group)) {
         writeSegment(group);
       }
     }
     staged.close();
-    staged = new StagedRows(workspace, groups.groupCount());
+    staged = new StagedRows(workspace, partitioner.groupCount());
   }
 
   private void requireIds(long more) {
@@ -93,8 +94,8 @@ final class ImportSegmentWriter implements AutoCloseable {
     SegmentMeta.Location location =
         new SegmentMeta.Location(
             request.collection().id(),
-            groups.partition(group, request.partitionId()),
-            groups.vchannel(group));
+            partitioner.partition(group, request.partitionId()),
+            partitioner.vchannel(group));
     SegmentId id = new SegmentId(request.output().segmentIds().first() + paths.size());
     paths.add(location.directory(id));
     SegmentWriter writer = new SegmentWriter(store, location.directory(id), schema);

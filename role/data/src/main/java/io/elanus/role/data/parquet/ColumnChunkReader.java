@@ -80,7 +80,7 @@ final class ColumnChunkReader {
 
   /// Moves to the first entry of the chunk that `metadata` describes.
   void open(ThriftStruct metadata) {
-    codec = metadata.constant(CODEC, ParquetCodec.values(), "codec");
+    codec = metadata.enumValue(CODEC, ParquetCodec.values(), "codec");
     long dictionary = metadata.has(DICTIONARY_OFFSET) ? metadata.number(DICTIONARY_OFFSET) : 0;
     long data = metadata.number(DATA_OFFSET);
     offset = dictionary > 0 ? Math.min(dictionary, data) : data;
@@ -213,7 +213,7 @@ final class ColumnChunkReader {
   }
 
   private static ParquetEncoding encoding(ThriftStruct header, int id) {
-    return header.constant(id, ParquetEncoding.values(), "encoding");
+    return header.enumValue(id, ParquetEncoding.values(), "encoding");
   }
 
   private static int width(int maxLevel) {

@@ -59,7 +59,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
   static final int LOGICAL_TYPE = 10;
 
   static LeafType of(ThriftStruct element) {
-    Physical physical = element.constant(TYPE, Physical.values(), "physical type");
+    Physical physical = element.enumValue(TYPE, Physical.values(), "physical type");
     int width =
         switch (physical) {
           case BOOLEAN, BYTE_ARRAY -> 0;

@@ -68,7 +68,7 @@ public final class SchemaNode {
     Repetition repetition =
         parent == null
             ? Repetition.REQUIRED
-            : element.constant(REPETITION, Repetition.values(), "repetition");
+            : element.enumValue(REPETITION, Repetition.values(), "repetition");
     repeated = repetition == Repetition.REPEATED;
     definitionLevel =
         parent == null ? 0 : parent.definitionLevel + (repetition == Repetition.REQUIRED ? 0 : 1);

@@ -115,7 +115,7 @@ final class ThriftStruct {
   }
 
   /// Decodes an enum field as an index into `values`.
-  <E> E constant(int id, E[] values, String description) {
+  <E> E enumValue(int id, E[] values, String description) {
     int index = count(id);
     if (index >= values.length) {
       throw new ParquetException(description + " " + index + " is not supported");

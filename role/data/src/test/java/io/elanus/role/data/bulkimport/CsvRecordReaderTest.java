@@ -58,7 +58,7 @@ class CsvRecordReaderTest {
 
   @ParameterizedTest(name = "case {index}")
   @MethodSource("recordedCases")
-  void readsRecordedCaseWithAnySeparator(String csv, String expected) {
+  void readsEachCaseWithAnySeparator(String csv, String expected) {
     for (char separator : new char[] {',', ';', '\t', ' ', '§'}) {
       assertThat(
               read(csv.replace('\'', '"').replace(',', separator), separator, Workspace.UNTRACKED))

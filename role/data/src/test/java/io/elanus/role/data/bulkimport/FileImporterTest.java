@@ -56,8 +56,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the validation and writing of import files, including limits and cancellation.
 class FileImporterTest {
-  private static final VChannel V0 = new VChannel("dml_0_1v0");
-  private static final VChannel V1 = new VChannel("dml_1_1v1");
+  private static final VChannel SHARD_0 = new VChannel("dml_0_1v0");
+  private static final VChannel SHARD_1 = new VChannel("dml_1_1v1");
   private static final PartitionId PARTITION = new PartitionId(7);
   private static final HybridTs TS = new HybridTs(1234);
   private static final FileImporter.Limits LIMITS =
@@ -78,7 +78,7 @@ class FileImporterTest {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
         new CollectionSchema("c", "", true, 1, List.of(key, vector, dynamic)),
-        List.of(V0, V1),
+        List.of(SHARD_0, SHARD_1),
         List.of(new PartitionMeta(PARTITION, "_default", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
         HybridTs.ZERO,
@@ -138,7 +138,7 @@ class FileImporterTest {
           long key = keys.longAt(i);
           assertThat(segment.rowTsAt(i)).isEqualTo(TS.value());
           assertThat(meta.location().vchannel())
-              .isEqualTo(KeyHashing.hashLong(key) % 2 == 0 ? V0 : V1);
+              .isEqualTo(KeyHashing.hashLong(key) % 2 == 0 ? SHARD_0 : SHARD_1);
           assertThat(rows.put(key, extra.stringAt(i))).as("key %d once", key).isNull();
         }
       } finally {

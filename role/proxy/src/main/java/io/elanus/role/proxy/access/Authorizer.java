@@ -25,10 +25,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Decides whether the caller of a request may run its operation on an object. A denial fails the
-/// returned future with [PermissionDenied].
+/// returned future with [io.elanus.role.proxy.api.PermissionDenied].
 ///
 /// A name is resolved once, the decision is made on the collection that was found, and its id is
-/// bound in the [Caller]. Administrators need neither a resolution nor a binding.
+/// bound in the [io.elanus.wire.access.Caller]. Administrators need neither a resolution nor a
+/// binding.
 ///
 /// Thread-safe.
 final class Authorizer {

@@ -50,7 +50,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   }
 
   /// Lists only the requests that need something other than a privilege on the target of their
-  /// [DdlDescriptor].
+  /// [io.elanus.role.proxy.api.DdlDescriptor].
   private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
     return switch (request) {
       case DdlRequest.AlterDatabase r ->

@@ -1,10 +1,9 @@
-package io.elanus.role.coord.ddl;
+package io.elanus.role.coord.resourcegroup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.resourcegroup.NodeAssignment;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.ResourceGroupMeta.Config;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.elanus.role.coord.ddl;
+package io.elanus.role.coord.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,8 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
-import io.elanus.role.coord.catalog.ProxyInvalidator;
-import io.elanus.role.coord.fixture.FakeLinks;
+import io.elanus.role.coord.fixture.FakeServiceRegistry;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
@@ -22,15 +21,15 @@ class ProxyInvalidatorTest {
   private static final NodeId FAULTY = new NodeId(2);
 
   private final TestThreads threads = new TestThreads();
-  private final FakeLinks<ProxyCacheService> proxies = new FakeLinks<>();
+  private final FakeServiceRegistry<ProxyCacheService> proxies = new FakeServiceRegistry<>();
   private final ProxyInvalidator invalidator =
       new ProxyInvalidator(proxies, threads, threads.loop("test", 100));
   private CompletableFuture<Done> response = new CompletableFuture<>();
   private int requests;
 
   private CompletableFuture<Void> invalidate() {
-    proxies.up(HEALTHY, (_, _) -> CompletableFuture.completedFuture(Done.INSTANCE));
-    proxies.up(
+    proxies.add(HEALTHY, (_, _) -> CompletableFuture.completedFuture(Done.INSTANCE));
+    proxies.add(
         FAULTY,
         (_, _) -> {
           requests++;
@@ -71,7 +70,7 @@ class ProxyInvalidatorTest {
     threads.advance(Duration.ofSeconds(5));
     assertThat(invalidated).isNotDone();
 
-    proxies.down(FAULTY);
+    proxies.remove(FAULTY);
     threads.advance(Duration.ofSeconds(4));
 
     assertThat(invalidated).isCompleted();
@@ -106,7 +105,7 @@ class ProxyInvalidatorTest {
 
   @Test
   void invalidatesProxyThatJustJoined() {
-    proxies.upUnseen(
+    proxies.addAfterRefresh(
         FAULTY,
         (_, _) -> {
           requests++;
