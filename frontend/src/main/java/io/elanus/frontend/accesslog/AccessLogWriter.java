@@ -98,7 +98,7 @@ public final class AccessLogWriter implements Consumer<String>, AutoCloseable {
       appender = startAppender();
     }
     long missing = dropped.getAndSet(0);
-    String text = (missing == 0 ? "" : missing + " lines left out\n") + line + "\n";
+    String text = (missing == 0 ? "" : missing + " lines dropped\n") + line + "\n";
     appender.doAppend(text.getBytes(StandardCharsets.UTF_8));
     if (error != null) {
       dropped.addAndGet(missing + 1);

@@ -75,7 +75,7 @@ final class RequestHeapEstimator {
   static long estimate(byte[] request, Descriptor type) {
     RequestHeapEstimator estimator = new RequestHeapEstimator(request);
     try {
-      estimator.add(CodedInputStream.newInstance(request), type, 0);
+      estimator.add(CodedInputStream.newInstance(request), type, /* depth= */ 0);
     } catch (IOException e) {
       return estimator.bytes; // The parser reports the error later.
     }
@@ -99,7 +99,7 @@ final class RequestHeapEstimator {
       FieldDescriptor field =
           type == null ? null : findField(type, WireFormat.getTagFieldNumber(tag));
       if (wireType == WireFormat.WIRETYPE_START_GROUP) {
-        add(in, null, depth + 1);
+        add(in, /* type= */ null, depth + 1);
       } else if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
         addDelimited(in, field, depth);
       } else {

@@ -58,10 +58,11 @@ public final class RestAuthenticator {
       return null;
     }
     if (!header.startsWith("Basic ")) {
-      return Credentials.parse(header.startsWith("Bearer ") ? header.substring(7) : header);
+      return Credentials.parse(
+          header.startsWith("Bearer ") ? header.substring("Bearer ".length()) : header);
     }
     try {
-      byte[] token = Base64.getDecoder().decode(header.substring(6).strip());
+      byte[] token = Base64.getDecoder().decode(header.substring("Basic ".length()).strip());
       return Credentials.parse(new String(token, StandardCharsets.UTF_8));
     } catch (IllegalArgumentException e) {
       return null;

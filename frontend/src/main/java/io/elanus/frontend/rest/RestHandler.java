@@ -43,6 +43,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// request it finds the route, authenticates the caller, parses the body and renders the result or
 /// error. Bodies larger than [#INLINE_BYTES] are parsed off the event loop.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class RestHandler implements HttpHandler {
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
@@ -67,9 +69,9 @@ public final class RestHandler implements HttpHandler {
   private final Executor offloadExecutor;
   private final boolean int64AsNumber;
 
-  /// Creates a handler that has no access log and returns INT64 values as allowInt64 by default.
+  /// Creates a handler that has no access log and returns INT64 values as JSON numbers by default.
   public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor offloadExecutor) {
-    this(proxy, tracer, clock, offloadExecutor, AccessLog.DISABLED, true);
+    this(proxy, tracer, clock, offloadExecutor, AccessLog.DISABLED, /* int64AsNumber= */ true);
   }
 
   /// Creates a handler.

@@ -17,9 +17,10 @@ class AccessLogTest {
     return new AccessLogEntry(
         method,
         new AccessLogEntry.Client("ann", "tcp-10.0.0.1:5", "", "r1"),
-        new AccessLogEntry.Outcome("Failed", 1100, "bad\nfilter", true, 12),
-        1_000,
-        2_500_000,
+        new AccessLogEntry.Outcome(
+            "Failed", /* code= */ 1100, "bad\nfilter", /* inputError= */ true, /* sizeBytes= */ 12),
+        /* startedMs= */ 1_000,
+        /* durationNanos= */ 2_500_000,
         name -> name.equals("expr") ? expression : "");
   }
 

@@ -24,7 +24,8 @@ class AccessLogWriterTest {
 
   private AccessLogWriter open(Path directory, Duration maxAge) throws IOException {
     return new AccessLogWriter(
-        new AccessLogConfig.Output(true, directory.toString(), "access.log", 1, maxAge),
+        new AccessLogConfig.Output(
+            /* enabled= */ true, directory.toString(), "access.log", /* maxSizeMb= */ 1, maxAge),
         threads.loop("log", QUEUE_CAPACITY),
         threads.clock());
   }
@@ -57,7 +58,7 @@ class AccessLogWriterTest {
     try (AccessLogWriter writer = open(directory, Duration.ZERO)) {
       write(writer, "a", "b", "c", "d", "e");
     }
-    assertThat(directory.resolve("access.log")).hasContent("3 lines left out\na\nb\n");
+    assertThat(directory.resolve("access.log")).hasContent("3 lines dropped\na\nb\n");
   }
 
   @Test
@@ -70,7 +71,7 @@ class AccessLogWriterTest {
       Files.delete(file);
       write(writer, "c");
     }
-    assertThat(file).hasContent("2 lines left out\nc\n");
+    assertThat(file).hasContent("2 lines dropped\nc\n");
   }
 
   @Test

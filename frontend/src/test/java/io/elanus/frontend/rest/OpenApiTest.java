@@ -109,7 +109,7 @@ class OpenApiTest {
       JsonNode completeResponse = post(path, body(route.members()));
       assertThat(completeResponse.get("code").intValue())
           .as("%s: %s", path, completeResponse)
-          .isNotEqualTo(1802);
+          .isNotEqualTo(ErrorCode.MISSING_REQUIRED_PARAMETERS.number());
 
       for (String name : route.required()) {
         ObjectNode incomplete = body(route.required());
@@ -117,7 +117,7 @@ class OpenApiTest {
         JsonNode response = post(path, incomplete);
         assertThat(response.get("code").intValue())
             .as("%s %s: %s", path, incomplete, response)
-            .isEqualTo(1802);
+            .isEqualTo(ErrorCode.MISSING_REQUIRED_PARAMETERS.number());
         assertThat(response.get("message").stringValue())
             .containsIgnoringCase("Key: '" + name + "'");
       }

@@ -105,8 +105,10 @@ class RestInputTest {
             DataType.INT8_VECTOR,
             FieldSchema.Flags.NONE,
             Map.of("dim", "2"),
-            null);
-    CollectionSchema schema = new CollectionSchema("c", "", false, 0, List.of(field));
+            /* defaultValue= */ null);
+    CollectionSchema schema =
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(field));
 
     SearchRequest.Queries lists =
         RestSearchParams.readQueries(json("[[[1,2],[3,4]],[[5,-6]]]"), schema, "s[v]");
@@ -130,8 +132,8 @@ class RestInputTest {
         new CollectionSchema(
             "c",
             "",
-            true,
-            0,
+            /* dynamicFieldEnabled= */ true,
+            /* version= */ 0,
             List.of(
                 FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
                 FieldSchema.of(101, "d", DataType.DOUBLE),

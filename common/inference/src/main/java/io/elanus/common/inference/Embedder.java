@@ -11,8 +11,8 @@ interface Embedder {
   /// Returns the maximum number of texts in one client request.
   int maxTexts();
 
-  /// Returns one vector per text, in input order. Fails with DEADLINE_EXCEEDED or with the error of
-  /// the model.
+  /// Returns one vector per text, in input order. Fails with DEADLINE_EXCEEDED if `deadline` passes
+  /// before a batch starts, or with the error of the model.
   ///
   /// @param areQueries true for search queries and false for documents, which asymmetric models
   ///   embed differently

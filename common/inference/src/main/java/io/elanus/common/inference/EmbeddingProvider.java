@@ -16,6 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// follow Milvus. Only TEI (Text Embeddings Inference) takes its address from the function; other
 /// addresses come from the server's settings.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param headers the authentication headers, which must not be logged
@@ -95,7 +97,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.openai.com/v1/embeddings"),
         params.bearer("MILVUS_OPENAI_API_KEY"),
-        128,
+        /* batchSize= */ 128,
         openAiRequest(params),
         EmbeddingProvider::data);
   }
@@ -117,7 +119,7 @@ record EmbeddingProvider(
             .url("https://" + resource + ".openai.azure.com")
             .resolve("/openai/deployments/" + model + "/embeddings?api-version=2024-06-01"),
         Map.of("api-key", key),
-        128,
+        /* batchSize= */ 128,
         openAiRequest(params),
         EmbeddingProvider::data);
   }
@@ -126,7 +128,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.siliconflow.cn/v1/embeddings"),
         params.bearer("MILVUS_SILICONFLOW_API_KEY"),
-        32,
+        /* batchSize= */ 32,
         openAiRequest(params),
         EmbeddingProvider::data);
   }
@@ -136,7 +138,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.voyageai.com/v1/embeddings"),
         params.bearer("MILVUS_VOYAGEAI_API_KEY"),
-        128,
+        /* batchSize= */ 128,
         (texts, isQuery) -> {
           ObjectNode body =
               body(params.model(), "input", texts)
@@ -157,7 +159,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.url("https://api.cohere.com/v2/embed"),
         params.bearer("MILVUS_COHERE_API_KEY"),
-        96,
+        /* batchSize= */ 96,
         (texts, isQuery) -> {
           ObjectNode body = body(params.model(), "texts", texts).put("truncate", truncate);
           body.putArray("embedding_types").add(type);
@@ -226,7 +228,7 @@ record EmbeddingProvider(
                 + URLEncoder.encode(name, StandardCharsets.UTF_8)
                 + ":batchEmbedContents"),
         Map.of("x-goog-api-key", params.requiredKey("MILVUS_GEMINI_API_KEY")),
-        32,
+        /* batchSize= */ 32,
         (texts, isQuery) -> {
           ObjectNode body = ModelHttpClient.JSON.createObjectNode();
           ArrayNode requests = body.putArray("requests");

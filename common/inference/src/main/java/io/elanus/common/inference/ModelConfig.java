@@ -12,6 +12,8 @@ import java.util.Map;
 /// each provider has `enable`, `url` and `credential`, which names an entry under `credential.*`.
 /// Azure also has `resource_name`.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 public record ModelConfig(
     @Key(
@@ -61,6 +63,7 @@ public record ModelConfig(
             doc =
                 "Number of threads that run local models; 0 uses half the cores, but at least one.")
         int localThreads) {
+  /// The default configuration, which has no credentials and no local models.
   public static final ModelConfig DEFAULT = ConfigBinder.defaults(ModelConfig.class);
 
   public ModelConfig {

@@ -31,6 +31,8 @@ import tools.jackson.databind.json.JsonMapper;
 /// retried with exponential backoff starting at one second. Headers contain API keys and never
 /// appear in logs or errors.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 final class ModelHttpClient implements AutoCloseable {
   static final JsonMapper JSON = JsonMapper.builder().build();
@@ -91,7 +93,7 @@ final class ModelHttpClient implements AutoCloseable {
     } catch (IllegalArgumentException _) { // Not chained: its message contains the key.
       throw DbException.invalid("the API key of the model service can't be sent in a header");
     }
-    return send(request.build(), deadline, 1);
+    return send(request.build(), deadline, /* attempt= */ 1);
   }
 
   private CompletableFuture<JsonNode> send(HttpRequest request, Deadline deadline, int attempt) {

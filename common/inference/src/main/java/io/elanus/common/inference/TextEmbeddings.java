@@ -74,7 +74,8 @@ public final class TextEmbeddings implements AutoCloseable {
 
   private CompletableFuture<Void> check(FunctionSchema function, FieldSchema output) {
     return CompletableFuture.completedFuture(List.of("check"))
-        .thenCompose(texts -> embed(function, output, texts, false, Deadline.NONE))
+        .thenCompose(
+            texts -> embed(function, output, texts, /* areQueries= */ false, Deadline.NONE))
         .handle((_, failure) -> {
           if (failure != null) {
             throw WireStatus.classify(failure)
@@ -93,7 +94,10 @@ public final class TextEmbeddings implements AutoCloseable {
   public CompletableFuture<ColumnBatch> complete(
       CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
     return complete(
-        schema, rows, (function, output, texts) -> embed(function, output, texts, false, deadline));
+        schema,
+        rows,
+        (function, output, texts) ->
+            embed(function, output, texts, /* areQueries= */ false, deadline));
   }
 
   /// Adds the embeddings for an import. Unlike [#complete], it accepts any number of rows and
@@ -105,7 +109,7 @@ public final class TextEmbeddings implements AutoCloseable {
         rows,
         (function, output, texts) ->
             embedder(new EmbeddingParams(function, output, config), importHttp)
-                .embed(texts, false, deadline)
+                .embed(texts, /* areQueries= */ false, deadline)
                 .thenApply(vectors -> encode(vectors, output)));
   }
 

@@ -70,7 +70,7 @@ class TextEmbeddingsTest {
   private TextEmbeddings embeddings() {
     ModelConfig config = ConfigBinder.bind(ModelConfig.class, Settings.of(settings));
     return new TextEmbeddings(
-        config, threads, new LocalModels(config.localDirectory(), 1, threads));
+        config, threads, new LocalModels(config.localDirectory(), /* threads= */ 1, threads));
   }
 
   private float[] vector(FunctionSchema function, String text, boolean isQuery) {
@@ -90,7 +90,7 @@ class TextEmbeddingsTest {
         function(
             "TEI", Map.of("endpoint", stub.address, "search_prompt", "find: ", "truncate", "true"));
 
-    assertThat(vector(function, "a \"b\"", true)).containsExactly(1.5f, -2);
+    assertThat(vector(function, "a \"b\"", /* isQuery= */ true)).containsExactly(1.5f, -2);
 
     assertThat(stub.requests)
         .containsExactly(
@@ -108,8 +108,8 @@ class TextEmbeddingsTest {
         new CollectionSchema(
             "c",
             "",
-            false,
-            1,
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 1,
             List.of(TEXT, VECTOR),
             List.of(),
             List.of(
@@ -150,9 +150,11 @@ class TextEmbeddingsTest {
     settings.put("credential.mine.apikey", "secret");
 
     stub.handler = body -> "{\"embeddings\":{\"float\":[[1,2]]}}";
-    assertThat(vector(function("cohere", Map.of()), "a", true)).containsExactly(1, 2);
+    assertThat(vector(function("cohere", Map.of()), "a", /* isQuery= */ true))
+        .containsExactly(1, 2);
     stub.handler = body -> "{\"data\":[{\"embedding\":[1,2]}]}";
-    assertThat(vector(function("voyageai", Map.of()), "a", false)).containsExactly(1, 2);
+    assertThat(vector(function("voyageai", Map.of()), "a", /* isQuery= */ false))
+        .containsExactly(1, 2);
 
     assertThat(stub.requests.get(0).body()).contains("\"input_type\":\"search_query\"");
     assertThat(stub.requests.get(1).body()).contains("\"input_type\":\"document\"");
@@ -167,13 +169,23 @@ class TextEmbeddingsTest {
     try (TextEmbeddings embeddings = embeddings()) {
       assertThat(
               embeddings
-                  .embed(function, VECTOR, List.of("a", "b", "c"), false, Deadline.NONE)
+                  .embed(
+                      function,
+                      VECTOR,
+                      List.of("a", "b", "c"),
+                      /* areQueries= */ false,
+                      Deadline.NONE)
                   .join())
           .hasSize(3);
       assertThat(stub.requests).hasSize(2);
       assertThatThrownBy(() ->
               embeddings
-                  .embed(function, VECTOR, Collections.nCopies(11, "a"), false, Deadline.NONE)
+                  .embed(
+                      function,
+                      VECTOR,
+                      Collections.nCopies(11, "a"),
+                      /* areQueries= */ false,
+                      Deadline.NONE)
                   .join())
           .hasMessageContaining("embedding supports up to [10] pieces of data at a time, got [11]");
     }
@@ -186,7 +198,13 @@ class TextEmbeddingsTest {
         function("TEI", Map.of("endpoint", stub.address, "max_client_batch_size", "2"));
     CollectionSchema schema =
         new CollectionSchema(
-            "c", "", false, 1, List.of(TEXT, VECTOR), List.of(), List.of(function));
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 1,
+            List.of(TEXT, VECTOR),
+            List.of(),
+            List.of(function));
     ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 12);
     for (int i = 0; i < 12; i++) {
       texts.addString("a");
@@ -210,8 +228,9 @@ class TextEmbeddingsTest {
     stub.status = 401;
     stub.handler = body -> "who are you?";
 
-    assertThatThrownBy(
-            () -> vector(function("siliconflow", Map.of("credential", "mine")), "a", false))
+    assertThatThrownBy(() ->
+            vector(
+                function("siliconflow", Map.of("credential", "mine")), "a", /* isQuery= */ false))
         .hasMessageContaining("call service failed, errs:[401, who are you?]")
         .hasMessageNotContaining("secret");
     assertThat(ConfigBinder.bind(ModelConfig.class, Settings.of(settings)).toString())
@@ -222,7 +241,8 @@ class TextEmbeddingsTest {
   void vectorsMustFitTheirField() {
     stub.handler = body -> "[[1,2,3]]";
 
-    assertThatThrownBy(() -> vector(function("TEI", Map.of("endpoint", stub.address)), "a", false))
+    assertThatThrownBy(() ->
+            vector(function("TEI", Map.of("endpoint", stub.address)), "a", /* isQuery= */ false))
         .hasMessageContaining(
             "the required embedding dim is [2], but the embedding obtained from the model is [3]");
   }
@@ -234,15 +254,15 @@ class TextEmbeddingsTest {
     stub.handler = body -> "[[1,2]]";
     FunctionSchema function = function("tei", Map.of("endpoint", stub.address));
 
-    vector(function, "a", false);
+    vector(function, "a", /* isQuery= */ false);
     assertThatThrownBy(() ->
             vector(
                 function("tei", Map.of("endpoint", stub.address, "credential", "forTei")),
                 "a",
-                false))
+                /* isQuery= */ false))
         .hasMessageContaining("which is not the configured url of the provider tei");
     settings.put("function.textEmbedding.providers.tei.url", stub.address + "/v1");
-    vector(function, "a", false);
+    vector(function, "a", /* isQuery= */ false);
 
     assertThat(stub.requests)
         .extracting(StubModelServer.RecordedRequest::authorization)
@@ -257,14 +277,14 @@ class TextEmbeddingsTest {
             new TextEmbeddings(
                 ConfigBinder.bind(ModelConfig.class, Settings.of(settings)),
                 manual,
-                new LocalModels("", 1, manual))) {
+                new LocalModels("", /* threads= */ 1, manual))) {
       String endpoint = "http://127.0.0.1:" + silent.getLocalPort();
       CompletableFuture<List<byte[]>> vectors =
           embeddings.embed(
               function("tei", Map.of("endpoint", endpoint)),
               VECTOR,
               List.of("a"),
-              false,
+              /* areQueries= */ false,
               Deadline.NONE);
 
       assertThatThrownBy(() -> manual.await(vectors, Duration.ofMinutes(2)))
@@ -281,11 +301,12 @@ class TextEmbeddingsTest {
     settings.put("credential.broken.providers", "openai");
     stub.handler = body -> "{\"data\":[{\"embedding\":[1,2]}]}";
 
-    vector(function("openai", Map.of("credential", "file")), "a", false);
+    vector(function("openai", Map.of("credential", "file")), "a", /* isQuery= */ false);
     assertThat(stub.requests)
         .extracting(StubModelServer.RecordedRequest::authorization)
         .containsExactly("Bearer secret");
-    assertThatThrownBy(() -> vector(function("openai", Map.of("credential", "broken")), "a", false))
+    assertThatThrownBy(() ->
+            vector(function("openai", Map.of("credential", "broken")), "a", /* isQuery= */ false))
         .hasMessageContaining("the API key of the model service can't be sent")
         .hasMessageNotContaining("sec\n")
         .hasNoCause();
@@ -297,7 +318,14 @@ class TextEmbeddingsTest {
         FieldSchema.of(102, "v", DataType.INT8_VECTOR).withTypeParams(Map.of("dim", "2"));
     FunctionSchema function = function("tei", Map.of("endpoint", stub.address));
     CollectionSchema schema =
-        new CollectionSchema("c", "", false, 1, List.of(TEXT, bytes), List.of(), List.of(function));
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 1,
+            List.of(TEXT, bytes),
+            List.of(),
+            List.of(function));
 
     try (TextEmbeddings embeddings = embeddings()) {
       assertThatThrownBy(() -> embeddings.check(schema).join())
@@ -313,10 +341,10 @@ class TextEmbeddingsTest {
     FunctionSchema function =
         function("azure_openai", Map.of("credential", "mine", "model_name", "my model"));
 
-    assertThatThrownBy(() -> vector(function, "a", false))
+    assertThatThrownBy(() -> vector(function, "a", /* isQuery= */ false))
         .hasMessageContaining("must configure the MILVUS_AZURE_OPENAI_RESOURCE_NAME");
     settings.put("function.textEmbedding.providers.azure_openai.url", stub.address);
-    vector(function, "a", false);
+    vector(function, "a", /* isQuery= */ false);
 
     assertThat(stub.requests)
         .extracting(StubModelServer.RecordedRequest::path)
@@ -327,15 +355,18 @@ class TextEmbeddingsTest {
   void rejectsInvalidParameters() {
     settings.put("function.textEmbedding.providers.cohere.enable", "false");
 
-    assertThatThrownBy(() -> vector(function("TEI", Map.of("endpoint", "file:///x")), "a", false))
+    assertThatThrownBy(() ->
+            vector(function("TEI", Map.of("endpoint", "file:///x")), "a", /* isQuery= */ false))
         .hasMessageContaining("endpoint: [file:///x] is not a valid http/https link");
-    assertThatThrownBy(() -> vector(function("cohere", Map.of()), "a", false))
+    assertThatThrownBy(() -> vector(function("cohere", Map.of()), "a", /* isQuery= */ false))
         .hasMessageContaining("text embedding model provider [cohere] is disabled");
-    assertThatThrownBy(() -> vector(function("mine", Map.of()), "a", false))
+    assertThatThrownBy(() -> vector(function("mine", Map.of()), "a", /* isQuery= */ false))
         .hasMessageContaining("unsupported text embedding service provider: [mine]");
-    assertThatThrownBy(() -> vector(function("openai", Map.of("credential", "no")), "a", false))
+    assertThatThrownBy(
+            () -> vector(function("openai", Map.of("credential", "no")), "a", /* isQuery= */ false))
         .hasMessageContaining("no is not a apikey crediential");
-    assertThatThrownBy(() -> vector(function("TEI", Map.of("endpoint", stub.address)), "", true))
+    assertThatThrownBy(() ->
+            vector(function("TEI", Map.of("endpoint", stub.address)), "", /* isQuery= */ true))
         .hasMessageContaining("there is an empty string in the queries");
   }
 
@@ -347,9 +378,10 @@ class TextEmbeddingsTest {
     Map<String, String> params = Map.of("credential", "mine", "model_name", "models/m", "dim", "2");
 
     stub.handler = body -> "{\"output\":{\"embeddings\":[{\"text_index\":0,\"embedding\":[1,2]}]}}";
-    assertThat(vector(function("dashscope", params), "a", true)).containsExactly(1, 2);
+    assertThat(vector(function("dashscope", params), "a", /* isQuery= */ true))
+        .containsExactly(1, 2);
     stub.handler = body -> "{\"embeddings\":[{\"values\":[3,4]}]}";
-    assertThat(vector(function("gemini", params), "a", false)).containsExactly(3, 4);
+    assertThat(vector(function("gemini", params), "a", /* isQuery= */ false)).containsExactly(3, 4);
 
     assertThat(stub.requests)
         .extracting(StubModelServer.RecordedRequest::body)
@@ -364,25 +396,32 @@ class TextEmbeddingsTest {
   void runsLocalOnnxModel(@TempDir Path directory) throws IOException {
     FunctionSchema function =
         function("onnx", Map.of("model_name", "embedder", "search_prompt", "b "));
-    assertThatThrownBy(() -> vector(function, "a", false))
+    assertThatThrownBy(() -> vector(function, "a", /* isQuery= */ false))
         .hasMessageContaining("elanus.model.folder is not set");
 
     TinyModels.copy("embedder", directory);
     settings.put("elanus.model.folder", directory.toString());
 
-    assertThat(vector(function, "a", false)).containsExactly(1, 0);
-    assertThat(vector(function, "a", true))
+    assertThat(vector(function, "a", /* isQuery= */ false)).containsExactly(1, 0);
+    assertThat(vector(function, "a", /* isQuery= */ true))
         .containsExactly(new float[] {0.6f, 0.8f}, within(1e-6f));
     FieldSchema wide =
         FieldSchema.of(102, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "3"));
     CollectionSchema schema =
-        new CollectionSchema("c", "", false, 1, List.of(TEXT, wide), List.of(), List.of(function));
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 1,
+            List.of(TEXT, wide),
+            List.of(),
+            List.of(function));
     try (TextEmbeddings embeddings = embeddings()) {
       assertThatThrownBy(() -> embeddings.check(schema).join())
           .hasMessageContaining("the required embedding dim is [3]");
     }
     settings.put("function.textEmbedding.providers.onnx.enable", "false");
-    assertThatThrownBy(() -> vector(function, "a", false))
+    assertThatThrownBy(() -> vector(function, "a", /* isQuery= */ false))
         .hasMessageContaining("text embedding model provider [onnx] is disabled");
   }
 
@@ -392,9 +431,11 @@ class TextEmbeddingsTest {
     settings.put("credential.mine.apikey", "secret");
     settings.put("function.textEmbedding.providers.cohere.url", stub.address);
 
-    assertThatThrownBy(() -> vector(function("tei", Map.of("endpoint", stub.address)), "a", false))
+    assertThatThrownBy(() ->
+            vector(function("tei", Map.of("endpoint", stub.address)), "a", /* isQuery= */ false))
         .hasMessageContaining("elanus.model.allowedEndpoints");
-    assertThatThrownBy(() -> vector(function("cohere", Map.of("credential", "mine")), "a", false))
+    assertThatThrownBy(() ->
+            vector(function("cohere", Map.of("credential", "mine")), "a", /* isQuery= */ false))
         .hasMessageContaining("is not bound to the provider cohere");
     assertThat(stub.requests).isEmpty();
   }

@@ -49,7 +49,8 @@ class TextRerankerTest {
   }
 
   private TextReranker reranker(ModelConfig config) {
-    return new TextReranker(config, threads, new LocalModels(config.localDirectory(), 1, threads));
+    return new TextReranker(
+        config, threads, new LocalModels(config.localDirectory(), /* threads= */ 1, threads));
   }
 
   private List<List<Float>> scores(

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 /// fairly. Each model is loaded lazily and stays in memory until [#close].
 ///
 /// A call fails with PARAMETER_INVALID if the model is missing or unusable, with FUNCTION_FAILED if
-/// inference fails, with TOO_MANY_REQUESTS if the queue is full, or with DEADLINE_EXCEEDED.
+/// inference fails, with TOO_MANY_REQUESTS if the queue is full, or with DEADLINE_EXCEEDED if its
+/// deadline passes before a batch starts.
 ///
 /// Thread-safe.
 public final class LocalModels implements AutoCloseable {

@@ -100,11 +100,14 @@ final class Transformer implements AutoCloseable {
     }
   }
 
-  /// Returns one embedding per text.
+  /// Returns one embedding per text. An output of shape `[batch, tokens, dim]` is pooled; one of
+  /// shape `[batch, dim]` is used as it is.
   List<float[]> embed(List<String> texts) {
     return run(
         texts,
-        text -> tokenizer.encode(text, true, false),
+        text ->
+            tokenizer.encode(
+                text, /* addSpecialTokens= */ true, /* withOverflowingTokens= */ false),
         EMBEDDINGS.stream().filter(outputs::contains).findFirst().orElse(outputs.getFirst()),
         (values, shape, row, tokens) -> {
           float[] vector = new float[(int) shape[shape.length - 1]];
@@ -133,7 +136,9 @@ final class Transformer implements AutoCloseable {
   List<Float> scores(String query, List<String> texts) {
     return run(
         texts,
-        text -> tokenizer.encode(query, text, true, false),
+        text ->
+            tokenizer.encode(
+                query, text, /* addSpecialTokens= */ true, /* withOverflowingTokens= */ false),
         outputs.getFirst(),
         (values, shape, row, _) -> {
           if (shape.length != 2 || shape[1] != 1) {

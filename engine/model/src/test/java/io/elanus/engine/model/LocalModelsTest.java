@@ -27,7 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests loading and running tiny ONNX models whose outputs can be computed by hand.
+/// Tests loading and running the [TinyModels], whose outputs can be computed by hand. The embedder
+/// maps the token `a` to (3, 0) and `b` to (0, 4).
 class LocalModelsTest {
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
   @TempDir private Path directory;
@@ -39,7 +40,7 @@ class LocalModelsTest {
     Path root = Files.createDirectory(directory.resolve("models"));
     embedder = TinyModels.copy("embedder", root);
     TinyModels.copy("reranker", root);
-    models = new LocalModels(root.toString(), 2, threads);
+    models = new LocalModels(root.toString(), /* threads= */ 2, threads);
   }
 
   @AfterEach
@@ -182,7 +183,7 @@ class LocalModelsTest {
 
   @Test
   void rejectsRequestsWithoutModelDirectory() {
-    try (LocalModels none = new LocalModels("", 1, threads)) {
+    try (LocalModels none = new LocalModels("", /* threads= */ 1, threads)) {
       assertThatThrownBy(() -> none.embed("embedder", List.of("a"), Deadline.NONE))
           .hasMessageContaining("elanus.model.folder is not set");
     }

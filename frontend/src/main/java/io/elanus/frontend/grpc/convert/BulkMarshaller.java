@@ -38,7 +38,7 @@ public final class BulkMarshaller<T extends Message>
   private static final int DATA = 1;
 
   /// Up to this request size, the extraction costs more than it saves.
-  private static final int ZERO_COPY_THRESHOLD_BYTES = 8192;
+  static final int ZERO_COPY_THRESHOLD_BYTES = 8192;
 
   private final Parser<T> parser;
 
@@ -150,6 +150,7 @@ public final class BulkMarshaller<T extends Message>
     }
   }
 
+  /// Returns the tag of a length-delimited field: its number, followed by three bits of wire type.
   private static int delimitedTag(int number) {
     return number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   }
@@ -168,7 +169,8 @@ public final class BulkMarshaller<T extends Message>
     }
 
     void appendMessage(int number, ByteString message) throws IOException {
-      byte[] header = new byte[10];
+      byte[] header = new byte[10]; // Two 32-bit varints of up to five bytes.
+
       CodedOutputStream coded = CodedOutputStream.newInstance(header);
       coded.writeUInt32NoTag(delimitedTag(number));
       coded.writeUInt32NoTag(message.size());

@@ -8,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.VectorValues;
 import io.elanus.wire.proto.schema.FieldData;
+import io.elanus.wire.proto.schema.FloatArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.VectorField;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Converts protobuf `FieldData` to columns without allocating an object per row. A nullable column
 /// usually arrives compact, with only its non-null values and `valid_data`; scalars are expanded to
-/// one slot per row, as [io.elanus.base.column.Column] requires.
+/// one slot per row, as [Column] requires.
+///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///
 /// Thread-safe.
 final class FieldDataReader {
@@ -231,17 +234,19 @@ final class FieldDataReader {
   private static Column readFloatVectors(FieldData field, @Nullable MemorySegment packedFloats) {
     VectorField vectors = field.getVectors();
     long dim = vectors.getDim();
-    io.elanus.wire.proto.schema.FloatArray data = vectors.getFloatVector();
-    int size = packedFloats == null ? data.getDataCount() : (int) (packedFloats.byteSize() / 4);
+    FloatArray data = vectors.getFloatVector();
+    int size =
+        packedFloats == null ? data.getDataCount() : (int) (packedFloats.byteSize() / Float.BYTES);
     if (dim <= 0
         || dim > Integer.MAX_VALUE
         || size % dim != 0
-        || (packedFloats != null && packedFloats.byteSize() % 4 != 0)) {
+        || (packedFloats != null && packedFloats.byteSize() % Float.BYTES != 0)) {
       throw VectorValues.lengthMismatch(DataType.FLOAT_VECTOR, (long) size * Float.BYTES, dim);
     }
     MemorySegment values = packedFloats == null ? bytesOf(data) : packedFloats;
     int rows = (int) (size / dim);
-    return withNulls(field, Column.fixed(DataType.FLOAT_VECTOR, (int) dim, rows, values, null));
+    return withNulls(
+        field, Column.fixed(DataType.FLOAT_VECTOR, (int) dim, rows, values, /* validity= */ null));
   }
 
   /// Returns `vectors` with a null row wherever `valid_data` is false.
@@ -266,10 +271,10 @@ final class FieldDataReader {
     return Column.fixed(vectors.type(), vectors.dim(), rows, vectors.data(), bits);
   }
 
-  private static MemorySegment bytesOf(io.elanus.wire.proto.schema.FloatArray data) {
-    byte[] bytes = new byte[Math.multiplyExact(4, data.getDataCount())];
+  private static MemorySegment bytesOf(FloatArray data) {
+    byte[] bytes = new byte[Math.multiplyExact(Float.BYTES, data.getDataCount())];
     for (int i = 0; i < data.getDataCount(); i++) {
-      INT.set(bytes, 4 * i, Float.floatToRawIntBits(data.getData(i)));
+      INT.set(bytes, Float.BYTES * i, Float.floatToRawIntBits(data.getData(i)));
     }
     return MemorySegment.ofArray(bytes).asReadOnly();
   }

@@ -83,7 +83,8 @@ final class FieldDataWriter {
           // Packed floats have the column's layout. An unknown field is the only way to pass them
           // to protobuf without a copy.
           ByteString packed =
-              UnsafeByteOperations.unsafeWrap(column.data().asSlice(0, 4 * values).asByteBuffer());
+              UnsafeByteOperations.unsafeWrap(
+                  column.data().asSlice(0, Float.BYTES * values).asByteBuffer());
           data.setUnknownFields(
               UnknownFieldSet.newBuilder()
                   .addField(
@@ -92,7 +93,7 @@ final class FieldDataWriter {
                   .build());
         } else {
           for (long i = 0; i < values; i++) {
-            data.addData(column.data().get(FLOAT, 4 * i));
+            data.addData(column.data().get(FLOAT, Float.BYTES * i));
           }
         }
         yield VectorField.newBuilder().setDim(column.dim()).setFloatVector(data).build();

@@ -32,6 +32,8 @@ import java.util.Map;
 /// Converts protobuf write, search and query requests to those of the proxy API. Malformed input
 /// and unsupported options throw PARAMETER_INVALID.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class RequestReader {
   private RequestReader() {}

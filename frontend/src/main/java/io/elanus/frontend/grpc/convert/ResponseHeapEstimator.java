@@ -24,15 +24,15 @@ public final class ResponseHeapEstimator {
   private ResponseHeapEstimator() {}
 
   /// Returns the estimate for a Query response.
-  public static long estimate(QueryResponse reply) {
-    return estimateColumns(reply.columns());
+  public static long estimate(QueryResponse response) {
+    return estimateColumns(response.columns());
   }
 
   /// Returns the estimate for a Search or HybridSearch response.
-  public static long estimate(SearchResponse reply) {
-    return (long) reply.scores().length * (Long.BYTES + Float.BYTES) * 2
-        + estimateColumns(reply.fields().columns())
-        + estimateColumns(reply.fields().groups());
+  public static long estimate(SearchResponse response) {
+    return (long) response.scores().length * (Long.BYTES + Float.BYTES) * 2
+        + estimateColumns(response.fields().columns())
+        + estimateColumns(response.fields().groups());
   }
 
   /// Returns the estimate for a RunAnalyzer response.

@@ -27,16 +27,16 @@ public final class ResultWriter {
 
   /// Returns the response to a successful write, which lists the offsets below `rows` in
   /// `succ_index`.
-  public static MutationResult toMutationResult(WriteResponse reply, int rows) {
+  public static MutationResult toMutationResult(WriteResponse response, int rows) {
     MutationResult.Builder out =
         MutationResult.newBuilder()
             .setStatus(WireStatus.success())
-            .setIDs(FieldDataWriter.writeIds(reply.keys()))
+            .setIDs(FieldDataWriter.writeIds(response.keys()))
             .setAcknowledged(true)
-            .setInsertCnt(reply.inserted())
-            .setDeleteCnt(reply.deleted())
-            .setUpsertCnt(reply.upserted())
-            .setTimestamp(reply.timestamp().value());
+            .setInsertCnt(response.inserted())
+            .setDeleteCnt(response.deleted())
+            .setUpsertCnt(response.upserted())
+            .setTimestamp(response.timestamp().value());
     for (int i = 0; i < rows; i++) {
       out.addSuccIndex(i);
     }
@@ -53,31 +53,31 @@ public final class ResultWriter {
   }
 
   /// Returns the response to a search or hybrid search.
-  public static SearchResults toSearchResults(SearchResponse reply) {
+  public static SearchResults toSearchResults(SearchResponse response) {
     SearchResultData.Builder data =
         SearchResultData.newBuilder()
-            .setNumQueries(reply.counts().length)
-            .setTopK(reply.fields().topK())
-            .setIds(FieldDataWriter.writeIds(reply.keys()))
-            .setAllSearchCount(reply.stats().searchedRows())
-            .addAllOutputFields(reply.fields().outputNames())
-            .setPrimaryFieldName(reply.fields().primaryField());
-    for (float score : reply.scores()) {
+            .setNumQueries(response.counts().length)
+            .setTopK(response.fields().topK())
+            .setIds(FieldDataWriter.writeIds(response.keys()))
+            .setAllSearchCount(response.stats().searchedRows())
+            .addAllOutputFields(response.fields().outputNames())
+            .setPrimaryFieldName(response.fields().primaryField());
+    for (float score : response.scores()) {
       data.addScores(score);
     }
-    for (int count : reply.counts()) {
+    for (int count : response.counts()) {
       data.addTopks(count);
     }
-    data.addAllFieldsData(StructFieldConverter.write(reply.fields().columns()));
-    List<NamedColumn> groups = reply.fields().groups();
+    data.addAllFieldsData(StructFieldConverter.write(response.fields().columns()));
+    List<NamedColumn> groups = response.fields().groups();
     SearchResultDataPart.Builder extension = SearchResultDataPart.newBuilder();
     if (groups.size() == 1) {
       data.setGroupByFieldValue(FieldDataWriter.write(groups.getFirst()));
     } else {
       groups.forEach(group -> extension.addGroupByFieldValues(FieldDataWriter.write(group)));
     }
-    SearchAggregationConverter.write(reply.fields().buckets(), extension);
-    Column elements = reply.fields().elements();
+    SearchAggregationConverter.write(response.fields().buckets(), extension);
+    Column elements = response.fields().elements();
     if (elements != null) {
       LongArray.Builder offsets = LongArray.newBuilder();
       for (int i = 0; i < elements.rows(); i++) {
@@ -85,22 +85,22 @@ public final class ResultWriter {
       }
       data.setElementIndices(offsets);
     }
-    reply
+    response
         .fields()
         .highlights()
         .forEach(highlight -> data.addHighlightResults(toHighlightResult(highlight)));
-    String token = reply.paging().token();
+    String token = response.paging().token();
     if (token != null) {
       data.setSearchIteratorV2Results(
           SearchIteratorV2Results.newBuilder()
               .setToken(token)
-              .setLastBound(reply.paging().lastBound()));
+              .setLastBound(response.paging().lastBound()));
     }
     return SearchResults.newBuilder()
         .setStatus(WireStatus.success())
         .setResults(withExtension(data, extension))
-        .setCollectionName(reply.collection())
-        .setSessionTs(reply.paging().sessionTs().value())
+        .setCollectionName(response.collection())
+        .setSessionTs(response.paging().sessionTs().value())
         .build();
   }
 
@@ -123,15 +123,15 @@ public final class ResultWriter {
   }
 
   /// Returns the response to a query.
-  public static QueryResults toQueryResults(QueryResponse reply) {
+  public static QueryResults toQueryResults(QueryResponse response) {
     QueryResults.Builder out =
         QueryResults.newBuilder()
             .setStatus(WireStatus.success())
-            .setCollectionName(reply.collection())
-            .addAllOutputFields(reply.outputNames())
-            .setPrimaryFieldName(reply.primaryField())
-            .setSessionTs(reply.sessionTs().value());
-    out.addAllFieldsData(StructFieldConverter.write(reply.columns()));
+            .setCollectionName(response.collection())
+            .addAllOutputFields(response.outputNames())
+            .setPrimaryFieldName(response.primaryField())
+            .setSessionTs(response.sessionTs().value());
+    out.addAllFieldsData(StructFieldConverter.write(response.columns()));
     return out.build();
   }
 }

@@ -75,7 +75,7 @@ public final class SchemaConverter {
         name,
         proto.getDescription(),
         proto.getEnableDynamicField(),
-        0,
+        /* version= */ 0,
         fields,
         structs,
         proto.getFunctionsList().stream().map(SchemaConverter::readFunction).toList());
@@ -164,7 +164,7 @@ public final class SchemaConverter {
             proto.getIsClusteringKey(),
             proto.getIsDynamic(),
             proto.getNullable(),
-            false), // The function-output flag is derived from the functions.
+            /* functionOutput= */ false), // The function-output flag is derived from the functions.
         KeyValuePairs.toMap(proto.getTypeParamsList()),
         proto.hasDefaultValue()
             ? readDefaultValue(proto.getName(), type, proto.getDefaultValue())

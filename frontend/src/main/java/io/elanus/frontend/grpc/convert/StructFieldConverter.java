@@ -39,14 +39,15 @@ final class StructFieldConverter {
         columns.add(
             new NamedColumn(
                 name,
-                false,
+                /* dynamic= */ false,
                 DataType.ARRAY_OF_VECTOR,
                 readVectorArrays(name, element, member),
                 element));
       } else if (member.getScalars().hasArrayData() || isNull) {
         NamedColumn arrays = ArrayFieldConverter.read(member);
         columns.add(
-            new NamedColumn(name, false, arrays.type(), arrays.column(), arrays.elementType()));
+            new NamedColumn(
+                name, /* dynamic= */ false, arrays.type(), arrays.column(), arrays.elementType()));
       } else {
         throw DbException.invalid(
             "array data is nil in struct field '%s', sub-field '%s'"
@@ -126,7 +127,7 @@ final class StructFieldConverter {
 
   private static byte[] packFloats(FloatArray numbers) {
     ByteBuffer bytes =
-        ByteBuffer.allocate(4 * numbers.getDataCount()).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer.allocate(Float.BYTES * numbers.getDataCount()).order(ByteOrder.LITTLE_ENDIAN);
     for (int i = 0; i < numbers.getDataCount(); i++) {
       bytes.putFloat(numbers.getData(i));
     }

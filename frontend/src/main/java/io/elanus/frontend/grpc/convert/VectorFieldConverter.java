@@ -60,7 +60,7 @@ final class VectorFieldConverter {
       throw VectorValues.lengthMismatch(type, bytes.size(), dim);
     }
     MemorySegment data = MemorySegment.ofArray(bytes.toByteArray()).asReadOnly();
-    return Column.fixed(type, (int) dim, bytes.size() / width, data, null);
+    return Column.fixed(type, (int) dim, bytes.size() / width, data, /* validity= */ null);
   }
 
   private static Column sparse(SparseFloatArray data) {
@@ -100,7 +100,8 @@ final class VectorFieldConverter {
     return rows.build();
   }
 
-  /// Returns the largest dimension index in any row, plus one.
+  /// Returns the largest dimension index in any row, plus one. A row consists of (uint32 index,
+  /// float32 value) pairs in ascending order, so its largest index is in its last eight bytes.
   private static long sparseDim(Column column) {
     long dim = 0;
     for (int row = 0; row < column.rows(); row++) {

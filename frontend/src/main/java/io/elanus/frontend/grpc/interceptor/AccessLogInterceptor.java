@@ -121,7 +121,8 @@ public final class AccessLogInterceptor implements ServerInterceptor {
     int size = response instanceof Message message ? message.getSerializedSize() : 0;
     if (!status.isOk()) {
       String reason = String.valueOf(status.getDescription());
-      return new AccessLogEntry.Outcome("Grpc" + status.getCode(), 0, reason, false, size);
+      return new AccessLogEntry.Outcome(
+          "Grpc" + status.getCode(), /* code= */ 0, reason, /* inputError= */ false, size);
     }
     io.elanus.wire.proto.common.Status responseStatus = statusOf(response);
     return new AccessLogEntry.Outcome(

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// call that fails is closed before its request is read. Does nothing if authentication is
 /// disabled. Must run after [CallContextInterceptor].
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class AuthenticationInterceptor implements ServerInterceptor {
   private static final Context.Key<String> USER = Context.key("elanus-user");
@@ -113,7 +115,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
             instanceof InetSocketAddress remote
         ? new Peer(remote.getAddress().getHostAddress(), Integer.toString(remote.getPort()))
-        : new Peer("", null);
+        : new Peer("", /* connection= */ null);
   }
 
   /// Rejects invalid credentials. Connect receives the error in its response, because pymilvus

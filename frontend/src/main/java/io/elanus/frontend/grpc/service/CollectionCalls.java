@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Handles the RPCs that create, alter, describe and list collections.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
 final class CollectionCalls {
@@ -137,7 +139,8 @@ final class CollectionCalls {
     return proxy.describeCollection(context, FindCollection.byId(new CollectionId(id)));
   }
 
-  /// Older clients recognize a missing collection by this exact message and the legacy code 1.
+  /// Older clients recognize a missing collection by this exact message and the legacy code
+  /// `UnexpectedError`.
   private static DescribeCollectionResponse describeFailure(
       Status status, String database, String name) {
     Status reported = status;
@@ -251,7 +254,7 @@ final class CollectionCalls {
                         ? withLoadStatus(context, list.collections(), names)
                         : CompletableFuture.completedFuture(
                             list.collections().stream()
-                                .map(v -> new ListedCollection(v, null))
+                                .map(v -> new ListedCollection(v, /* load= */ null))
                                 .toList())),
         CollectionCalls::toCollectionList,
         status -> ShowCollectionsResponse.newBuilder().setStatus(status).build());

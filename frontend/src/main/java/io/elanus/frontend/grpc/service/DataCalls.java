@@ -36,7 +36,7 @@ final class DataCalls {
     GrpcResponses.respond(
         observer,
         () -> proxy.insert(context, RequestReader.readInsert(bulk, database)),
-        reply -> ResultWriter.toMutationResult(reply, rows),
+        response -> ResultWriter.toMutationResult(response, rows),
         status -> ResultWriter.toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
 
@@ -48,7 +48,7 @@ final class DataCalls {
     GrpcResponses.respond(
         observer,
         () -> proxy.upsert(context, RequestReader.readUpsert(bulk, database)),
-        reply -> ResultWriter.toMutationResult(reply, rows),
+        response -> ResultWriter.toMutationResult(response, rows),
         status -> ResultWriter.toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
 
@@ -58,8 +58,8 @@ final class DataCalls {
     GrpcResponses.respond(
         observer,
         () -> proxy.delete(context, RequestReader.readDelete(request, database)),
-        reply -> ResultWriter.toMutationResult(reply, 0),
-        status -> ResultWriter.toFailedMutation(status, 0));
+        response -> ResultWriter.toMutationResult(response, /* rows= */ 0),
+        status -> ResultWriter.toFailedMutation(status, /* rows= */ 0));
   }
 
   void search(SearchRequest request, StreamObserver<SearchResults> observer) {

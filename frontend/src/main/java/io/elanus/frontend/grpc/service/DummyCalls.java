@@ -27,7 +27,7 @@ final class DummyCalls {
   void run(DummyRequest request, StreamObserver<DummyResponse> observer) {
     QueryRequest query = parseQuery(request.getRequestType());
     if (query == null) {
-      GrpcResponses.send(observer, response(false));
+      GrpcResponses.send(observer, response(/* succeeded= */ false));
       return;
     }
     data.query(query, successObserver(observer));
@@ -43,7 +43,7 @@ final class DummyCalls {
 
       @Override
       public void onError(Throwable failure) {
-        GrpcResponses.send(observer, response(false));
+        GrpcResponses.send(observer, response(/* succeeded= */ false));
       }
 
       @Override

@@ -73,7 +73,8 @@ final class FlushCalls {
     return out.setFlushAllTs(minTimeTick.value()).setClusterInfo(cluster).build();
   }
 
-  /// Uses Milvus's property names and its base-36 encoding of numbers.
+  /// Uses Milvus's message properties: `_vc` is the VChannel, and `_tt` is the time tick in base
+  /// 36.
   private static ImmutableMessage toMessage(DdlResponse.Copy copy) {
     return ImmutableMessage.newBuilder()
         .setId(MessageID.newBuilder().setId(copy.position().toString()))
@@ -138,7 +139,7 @@ final class FlushCalls {
         .thenApply(_ -> running.stream().map(CompletableFuture::join).toList());
   }
 
-  private record FlushedCollection(String collection, DataCoordService.FlushResponse reply) {}
+  private record FlushedCollection(String collection, DataCoordService.FlushResponse response) {}
 
   void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
     CallContext context = CallContextInterceptor.current();
@@ -175,18 +176,18 @@ final class FlushCalls {
         name ->
             proxy
                 .flush(context, database, name)
-                .thenApply(reply -> new FlushedCollection(name, reply)));
+                .thenApply(response -> new FlushedCollection(name, response)));
   }
 
   private static FlushResponse toFlushResponse(String database, List<FlushedCollection> flushed) {
     FlushResponse.Builder out =
         FlushResponse.newBuilder().setStatus(WireStatus.success()).setDbName(database);
     for (FlushedCollection result : flushed) {
-      DataCoordService.FlushResponse reply = result.reply();
-      out.putCollSegIDs(result.collection(), ids(reply.sealed()));
-      out.putFlushCollSegIDs(result.collection(), ids(reply.flushed()));
-      out.putCollSealTimes(result.collection(), reply.flushTs().physicalMs() / 1000);
-      out.putCollFlushTs(result.collection(), reply.flushTs().value());
+      DataCoordService.FlushResponse response = result.response();
+      out.putCollSegIDs(result.collection(), ids(response.sealed()));
+      out.putFlushCollSegIDs(result.collection(), ids(response.flushed()));
+      out.putCollSealTimes(result.collection(), response.flushTs().physicalMs() / 1000);
+      out.putCollFlushTs(result.collection(), response.flushTs().value());
     }
     return out.build();
   }

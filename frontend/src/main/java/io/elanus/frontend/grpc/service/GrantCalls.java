@@ -56,7 +56,7 @@ final class GrantCalls {
                           database, entity.getObject().getName(), entity.getObjectName()),
                       entity.getGrantor().getPrivilege().getName(),
                       grantor),
-                  true,
+                  /* typed= */ true,
                   request.getType() == OperatePrivilegeType.Revoke));
         });
   }
@@ -81,7 +81,7 @@ final class GrantCalls {
             proxy.ddl(
                 context,
                 new DdlRequest.OperatePrivilege(
-                    grant, false, request.getType() == OperatePrivilegeType.Revoke)));
+                    grant, /* typed= */ false, request.getType() == OperatePrivilegeType.Revoke)));
   }
 
   void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {

@@ -41,10 +41,10 @@ final class ImportCalls {
     GrpcResponses.respond(
         observer,
         () -> proxy.ddl(context, ddl),
-        reply ->
+        response ->
             ImportResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .addTasks(reply.jobId())
+                .addTasks(response.jobId())
                 .build(),
         status -> ImportResponse.newBuilder().setStatus(status).build());
   }

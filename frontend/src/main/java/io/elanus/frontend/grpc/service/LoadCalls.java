@@ -33,6 +33,8 @@ import java.util.Set;
 
 /// Handles the RPCs that load collections and report their load state and replicas.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 final class LoadCalls {
   private final ProxyApi proxy;

@@ -72,7 +72,7 @@ final class PartitionCalls {
       CallContext context, CollectionMeta meta, boolean inMemory) {
     if (!inMemory) {
       return CompletableFuture.completedFuture(
-          meta.partitions().stream().map(p -> new ListedPartition(p, 0)).toList());
+          meta.partitions().stream().map(p -> new ListedPartition(p, /* percent= */ 0)).toList());
     }
     CollectionTarget target =
         new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());

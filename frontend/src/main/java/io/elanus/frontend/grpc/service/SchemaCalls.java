@@ -128,9 +128,11 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
 
   private static DdlRequest toDropDdl(String database, String collection, SchemaDrop drop) {
     return switch (drop.getIdentifierCase()) {
-      case FIELD_NAME -> new DdlRequest.DropField(database, collection, drop.getFieldName(), null);
+      case FIELD_NAME ->
+          new DdlRequest.DropField(database, collection, drop.getFieldName(), /* id= */ null);
       case FIELD_ID ->
-          new DdlRequest.DropField(database, collection, null, new FieldId(drop.getFieldId()));
+          new DdlRequest.DropField(
+              database, collection, /* name= */ null, new FieldId(drop.getFieldId()));
       case FUNCTION_NAME -> {
         if (!drop.getDropFunctionOutputFields()) {
           throw DbException.invalid(

@@ -7,6 +7,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.proto.common.CompactionState;
 import io.elanus.wire.proto.common.SegmentLevel;
+import io.elanus.wire.proto.common.SegmentState;
 import io.elanus.wire.proto.milvus.CompactionMergeInfo;
 import io.elanus.wire.proto.milvus.GetCompactionPlansRequest;
 import io.elanus.wire.proto.milvus.GetCompactionPlansResponse;
@@ -98,7 +99,7 @@ final class SegmentCalls {
                       .setMemSize(copy.memoryBytes())
                       .setNumRows(copy.rows())
                       .setNodeID(copy.node().value())
-                      .setState(io.elanus.wire.proto.common.SegmentState.Sealed)
+                      .setState(SegmentState.Sealed)
                       .setLevel(SegmentLevel.L1))
           .addNodeIds(copy.node().value());
     }

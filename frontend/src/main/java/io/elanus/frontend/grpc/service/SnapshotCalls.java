@@ -36,6 +36,7 @@ import io.elanus.wire.service.CatalogService.SnapshotView;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.List;
 
 /// Handles the snapshot RPCs, which were added after Milvus 2.6.
@@ -44,7 +45,7 @@ import java.util.List;
 final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
   /// The protection period is validated but unused: files that a snapshot references always survive
   /// compaction.
-  private static final long MAX_PROTECTION_SECONDS = 604_800;
+  private static final long MAX_PROTECTION_SECONDS = Duration.ofDays(7).toSeconds();
 
   private final ProxyApi proxy;
 
@@ -140,10 +141,10 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     GrpcResponses.respond(
         observer,
         () -> proxy.ddl(context, ddl),
-        reply ->
+        response ->
             RestoreSnapshotResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setJobId(reply.jobId())
+                .setJobId(response.jobId())
                 .build(),
         status -> RestoreSnapshotResponse.newBuilder().setStatus(status).build());
   }
@@ -161,10 +162,10 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     GrpcResponses.respond(
         observer,
         () -> proxy.ddl(context, ddl),
-        reply ->
+        response ->
             PinSnapshotDataResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setPinId(reply.jobId())
+                .setPinId(response.jobId())
                 .build(),
         status -> PinSnapshotDataResponse.newBuilder().setStatus(status).build());
   }
@@ -216,10 +217,10 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
           SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
           return proxy.ddl(context, ddl);
         },
-        reply ->
+        response ->
             RestoreExternalSnapshotResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setJobId(reply.jobId())
+                .setJobId(response.jobId())
                 .build(),
         status -> RestoreExternalSnapshotResponse.newBuilder().setStatus(status).build());
   }

@@ -16,6 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// The collection that `/collections/create` sets up if no schema is given: a primary key, a vector
 /// field with AUTOINDEX and, by default, the dynamic field.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param index the index parameters of the vector field
@@ -36,7 +38,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
             name,
             call.getString("description", ""),
             dynamic,
-            0,
+            /* version= */ 0,
             List.of(primaryKeyField(call, params), vector)),
         indexParams(vector, call.getString("metricType", "")));
   }
@@ -65,7 +67,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
             0,
             call.getString("primaryFieldName", "id"),
             isString ? DataType.VARCHAR : DataType.INT64)
-        .withFlags(new FieldSchema.Flags(true, autoId, false, false, false, false, false))
+        .withFlags(autoId ? FieldSchema.Flags.AUTO_ID_PRIMARY_KEY : FieldSchema.Flags.PRIMARY_KEY)
         .withTypeParams(keyParams);
   }
 

@@ -9,7 +9,10 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 public final class RestJson {
+  /// Parses request bodies and serializes responses.
   public static final JsonMapper JSON = JsonMapper.builder().build();
+
+  /// Creates the nodes of response bodies.
   public static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   private RestJson() {}

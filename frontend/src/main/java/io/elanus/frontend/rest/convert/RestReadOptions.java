@@ -47,7 +47,7 @@ public final class RestReadOptions {
     return new Consistency(
         name.isEmpty(),
         name.isEmpty() ? ConsistencyLevel.STRONG : parseConsistencyLevel(name),
-        0,
+        /* guaranteeTimestamp= */ 0,
         lowerBound);
   }
 

@@ -100,7 +100,7 @@ public final class RestRowWriter {
         lists.column().elements(Objects.requireNonNull(lists.elementType()), row, row + 1);
     ArrayNode out = NODES.arrayNode();
     for (int i = 0; i < vectors.rows(); i++) {
-      out.add(value(new NamedColumn(lists.name(), false, vectors), i));
+      out.add(value(new NamedColumn(lists.name(), /* dynamic= */ false, vectors), i));
     }
     return out;
   }

@@ -30,6 +30,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// Converts collection schemas between JSON and the domain model. The read methods check only
 /// required members and their types; the proxy validates the resulting schema.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class RestSchemas {
   private RestSchemas() {}
@@ -49,7 +51,7 @@ public final class RestSchemas {
         name,
         description,
         JsonMembers.getBoolean(object, "enableDynamicField", false),
-        0,
+        /* version= */ 0,
         fields,
         structs,
         JsonMembers.getObjects(object, "functions").stream()
@@ -83,7 +85,7 @@ public final class RestSchemas {
     boolean isNullable = JsonMembers.getBoolean(node, "nullable", false);
     List<FieldSchema> fields = new ArrayList<>();
     for (ObjectNode fieldJson : JsonMembers.getObjects(node, "fields")) {
-      FieldSchema member = readField(fieldJson, false);
+      FieldSchema member = readField(fieldJson, /* autoId= */ false);
       Map<String, String> params = new TreeMap<>(struct.typeParams());
       params.keySet().retainAll(Set.of(TypeParamKeys.MAX_CAPACITY));
       params.putAll(member.clientParams());
@@ -118,7 +120,7 @@ public final class RestSchemas {
   /// Reads a function. Its ID is assigned later.
   public static FunctionSchema readFunction(ObjectNode node) {
     return new FunctionSchema(
-        0,
+        /* id= */ 0,
         JsonMembers.getString(node, "name", ""),
         JsonMembers.getString(node, "description", ""),
         FunctionType.ofName(JsonMembers.getString(node, "type", "")),
@@ -164,9 +166,9 @@ public final class RestSchemas {
             primary && autoId,
             JsonMembers.getBoolean(node, "isPartitionKey", false),
             JsonMembers.getBoolean(node, "isClusteringKey", false),
-            false,
+            /* dynamic= */ false,
             JsonMembers.getBoolean(node, "nullable", false),
-            false);
+            /* functionOutput= */ false);
     return new FieldSchema(
         new FieldId(0),
         name,

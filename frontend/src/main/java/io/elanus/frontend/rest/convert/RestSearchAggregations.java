@@ -130,7 +130,7 @@ public final class RestSearchAggregations {
             new BucketRequest.Order(
                 nonEmptyString(order, key, path + " " + key),
                 nonEmptyString(order, "direction", path + " direction"),
-                false))
+                /* nullsFirst= */ false))
         .toList();
   }
 

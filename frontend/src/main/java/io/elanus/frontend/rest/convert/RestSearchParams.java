@@ -79,8 +79,7 @@ public final class RestSearchParams {
     out.put("params", inner.toString());
   }
 
-  /// Reads the member `functionScore`, or returns [io.elanus.role.proxy.api.FunctionScore#NONE] if
-  /// it is absent.
+  /// Reads the member `functionScore`, or returns [FunctionScore#NONE] if it is absent.
   public static FunctionScore readFunctionScore(JsonNode object) {
     @Nullable ObjectNode score = JsonMembers.getObject(object, "functionScore");
     if (score == null) {
@@ -203,7 +202,8 @@ public final class RestSearchParams {
     if (!node.isArray()) {
       throw DbException.invalid("data should hold vectors, each an array of numbers, got " + node);
     }
-    ByteBuffer bytes = ByteBuffer.allocate(4 * node.size()).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer bytes =
+        ByteBuffer.allocate(Float.BYTES * node.size()).order(ByteOrder.LITTLE_ENDIAN);
     for (JsonNode value : node) {
       if (!value.isNumber()) {
         throw DbException.invalid("a query vector should hold numbers, got " + value);

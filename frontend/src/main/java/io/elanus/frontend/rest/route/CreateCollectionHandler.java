@@ -25,9 +25,11 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Handles `/collections/create`. Creates the collection from a schema or by
-/// [io.elanus.frontend.rest.convert.QuickSetup]; if there are indexes, creates them and loads the
-/// collection. As in Milvus, the steps are not atomic: the collection remains if an index fails.
+/// Handles `/collections/create`. Creates the collection from a schema or by [QuickSetup]; if there
+/// are indexes, creates them and loads the collection. As in Milvus, the steps are not atomic: the
+/// collection remains if an index fails.
+///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///
 /// Thread-safe.
 final class CreateCollectionHandler implements RouteHandler {
@@ -72,7 +74,8 @@ final class CreateCollectionHandler implements RouteHandler {
       done = done.thenCompose(_ -> proxy.ddl(call.context(), index));
     }
     if (!indexes.isEmpty()) {
-      DdlRequest load = new DdlRequest.Load(call.database(), name, List.of(), 0, List.of());
+      DdlRequest load =
+          new DdlRequest.Load(call.database(), name, List.of(), /* replicas= */ 0, List.of());
       done = done.thenCompose(_ -> proxy.ddl(call.context(), load));
     }
     return done.thenApply(_ -> RestJson.empty());

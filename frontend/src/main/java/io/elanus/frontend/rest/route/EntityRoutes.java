@@ -76,7 +76,7 @@ final class EntityRoutes {
                   call.getString("partitionName", ""),
                   parsed.columns(),
                   parsed.rows(),
-                  0));
+                  /* schemaTimestamp= */ 0));
         })
         .thenApply(response ->
             writeResponse(
@@ -108,7 +108,7 @@ final class EntityRoutes {
                   call.getString("partitionName", ""),
                   parsed.columns(),
                   parsed.rows(),
-                  new WriteRequest.Upsert.Options(0, partial, ops)));
+                  new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, partial, ops)));
         })
         .thenApply(response ->
             writeResponse(

@@ -54,11 +54,11 @@ final class ImportRoutes {
         RestRoute.post("/jobs/import/commit", Operation.IMPORT)
             .summary("Commits an import job, making its rows visible")
             .required("jobId")
-            .handler(call -> commitOrAbort(call, true)),
+            .handler(call -> commitOrAbort(call, /* commit= */ true)),
         RestRoute.post("/jobs/import/abort", Operation.IMPORT)
             .summary("Aborts an import job, discarding its rows")
             .required("jobId")
-            .handler(call -> commitOrAbort(call, false)));
+            .handler(call -> commitOrAbort(call, /* commit= */ false)));
   }
 
   private CompletableFuture<ObjectNode> create(RestCall call) {

@@ -46,7 +46,8 @@ final class LoadRoutes {
   }
 
   private static DdlRequest load(RestCall call) {
-    return new DdlRequest.Load(call.database(), call.collectionName(), List.of(), 0, List.of());
+    return new DdlRequest.Load(
+        call.database(), call.collectionName(), List.of(), /* replicas= */ 0, List.of());
   }
 
   private static DdlRequest release(RestCall call) {

@@ -69,7 +69,7 @@ final class PartitionRoutes {
 
   private static DdlRequest load(RestCall call) {
     return new DdlRequest.Load(
-        call.database(), call.collectionName(), partitionNames(call), 0, List.of());
+        call.database(), call.collectionName(), partitionNames(call), /* replicas= */ 0, List.of());
   }
 
   private static DdlRequest release(RestCall call) {

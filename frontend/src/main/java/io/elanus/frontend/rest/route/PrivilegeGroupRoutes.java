@@ -41,12 +41,12 @@ final class PrivilegeGroupRoutes {
                 "/privilege_groups/add_privileges_to_group", Operation.OPERATE_PRIVILEGE_GROUP)
             .summary("Adds privileges to a group")
             .required("privilegeGroupName", "privileges")
-            .handler(ddl(proxy, call -> operateGroup(call, true))),
+            .handler(ddl(proxy, call -> operateGroup(call, /* add= */ true))),
         RestRoute.post(
                 "/privilege_groups/remove_privileges_from_group", Operation.OPERATE_PRIVILEGE_GROUP)
             .summary("Removes privileges from a group")
             .required("privilegeGroupName", "privileges")
-            .handler(ddl(proxy, call -> operateGroup(call, false))));
+            .handler(ddl(proxy, call -> operateGroup(call, /* add= */ false))));
   }
 
   private static String group(RestCall call) {

@@ -48,25 +48,25 @@ final class RoleRoutes {
         RestRoute.post("/roles/drop", Operation.DROP_ROLE)
             .summary("Drops a role")
             .required("roleName")
-            .handler(ddl(proxy, call -> new DdlRequest.DropRole(role(call), false))),
+            .handler(ddl(proxy, call -> new DdlRequest.DropRole(role(call), /* force= */ false))),
         RestRoute.post("/roles/grant_privilege", Operation.OPERATE_PRIVILEGE)
             .summary("Grants a privilege on an object")
             .required("roleName", "objectType", "objectName", "privilege")
-            .handler(ddl(proxy, call -> operatePrivilege(call, false))),
+            .handler(ddl(proxy, call -> operatePrivilege(call, /* revoke= */ false))),
         RestRoute.post("/roles/revoke_privilege", Operation.OPERATE_PRIVILEGE)
             .summary("Revokes a privilege on an object")
             .required("roleName", "objectType", "objectName", "privilege")
-            .handler(ddl(proxy, call -> operatePrivilege(call, true))),
+            .handler(ddl(proxy, call -> operatePrivilege(call, /* revoke= */ true))),
         RestRoute.post("/roles/grant_privilege_v2", Operation.OPERATE_PRIVILEGE_V2)
             .summary("Grants a privilege or privilege group")
             .required("roleName", "privilege")
             .optional("collectionName")
-            .handler(ddl(proxy, call -> operatePrivilegeV2(call, false))),
+            .handler(ddl(proxy, call -> operatePrivilegeV2(call, /* revoke= */ false))),
         RestRoute.post("/roles/revoke_privilege_v2", Operation.OPERATE_PRIVILEGE_V2)
             .summary("Revokes a privilege or privilege group")
             .required("roleName", "privilege")
             .optional("collectionName")
-            .handler(ddl(proxy, call -> operatePrivilegeV2(call, true))));
+            .handler(ddl(proxy, call -> operatePrivilegeV2(call, /* revoke= */ true))));
   }
 
   private static DdlRequest create(RestCall call) {
@@ -87,7 +87,7 @@ final class RoleRoutes {
             call.database(), call.requireString("objectType"), call.requireString("objectName"));
     return new DdlRequest.OperatePrivilege(
         new GrantMeta(role(call), scope, call.requireString("privilege"), call.user()),
-        true,
+        /* typed= */ true,
         revoke);
   }
 
@@ -99,7 +99,7 @@ final class RoleRoutes {
             Privileges.typeOf(privilege),
             call.getString("collectionName", ""));
     return new DdlRequest.OperatePrivilege(
-        new GrantMeta(role(call), scope, privilege, call.user()), false, revoke);
+        new GrantMeta(role(call), scope, privilege, call.user()), /* typed= */ false, revoke);
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {

@@ -22,6 +22,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /// The `/collections` routes that add, alter and drop fields and functions.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 final class SchemaRoutes {
   private final ProxyApi proxy;
@@ -88,7 +90,7 @@ final class SchemaRoutes {
           "StructArray field must be added through /v2/vectordb/collections/struct_fields/add");
     }
     return new DdlRequest.AddField(
-        call.database(), call.collectionName(), RestSchemas.readField(field, false));
+        call.database(), call.collectionName(), RestSchemas.readField(field, /* autoId= */ false));
   }
 
   private static DdlRequest addStruct(RestCall call) {
@@ -112,8 +114,8 @@ final class SchemaRoutes {
       throw DbException.invalid("exactly one of fieldName or fieldId is required");
     }
     return id == 0
-        ? new DdlRequest.DropField(call.database(), collection, field, null)
-        : new DdlRequest.DropField(call.database(), collection, null, new FieldId(id));
+        ? new DdlRequest.DropField(call.database(), collection, field, /* id= */ null)
+        : new DdlRequest.DropField(call.database(), collection, /* name= */ null, new FieldId(id));
   }
 
   private static DdlRequest addFunction(RestCall call) {
@@ -122,7 +124,7 @@ final class SchemaRoutes {
 
   private static DdlRequest addFunctionField(RestCall call) {
     String collection = call.collectionName();
-    FieldSchema field = RestSchemas.readField(call.requireNode("outputField"), false);
+    FieldSchema field = RestSchemas.readField(call.requireNode("outputField"), /* autoId= */ false);
     ObjectNode indexParams = JsonMembers.getObject(call.body(), "indexParams");
     ObjectNode index = indexParams == null ? NODES.objectNode() : indexParams;
     String indexed = JsonMembers.getString(index, "fieldName", field.name());

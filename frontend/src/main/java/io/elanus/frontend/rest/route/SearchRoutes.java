@@ -117,7 +117,7 @@ final class SearchRoutes {
                   RestReadOptions.consistency(call),
                   RestSearchParams.readFunctionScore(call.body()),
                   ids == null ? null : RestPrimaryKeys.keys(schema.primaryKey(), ids),
-                  null,
+                  /* highlighter= */ null,
                   buckets);
           return proxy.search(call.context(), request);
         })

@@ -51,11 +51,11 @@ final class UserRoutes {
         RestRoute.post("/users/grant_role", Operation.OPERATE_USER_ROLE)
             .summary("Grants a role to a user")
             .required("userName", "roleName")
-            .handler(ddl(proxy, call -> operateUserRole(call, true))),
+            .handler(ddl(proxy, call -> operateUserRole(call, /* add= */ true))),
         RestRoute.post("/users/revoke_role", Operation.OPERATE_USER_ROLE)
             .summary("Revokes a role from a user")
             .required("userName", "roleName")
-            .handler(ddl(proxy, call -> operateUserRole(call, false))));
+            .handler(ddl(proxy, call -> operateUserRole(call, /* add= */ false))));
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {

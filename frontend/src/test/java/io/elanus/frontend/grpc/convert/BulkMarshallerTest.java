@@ -6,6 +6,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.proto.milvus.InsertRequest;
+import io.elanus.wire.proto.schema.DataType;
 import io.elanus.wire.proto.schema.FieldData;
 import io.elanus.wire.proto.schema.FloatArray;
 import io.elanus.wire.proto.schema.LongArray;
@@ -28,7 +29,7 @@ class BulkMarshallerTest {
       floats.addData((float) rng.nextDouble());
     }
     return FieldData.newBuilder()
-        .setType(io.elanus.wire.proto.schema.DataType.FloatVector)
+        .setType(DataType.FloatVector)
         .setFieldName(name)
         .setVectors(VectorField.newBuilder().setDim(dim).setFloatVector(floats))
         .setFieldId(7)
@@ -48,16 +49,16 @@ class BulkMarshallerTest {
         .setCollectionName("c")
         .addFieldsData(
             FieldData.newBuilder()
-                .setType(io.elanus.wire.proto.schema.DataType.Int64)
+                .setType(DataType.Int64)
                 .setFieldName("id")
                 .setScalars(ScalarField.newBuilder().setLongData(ids)))
-        .addFieldsData(vectors("v", rows, 16, rng))
+        .addFieldsData(vectors("v", rows, /* dim= */ 16, rng))
         .addFieldsData(
             FieldData.newBuilder()
-                .setType(io.elanus.wire.proto.schema.DataType.VarChar)
+                .setType(DataType.VarChar)
                 .setFieldName("t")
                 .setScalars(ScalarField.newBuilder().setStringData(strings)))
-        .addFieldsData(vectors("w", rows, 8, rng))
+        .addFieldsData(vectors("w", rows, /* dim= */ 8, rng))
         .setNumRows(rows)
         .setSchemaTimestamp(99)
         .build();
@@ -112,7 +113,7 @@ class BulkMarshallerTest {
     InsertRequest small =
         InsertRequest.newBuilder()
             .setCollectionName("c")
-            .addFieldsData(vectors("v", 1, 4, new Rng(1)))
+            .addFieldsData(vectors("v", /* rows= */ 1, /* dim= */ 4, new Rng(1)))
             .setNumRows(1)
             .build();
 
@@ -129,7 +130,8 @@ class BulkMarshallerTest {
         200,
         rng -> {
           byte[] bytes = request(rng).toByteArray();
-          byte[] corrupt = Arrays.copyOf(bytes, 8193 + rng.nextInt(bytes.length - 8193));
+          int minLength = BulkMarshaller.ZERO_COPY_THRESHOLD_BYTES + 1;
+          byte[] corrupt = Arrays.copyOf(bytes, minLength + rng.nextInt(bytes.length - minLength));
           for (int i = 0; i < 3; i++) {
             corrupt[rng.nextInt(corrupt.length)] = (byte) rng.nextLong();
           }

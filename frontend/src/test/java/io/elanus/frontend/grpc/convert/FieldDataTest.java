@@ -70,7 +70,7 @@ class FieldDataTest {
   }
 
   private static Column roundTrip(Column column) {
-    FieldData sent = FieldDataWriter.write(new NamedColumn("f", false, column));
+    FieldData sent = FieldDataWriter.write(new NamedColumn("f", /* dynamic= */ false, column));
     NamedColumn read = FieldDataReader.read(List.of(sent), List.of()).get(0);
     assertThat(read.name()).isEqualTo("f");
     return read.column();
@@ -130,7 +130,8 @@ class FieldDataTest {
           }
 
           FieldData sent =
-              FieldDataWriter.write(new NamedColumn("f", false, column.type(), column, element));
+              FieldDataWriter.write(
+                  new NamedColumn("f", /* dynamic= */ false, column.type(), column, element));
           NamedColumn decoded = FieldDataReader.read(List.of(sent), List.of()).get(0);
 
           assertThat(sent.getScalars().getArrayData().getElementTypeValue())
@@ -308,8 +309,8 @@ class FieldDataTest {
         new CollectionSchema(
             "c",
             "a description",
-            true,
-            0,
+            /* dynamicFieldEnabled= */ true,
+            /* version= */ 0,
             List.of(
                 FieldSchema.of(100, "id", DataType.INT64)
                     .withFlags(FieldSchema.Flags.AUTO_ID_PRIMARY_KEY),
@@ -321,8 +322,8 @@ class FieldDataTest {
         new CollectionSchema(
             "c",
             "a description",
-            true,
-            0,
+            /* dynamicFieldEnabled= */ true,
+            /* version= */ 0,
             Stream.concat(
                     schema.fields().stream(),
                     Stream.of(

@@ -16,10 +16,15 @@ import org.junit.jupiter.api.Test;
 
 /// Tests schema conversion, including the options added after Milvus 2.6.
 class SchemaConverterTest {
+  private static final int STRUCT_NULLABLE_FIELD_NUMBER = 6;
+  private static final int ELEMENT_NULLABLE_FIELD_NUMBER = 19;
+
   private static io.elanus.base.schema.CollectionSchema read(int nullable) {
     UnknownFieldSet extension =
         UnknownFieldSet.newBuilder()
-            .addField(6, UnknownFieldSet.Field.newBuilder().addVarint(nullable).build())
+            .addField(
+                STRUCT_NULLABLE_FIELD_NUMBER,
+                UnknownFieldSet.Field.newBuilder().addVarint(nullable).build())
             .build();
     return SchemaConverter.readSchema(
         CollectionSchema.newBuilder()
@@ -75,7 +80,9 @@ class SchemaConverterTest {
   void rejectsUnsupportedFieldOptions() {
     UnknownFieldSet nullableElements =
         UnknownFieldSet.newBuilder()
-            .addField(19, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .addField(
+                ELEMENT_NULLABLE_FIELD_NUMBER,
+                UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
 
     assertRejected(

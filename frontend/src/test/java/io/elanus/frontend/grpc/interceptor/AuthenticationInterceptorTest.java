@@ -16,8 +16,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -77,7 +79,8 @@ class AuthenticationInterceptorTest {
     TestThreads threads = new TestThreads();
     Metadata headers = new Metadata();
     headers.put(
-        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "cm9vdDpNaWx2dXM=");
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+        Base64.getEncoder().encodeToString("root:Milvus".getBytes(StandardCharsets.UTF_8)));
     AuthenticationInterceptor interceptor = new AuthenticationInterceptor(authenticator);
     return new CallContextInterceptor(
             threads.clock(), new Rng(1), Tracer.NONE, Duration.ofSeconds(1))
@@ -107,7 +110,7 @@ class AuthenticationInterceptorTest {
 
   @Test
   void defersEventsUntilAuthenticated() {
-    ServerCall.Listener<ListCredUsersRequest> listener = startCall(false);
+    ServerCall.Listener<ListCredUsersRequest> listener = startCall(/* failOnHalfClose= */ false);
     listener.onMessage(ListCredUsersRequest.getDefaultInstance());
     listener.onHalfClose();
     assertThat(events).isEmpty();
@@ -118,7 +121,7 @@ class AuthenticationInterceptorTest {
 
   @Test
   void closesCallWhenDeferredEventThrows() {
-    ServerCall.Listener<ListCredUsersRequest> listener = startCall(true);
+    ServerCall.Listener<ListCredUsersRequest> listener = startCall(/* failOnHalfClose= */ true);
     listener.onHalfClose();
     authentication.complete(true);
     listener.onCancel();
@@ -127,7 +130,7 @@ class AuthenticationInterceptorTest {
 
   @Test
   void closesCallAndDropsEventsOnWrongPassword() {
-    ServerCall.Listener<ListCredUsersRequest> listener = startCall(false);
+    ServerCall.Listener<ListCredUsersRequest> listener = startCall(/* failOnHalfClose= */ false);
     authentication.complete(false);
     listener.onHalfClose();
     assertThat(events).isEmpty();

@@ -15,7 +15,7 @@ class QuickSetupTest {
         new RestCall(
             RestJson.JSON.readTree(body.replace('\'', '"')),
             "default",
-            false,
+            /* int64AsNumber= */ false,
             "",
             CallContext.background("test")),
         "c");

@@ -18,11 +18,12 @@ final class RestRowWriterTest {
     dynamic.addString("{\"year\":1998}");
     List<NamedColumn> columns =
         List.of(
-            new NamedColumn("year", false, year.build()),
-            new NamedColumn("$meta", true, dynamic.build()));
+            new NamedColumn("year", /* dynamic= */ false, year.build()),
+            new NamedColumn("$meta", /* dynamic= */ true, dynamic.build()));
 
-    assertThat(new RestRowWriter(columns, true).row(0).toString()).isEqualTo("{\"year\":1999}");
-    assertThat(new RestRowWriter(columns.reversed(), true).row(0).toString())
+    assertThat(new RestRowWriter(columns, /* int64AsNumber= */ true).row(0).toString())
+        .isEqualTo("{\"year\":1999}");
+    assertThat(new RestRowWriter(columns.reversed(), /* int64AsNumber= */ true).row(0).toString())
         .isEqualTo("{\"year\":1999}");
   }
 }

@@ -17,7 +17,7 @@ class RestSearchAggregationsTest {
         new RestCall(
             RestJson.JSON.readTree(body.replace('\'', '"')),
             "default",
-            false,
+            /* int64AsNumber= */ false,
             "",
             CallContext.background("test")));
   }
@@ -34,19 +34,19 @@ class RestSearchAggregationsTest {
         .isEqualTo(
             new BucketRequest(
                 List.of("a"),
-                2,
-                0,
+                /* size= */ 2,
+                /* searchSize= */ 0,
                 Map.of("n", new BucketRequest.Metric("count", "*")),
-                List.of(new BucketRequest.Order("n", "desc", false)),
-                null,
+                List.of(new BucketRequest.Order("n", "desc", /* nullsFirst= */ false)),
+                /* hits= */ null,
                 new BucketRequest(
                     List.of("b"),
-                    1,
-                    0,
+                    /* size= */ 1,
+                    /* searchSize= */ 0,
                     Map.of(),
                     List.of(),
                     new BucketRequest.Hits(3, List.of()),
-                    null)));
+                    /* subAggregation= */ null)));
     assertThat(read("{'limit':3}")).isNull();
   }
 

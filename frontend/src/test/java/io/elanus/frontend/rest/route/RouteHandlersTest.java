@@ -16,7 +16,7 @@ class RouteHandlersTest {
       new RestCall(
           RestJson.JSON.readTree("{\"collectionName\":\"c\"}"),
           "default",
-          false,
+          /* int64AsNumber= */ false,
           "",
           CallContext.background("test"));
 

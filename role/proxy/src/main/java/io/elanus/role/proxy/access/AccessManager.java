@@ -25,6 +25,8 @@ import java.util.function.Supplier;
 /// Authenticates clients against the coordinator's user records and hashes new passwords. Plaintext
 /// passwords never leave the proxy.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class AccessManager implements Authenticator, AutoCloseable {
   private final AccessConfig config;
@@ -99,7 +101,8 @@ public final class AccessManager implements Authenticator, AutoCloseable {
         // A request that changes nothing is rejected as setting an empty password.
         checkPassword("");
       }
-      return ddl.apply(context, new DdlRequest.UpdateCredential(name, null, description));
+      return ddl.apply(
+          context, new DdlRequest.UpdateCredential(name, /* passwordHash= */ null, description));
     }
     checkPassword(password);
     Credentials newCredentials = new Credentials(name, password);
@@ -129,7 +132,8 @@ public final class AccessManager implements Authenticator, AutoCloseable {
                         : replayOr(context, replay, newCredentials, reject)));
   }
 
-  /// Returns the response of an earlier request under the idempotency key, else runs `otherwise`.
+  /// Returns the response of an earlier request with the same idempotency key, or runs `otherwise`
+  /// if there was none.
   private CompletableFuture<DdlResponse> replayOr(
       CallContext context,
       DdlRequest replay,
@@ -144,6 +148,8 @@ public final class AccessManager implements Authenticator, AutoCloseable {
                     : requireSamePassword(context, response, newCredentials));
   }
 
+  /// Hashes the new password and submits the DDL that `request` builds from the hash. A response
+  /// with a different hash is the replayed response of an earlier request.
   private CompletableFuture<DdlResponse> store(
       CallContext context, Credentials newCredentials, Function<String, DdlRequest> request) {
     return passwords
@@ -156,8 +162,10 @@ public final class AccessManager implements Authenticator, AutoCloseable {
                         : requireSamePassword(context, response, newCredentials)));
   }
 
-  /// The request digest omits the password, which a fast hash would expose to offline guessing. A
-  /// replayed response is therefore checked against the hash that the original request stored.
+  /// Rejects the reuse of an idempotency key with a different password. The coordinator cannot
+  /// detect that: its digest of the request omits the password, which a fast hash would expose to
+  /// offline guessing. The password is therefore checked against the bcrypt hash that the original
+  /// request stored.
   private CompletableFuture<DdlResponse> requireSamePassword(
       CallContext context, DdlResponse response, Credentials newCredentials) {
     String stored = response.passwordHash();

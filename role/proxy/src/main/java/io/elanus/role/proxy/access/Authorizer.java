@@ -25,11 +25,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Decides whether the caller of a request may run its operation on an object. A denial fails the
-/// returned future with [io.elanus.role.proxy.api.PermissionDenied].
+/// returned future with [PermissionDenied].
 ///
-/// A name is resolved once, the decision is made on the collection that was found, and its id is
-/// bound in the [io.elanus.wire.access.Caller]. Administrators need neither a resolution nor a
-/// binding.
+/// A name is resolved once, and the decision is made on the collection that was found. The name is
+/// then *bound*: the [Caller] records the collection's id, and the rest of the request uses that id
+/// even if the name is reassigned. Administrators need neither a resolution nor a binding.
 ///
 /// Thread-safe.
 final class Authorizer {
@@ -74,7 +74,7 @@ final class Authorizer {
       CallContext context, Supplier<CompletableFuture<T>> lookup) {
     return isRoot(context.caller())
         ? lookup.get().thenApply(found -> new Lookup<>(EffectivePrivileges.ALL, found))
-        : lookUp(context, lookup, 1);
+        : lookUp(context, lookup, /* attempt= */ 1);
   }
 
   private <T> CompletableFuture<Lookup<T>> lookUp(
@@ -119,7 +119,7 @@ final class Authorizer {
     return require(context, ANY, privileges -> holdsClusterPrivilege(context, privileges, ANY));
   }
 
-  /// Users may read and update their own account.
+  /// Requires the privilege on the user `name`, unless that is the caller's own account.
   CompletableFuture<Void> requireUser(CallContext context, String name) {
     return require(
         context,
@@ -129,7 +129,7 @@ final class Authorizer {
                 || holdsClusterPrivilege(context, privileges, name));
   }
 
-  /// Users may read the roles that they have.
+  /// Requires the privilege on the role `name`, unless the caller has that role.
   CompletableFuture<Void> requireRole(CallContext context, String name) {
     return require(
         context,
@@ -158,7 +158,7 @@ final class Authorizer {
                   .mapToLong(database -> database.id().value())
                   .findFirst()
                   .orElse(Caller.ABSENT);
-          caller.bind(new Caller.Name(name, null), id);
+          caller.bind(new Caller.Name(name, /* collection= */ null), id);
         });
   }
 
@@ -172,12 +172,12 @@ final class Authorizer {
         .thenCompose(privileges ->
             privileges.isAdmin()
                 ? CompletableFuture.completedFuture(null)
-                : resolve(context, database, name, false));
+                : resolve(context, database, name, /* mayBeAbsent= */ false));
   }
 
   /// Authorizes the current target of an alias, if there is one, and binds the alias.
   CompletableFuture<Void> requireAliasTarget(CallContext context, String database, String alias) {
-    return resolve(context, database, alias, true);
+    return resolve(context, database, alias, /* mayBeAbsent= */ true);
   }
 
   private CompletableFuture<Void> resolve(
@@ -296,6 +296,7 @@ final class Authorizer {
         });
   }
 
+  /// Converts the failure for an unknown collection or database to an empty result.
   private static <T> CompletableFuture<Optional<T>> optional(CompletableFuture<T> lookup) {
     return lookup.handle((found, failure) -> {
       if (failure == null) {

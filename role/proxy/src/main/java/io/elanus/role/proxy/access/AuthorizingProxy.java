@@ -37,10 +37,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// The [io.elanus.role.proxy.api.ProxyApi] decorator through which the gRPC and REST frontends call
-/// when authorization is enabled. Each method either authorizes its objects for the caller's
-/// [io.elanus.wire.access.Operation] before delegating, or filters the result. A denied request
-/// consumes no quota.
+/// The [ProxyApi] decorator through which the gRPC and REST frontends call when authorization is
+/// enabled. Each method either authorizes its objects for the caller's [Operation] before
+/// delegating, or filters the result. A denied request consumes no quota.
 ///
 /// Thread-safe: stateless.
 final class AuthorizingProxy implements ProxyApi {
@@ -464,7 +463,7 @@ final class AuthorizingProxy implements ProxyApi {
     return context.caller().operation();
   }
 
-  /// Authorizes an optional collection.
+  /// Authorizes `collection`. If it is empty, only requires the privilege on some object.
   private CompletableFuture<?> authorizeIfNamed(
       CallContext context, String database, String collection) {
     return collection.isEmpty()

@@ -24,7 +24,9 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
     return authorizer
         .privileges(context)
         .thenCompose(privileges ->
-            privileges.isAdmin() ? proxy.ddl(context, request) : run(context, request, 1));
+            privileges.isAdmin()
+                ? proxy.ddl(context, request)
+                : run(context, request, /* attempt= */ 1));
   }
 
   private CompletableFuture<DdlResponse> run(
@@ -49,8 +51,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
         });
   }
 
-  /// Lists only the requests that need something other than a privilege on the target of their
-  /// [io.elanus.role.proxy.api.DdlDescriptor].
+  /// Authorizes the objects of a request. By default, that is the target of its [DdlDescriptor].
   private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
     return switch (request) {
       case DdlRequest.AlterDatabase r ->

@@ -35,8 +35,12 @@ final class EffectivePrivileges {
   /// collections.
   private final Set<Permission> explicit = new HashSet<>();
 
+  /// The privileges that the user holds on at least one object.
   private final Set<String> heldAnywhere = new HashSet<>();
+
   private final Set<String> visibleDatabases = new HashSet<>();
+
+  /// The scopes in which collections are visible. The privilege of each entry is empty.
   private final Set<Permission> visibleCollections = new HashSet<>();
 
   private EffectivePrivileges(Set<String> roles) {
@@ -144,6 +148,7 @@ final class EffectivePrivileges {
     }
   }
 
+  /// Returns whether the user holds one specific privilege on `object`.
   boolean permits(String privilege, String database, String object) {
     // The database that the client is connected to is irrelevant for a cluster-wide privilege.
     return isAdmin()

@@ -25,15 +25,16 @@ final class LoginThrottle {
 
   private final Clock clock;
 
-  /// The first limit is the tightest, so one source can exhaust neither of the other two.
+  /// The limits per source, per user and per network. The first is the tightest, so a single source
+  /// can exhaust neither of the others.
   private final List<Limit> limits =
       List.of(
-          new Limit(source -> source, 10, 1),
-          new Limit(Source::user, 30, 2),
-          new Limit(Source::network, 60, 3));
+          new Limit(source -> source, /* burst= */ 10, /* perSecond= */ 1),
+          new Limit(Source::user, /* burst= */ 30, /* perSecond= */ 2),
+          new Limit(Source::network, /* burst= */ 60, /* perSecond= */ 3));
 
   /// A separate allowance for sources that have authenticated before. No other source can spend it.
-  private final Limit reserve = new Limit(source -> source, 10, 1);
+  private final Limit reserve = new Limit(source -> source, /* burst= */ 10, /* perSecond= */ 1);
 
   LoginThrottle(Clock clock) {
     this.clock = clock;

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class LruMap<K, V> {
-  private final LinkedHashMap<K, V> entries = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<K, V> entries =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
   private final int capacity;
 
   LruMap(int capacity) {

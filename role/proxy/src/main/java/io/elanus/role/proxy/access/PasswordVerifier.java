@@ -34,7 +34,8 @@ final class PasswordVerifier implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 16_384;
   private static final int MAX_WAITING = 256;
 
-  /// Verified in place of a missing or cheap hash, so that all rejections take equally long.
+  /// Verified in place of a missing or cheap hash, so that all rejections take equally long. The
+  /// salt and checksum of a bcrypt hash take 53 characters.
   private static final String DECOY_HASH = "$2a$" + Bcrypt.COST + "$" + ".".repeat(53);
 
   private record Connection(String user, Peer peer) {}
@@ -69,8 +70,8 @@ final class PasswordVerifier implements AutoCloseable {
   private final LruMap<Attempt, CompletableFuture<Boolean>> attempts = new LruMap<>(MAX_CACHED);
 
   PasswordVerifier(Threads threads, MeterRegistry metrics) {
-    this.verifierPool = threads.pool("proxy/passwords", 1, MAX_WAITING);
-    this.hasherPool = threads.pool("proxy/password-hashing", 1, MAX_WAITING);
+    this.verifierPool = threads.pool("proxy/passwords", /* threads= */ 1, MAX_WAITING);
+    this.hasherPool = threads.pool("proxy/password-hashing", /* threads= */ 1, MAX_WAITING);
     this.throttle = new LoginThrottle(threads.clock());
     this.invalid = new LoginFailureRecorder("invalid_credentials", metrics, threads.clock());
     this.throttled = new LoginFailureRecorder("throttled", metrics, threads.clock());
@@ -102,6 +103,8 @@ final class PasswordVerifier implements AutoCloseable {
         });
   }
 
+  /// Returns whether the connection has authenticated with this password before. Any other password
+  /// ends its exemption from throttling.
   private synchronized boolean isVerifiedOnConnection(Connection connection, byte[] digest) {
     if (MessageDigest.isEqual(digest, verifiedByConnection.get(connection))) {
       return true;
@@ -118,6 +121,7 @@ final class PasswordVerifier implements AutoCloseable {
     }
   }
 
+  /// Passes an attempt through the throttle, then checks the cache and finally runs bcrypt.
   private synchronized CompletableFuture<Boolean> admit(
       Attempt attempt, Credentials credentials, String hash, byte[] digest) {
     CompletableFuture<Boolean> previous = attempts.get(attempt);

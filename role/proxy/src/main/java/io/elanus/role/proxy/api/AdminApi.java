@@ -22,8 +22,8 @@ public interface AdminApi {
   /// Creates a user. Only the bcrypt hash of the password leaves the proxy. Fails with
   /// PARAMETER_INVALID if the user exists.
   ///
-  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID for an invalid name, password or
-  ///   description, unless the returned future reports it
+  /// An invalid name, password or description is also rejected with PARAMETER_INVALID. That error
+  /// is thrown directly if authorization is disabled, and fails the future if it is enabled.
   CompletableFuture<CatalogService.DdlResponse> createUser(
       CallContext context, Credentials user, String description);
 
@@ -31,8 +31,7 @@ public interface AdminApi {
   /// NOT_AUTHENTICATED if the current password is wrong, unless the caller is a superuser, and with
   /// RATE_LIMIT after too many wrong attempts.
   ///
-  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID for an invalid password or
-  ///   description, unless the returned future reports it
+  /// An invalid new password or description is rejected as in [#createUser].
   CompletableFuture<CatalogService.DdlResponse> updateUser(CallContext context, UserUpdate update);
 
   /// Returns all users, roles, grants and privilege groups. The result includes password hashes.
@@ -72,12 +71,12 @@ public interface AdminApi {
       CallContext context, String database, String collection);
 
   /// Returns the loaded segments of a collection and their QueryNodes. Fails with
-  /// COLLECTION_NOT_LOADED.
+  /// COLLECTION_NOT_LOADED if the collection is not loaded.
   CompletableFuture<QueryCoordService.LoadedSegmentList> listLoadedSegments(
       CallContext context, String database, String collection);
 
-  /// Returns the shard leaders and replicas of a collection. Fails with COLLECTION_NOT_LOADED, or
-  /// with COLLECTION_NOT_FULLY_LOADED while it is loading.
+  /// Returns the shard leaders and replicas of a collection. Fails with COLLECTION_NOT_LOADED if
+  /// the collection is not loaded, or with COLLECTION_NOT_FULLY_LOADED while it is loading.
   CompletableFuture<QueryCoordService.ShardList> listShards(
       CallContext context, String database, String collection);
 

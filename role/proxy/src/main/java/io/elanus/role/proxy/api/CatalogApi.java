@@ -73,7 +73,7 @@ public interface CatalogApi {
   default CompletableFuture<Boolean> hasPartition(
       CallContext context, String database, String collection, String partition) {
     try {
-      NameValidator.checkPartition(partition, true);
+      NameValidator.checkPartition(partition, /* strict= */ true);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -17,6 +17,6 @@ public record Consistency(
 
   /// Creates parameters without a lower bound.
   public Consistency(boolean useDefault, ConsistencyLevel level, long guaranteeTimestamp) {
-    this(useDefault, level, guaranteeTimestamp, 0);
+    this(useDefault, level, guaranteeTimestamp, /* lowerBound= */ 0);
   }
 }

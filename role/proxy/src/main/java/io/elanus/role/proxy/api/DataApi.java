@@ -20,8 +20,8 @@ public interface DataApi {
   ///
   /// @param request one column per supplied field, each with `rowCount` rows
   /// @return the primary keys in row order and the write timestamp, once the write is durable.
-  ///   Fails with PARAMETER_TOO_LARGE above `maxInsertSize` bytes, with PARTITION_NOT_FOUND, or
-  ///   with COLLECTION_SCHEMA_MISMATCH if `schemaTimestamp` is set and stale.
+  ///   Fails with PARAMETER_TOO_LARGE above `maxInsertSize` bytes, with PARTITION_NOT_FOUND for an
+  ///   unknown partition, or with COLLECTION_SCHEMA_MISMATCH if `schemaTimestamp` is set and stale.
   CompletableFuture<WriteResponse> insert(CallContext context, WriteRequest.Insert request);
 
   /// Replaces the rows that have the given primary keys, and inserts the others. With auto ids,
@@ -31,8 +31,8 @@ public interface DataApi {
   /// @param request columns as for [#insert]; the primary key column is required and must not
   ///   contain duplicates
   /// @return the primary keys of the new rows and the write timestamp, once the write is durable.
-  ///   Fails as [#insert] does. A partial upsert also fails with COLLECTION_NOT_LOADED, or with
-  ///   INCONSISTENT_REQUERY after repeated write conflicts.
+  ///   Fails as [#insert] does. A partial upsert also fails with COLLECTION_NOT_LOADED if the
+  ///   collection is not loaded, or with INCONSISTENT_REQUERY after repeated write conflicts.
   CompletableFuture<WriteResponse> upsert(CallContext context, WriteRequest.Upsert request);
 
   /// Deletes the rows that match a filter. A filter that only lists primary keys is appended to the
@@ -41,7 +41,8 @@ public interface DataApi {
   /// @param request a request whose filter is neither empty nor always true
   /// @return the number of deleted keys and the write timestamp, once the write is durable. Listed
   ///   keys count even if they do not exist. A filter that has to be evaluated fails with
-  ///   COLLECTION_NOT_LOADED, or with INCONSISTENT_REQUERY if matching rows keep changing.
+  ///   COLLECTION_NOT_LOADED if the collection is not loaded, or with INCONSISTENT_REQUERY if
+  ///   matching rows keep changing.
   CompletableFuture<WriteResponse> delete(CallContext context, WriteRequest.Delete request);
 
   /// Finds the nearest neighbors of each query in all shards. Each shard first waits until it has
@@ -49,8 +50,9 @@ public interface DataApi {
   ///
   /// @param request `nq` query vectors, query strings or primary keys, and the search parameters
   /// @return up to `topk` hits or groups per query, best first unless `order_by_fields` is set.
-  ///   Fails with COLLECTION_NOT_LOADED or PARTITION_NOT_LOADED, with PARAMETER_INVALID above
-  ///   `maxOutputSize` bytes, or with DEADLINE_EXCEEDED. A result never omits a shard.
+  ///   Fails with COLLECTION_NOT_LOADED or PARTITION_NOT_LOADED if the target is not loaded, with
+  ///   PARAMETER_INVALID if the result exceeds `maxOutputSize` bytes, or with DEADLINE_EXCEEDED if
+  ///   a shard does not respond in time. A result never omits a shard.
   CompletableFuture<SearchResponse> search(CallContext context, SearchRequest request);
 
   /// Runs several searches of one collection with the same guarantee timestamp and fuses their hits
@@ -71,8 +73,8 @@ public interface DataApi {
   /// Tokenizes strings without storing them.
   ///
   /// @return one token list per input string, with offsets in UTF-8 bytes. Fails with
-  ///   FIELD_NOT_FOUND, or with PARAMETER_INVALID if the field has no analyzer or the parameters
-  ///   are invalid.
+  ///   FIELD_NOT_FOUND for an unknown field, or with PARAMETER_INVALID if the field has no analyzer
+  ///   or the parameters are invalid.
   CompletableFuture<List<List<Token>>> runAnalyzer(CallContext context, AnalyzerRequest request);
 
   /// Returns a unique timestamp that is greater than every timestamp allocated before this call.

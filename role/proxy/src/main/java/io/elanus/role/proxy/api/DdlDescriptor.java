@@ -5,8 +5,7 @@ import io.elanus.wire.service.DdlRequest;
 import org.jspecify.annotations.Nullable;
 
 /// The operation and the target of a DDL request. Metrics, quotas and authorization are derived
-/// from it, so this is the only class of the proxy that has to list every type of
-/// [io.elanus.wire.service.DdlRequest].
+/// from it, so this is the only class of the proxy that has to list every type of [DdlRequest].
 ///
 /// Immutable.
 ///
@@ -22,7 +21,7 @@ public record DdlDescriptor(Operation operation, String database, @Nullable Stri
       case DdlRequest.DropDatabase _ -> global(Operation.DROP_DATABASE);
       case DdlRequest.AlterDatabase _ -> global(Operation.ALTER_DATABASE);
       case DdlRequest.CreateCollection r ->
-          new DdlDescriptor(Operation.CREATE_COLLECTION, r.database(), null);
+          new DdlDescriptor(Operation.CREATE_COLLECTION, r.database(), /* collection= */ null);
       case DdlRequest.DropCollection r -> on(Operation.DROP_COLLECTION, r.database(), r.name());
       case DdlRequest.TruncateCollection r ->
           on(Operation.TRUNCATE_COLLECTION, r.database(), r.name());
@@ -124,6 +123,6 @@ public record DdlDescriptor(Operation operation, String database, @Nullable Stri
   }
 
   private static DdlDescriptor global(Operation operation) {
-    return new DdlDescriptor(operation, "", null);
+    return new DdlDescriptor(operation, "", /* collection= */ null);
   }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 ///
 /// @param params `boost_mode` and `function_mode`, which define how boosts are combined
 public record FunctionScore(List<Function> functions, Map<String, String> params) {
+  /// The value for a search without scoring functions.
   public static final FunctionScore NONE = new FunctionScore(List.of(), Map.of());
 
   /// A scoring function. `type` must be `Rerank`, `inputs` and `outputs` are field names, and the

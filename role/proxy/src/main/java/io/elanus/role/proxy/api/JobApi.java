@@ -63,7 +63,7 @@ public interface JobApi {
   ///
   /// @param target the collection that owns the snapshot; its partitions are ignored
   /// @return the URI from which the snapshot can be restored, once the copy is complete. Fails with
-  ///   SNAPSHOT_NOT_FOUND.
+  ///   SNAPSHOT_NOT_FOUND if the collection has no snapshot called `name`.
   CompletableFuture<CatalogService.SnapshotExported> exportSnapshot(
       CallContext context, CollectionTarget target, String name, String directory);
 

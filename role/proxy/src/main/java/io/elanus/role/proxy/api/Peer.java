@@ -14,7 +14,7 @@ public record Peer(String address, @Nullable String connection) {
   /// password of a password change. All such attempts by one caller share a limit, whatever their
   /// address.
   public static Peer ofCaller(String caller) {
-    return new Peer("user " + caller, null);
+    return new Peer("user " + caller, /* connection= */ null);
   }
 
   /// Returns the address, or for IPv6 its /64 prefix, which one host usually controls entirely.

@@ -28,13 +28,28 @@ public record SearchRequest(
   /// Creates a plain search without reranking, highlighting or aggregation.
   public SearchRequest(
       ReadTarget target, Queries queries, Map<String, String> params, Consistency consistency) {
-    this(target, queries, params, consistency, FunctionScore.NONE, null, null, null);
+    this(
+        target,
+        queries,
+        params,
+        consistency,
+        FunctionScore.NONE,
+        /* keys= */ null,
+        /* highlighter= */ null,
+        /* buckets= */ null);
   }
 
   /// Returns a copy that searches with `newQueries` and has no primary keys.
   public SearchRequest withQueries(Queries newQueries) {
     return new SearchRequest(
-        target, newQueries, params, consistency, functionScore, null, highlighter, buckets);
+        target,
+        newQueries,
+        params,
+        consistency,
+        functionScore,
+        /* keys= */ null,
+        highlighter,
+        buckets);
   }
 
   /// The queries of a search, corresponding to Milvus's placeholder group.
@@ -48,10 +63,11 @@ public record SearchRequest(
       DataType type, @Nullable DataType elementType, List<byte[]> values, long declaredCount) {
     /// Creates queries without an element type.
     public Queries(DataType type, List<byte[]> values, long declaredCount) {
-      this(type, null, values, declaredCount);
+      this(type, /* elementType= */ null, values, declaredCount);
     }
 
     /// The placeholder for a search by primary keys.
-    public static final Queries NONE = new Queries(DataType.FLOAT_VECTOR, List.of(), 0);
+    public static final Queries NONE =
+        new Queries(DataType.FLOAT_VECTOR, List.of(), /* declaredCount= */ 0);
   }
 }

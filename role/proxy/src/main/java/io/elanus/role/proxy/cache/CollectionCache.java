@@ -34,8 +34,10 @@ public final class CollectionCache {
 
   /// Receives cache hits and misses.
   public interface Stats {
+    /// Records nothing.
     Stats NONE = hit -> {};
 
+    /// Records one lookup. Joining a load in flight counts as a hit.
     void recordLookup(boolean hit);
   }
 
@@ -46,7 +48,7 @@ public final class CollectionCache {
   }
 
   /// Returns the collection with a name or alias. Fails with DATABASE_NOT_FOUND or
-  /// COLLECTION_NOT_FOUND.
+  /// COLLECTION_NOT_FOUND if the database or the collection does not exist.
   public CompletableFuture<CachedCollection> byName(
       CallContext context, String database, String name) {
     return find(
@@ -56,7 +58,7 @@ public final class CollectionCache {
         CatalogService.FindCollection.byName(database, name));
   }
 
-  /// Returns the collection with an id. Fails with COLLECTION_NOT_FOUND.
+  /// Returns the collection with an id. Fails with COLLECTION_NOT_FOUND if it does not exist.
   public CompletableFuture<CachedCollection> byId(CallContext context, CollectionId id) {
     return find(byId, id, context, CatalogService.FindCollection.byId(id));
   }

@@ -35,8 +35,8 @@ public final class RouteCache {
     this.clock = clock;
   }
 
-  /// Returns the route of a collection. Fails with COLLECTION_NOT_LOADED, or with
-  /// COLLECTION_NOT_FULLY_LOADED while it is loading.
+  /// Returns the route of a collection. Fails with COLLECTION_NOT_LOADED if the collection is not
+  /// loaded, or with COLLECTION_NOT_FULLY_LOADED while it is loading.
   public CompletableFuture<CollectionRoute> get(CallContext context, CollectionId id) {
     CompletableFuture<CollectionRoute> cached = routes.get(id);
     if (cached != null) {

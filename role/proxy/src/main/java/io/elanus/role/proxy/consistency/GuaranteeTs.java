@@ -116,7 +116,7 @@ public final class GuaranteeTs {
   }
 
   private static ReadRequest.Guarantee atLeast(HybridTs guarantee, HybridTs floor) {
-    return new ReadRequest.Guarantee(HybridTs.max(guarantee, floor), null);
+    return new ReadRequest.Guarantee(HybridTs.max(guarantee, floor), /* readTs= */ null);
   }
 
   /// Returns whether an iterator request is its first page, which carries no snapshot timestamp.

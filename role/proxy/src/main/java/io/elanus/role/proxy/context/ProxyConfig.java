@@ -21,6 +21,7 @@ public record ProxyConfig(
     AccessConfig access,
     QuotaConfig quotas,
     ModelConfig models) {
+  /// The configuration in which every setting has its default value.
   public static final ProxyConfig DEFAULT =
       new ProxyConfig(
           ConfigBinder.defaults(Schema.class),

@@ -39,8 +39,8 @@ public record ProxyDeps(
   public record Caches(CollectionCache collections, RouteCache routes) {}
 
   /// Resolves a collection name or alias. A name that was authorized resolves to the same
-  /// collection for the rest of the request. Fails with DATABASE_NOT_FOUND or COLLECTION_NOT_FOUND,
-  /// attributed to the client.
+  /// collection for the rest of the request. An unknown name fails with DATABASE_NOT_FOUND or
+  /// COLLECTION_NOT_FOUND, marked as an input error.
   public CompletableFuture<CachedCollection> resolveCollection(
       CallContext context, String database, String name) {
     CompletableFuture<CachedCollection> found = resolve(context, database, name);

@@ -82,7 +82,7 @@ public final class RequestRetrier {
       CallContext context, Predicate<DbException> retriable, Supplier<CompletableFuture<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long giveUpNanos = threads.clock().nanoTime() + MAX_RETRY_TIME.toNanos();
-    attempt(context, retriable, call, result, 0, giveUpNanos);
+    attempt(context, retriable, call, result, /* retries= */ 0, giveUpNanos);
     return result;
   }
 
@@ -171,7 +171,7 @@ public final class RequestRetrier {
   /// Polls until `condition` is true. Fails with DEADLINE_EXCEEDED if the deadline comes first.
   public CompletableFuture<Void> pollUntil(
       CallContext context, Supplier<CompletableFuture<Boolean>> condition) {
-    return pollUntil(context, condition, 0);
+    return pollUntil(context, condition, /* retries= */ 0);
   }
 
   private CompletableFuture<Void> pollUntil(

@@ -75,7 +75,8 @@ public final class TimestampBatcher {
             .reduce(TimestampBatcher::withLaterDeadline)
             .orElseThrow();
     try {
-      return tso.allocTimestamp(context, new TsoService.AllocTimestamp(batch.size(), null));
+      return tso.allocTimestamp(
+          context, new TsoService.AllocTimestamp(batch.size(), /* tickFor= */ null));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -29,6 +29,8 @@ import java.util.concurrent.CompletableFuture;
 /// Validates DDL requests, fills in their defaults and forwards them to the coordinator. Checks
 /// that must be atomic with the change are made by the coordinator under its locks.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class DdlTask {
   /// The length is limited because the key is stored with the broadcast and copied to every
@@ -93,7 +95,8 @@ public final class DdlTask {
     };
   }
 
-  /// Also probes the model of each embedding function, unless `disable_func_runtime_check` is set.
+  /// Validates a new collection and resolves the files of its analyzers. Also probes the model of
+  /// each embedding function, unless `disable_func_runtime_check` is set.
   private CompletableFuture<DdlRequest> prepareCreateCollection(
       CallContext context, DdlRequest.CreateCollection create) {
     DdlRequest.CreateCollection prepared = validateAndApplyDefaults(create);
@@ -135,7 +138,7 @@ public final class DdlTask {
             schema.name(),
             schema.description(),
             schema.dynamicFieldEnabled(),
-            0,
+            /* version= */ 0,
             fields,
             schema.structs(),
             schema.functions().stream().map(DdlTask::normalize).toList()),

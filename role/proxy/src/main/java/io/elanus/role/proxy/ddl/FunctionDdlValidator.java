@@ -17,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 /// Validates requests that add, alter or drop a function against the collection's schema, and
 /// probes the model of a new or altered embedding function.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 final class FunctionDdlValidator {
   private final ProxyDeps deps;

@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Validates and normalizes requests that change users, roles and grants.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe: stateless.
 final class RbacValidator {
   private final ProxyDeps deps;
@@ -80,7 +82,7 @@ final class RbacValidator {
             .forEach(user -> NameValidator.checkUser(user.name(), config.maxNameLength()));
         restore.roles().forEach(this::checkRole);
         restore.groups().forEach(group -> NameValidator.checkPrivilegeGroup(group.name()));
-        restore.grants().forEach(grant -> checkGrant(grant, true));
+        restore.grants().forEach(grant -> checkGrant(grant, /* typed= */ true));
       }
       case DdlRequest.CreateCredential _,
           DdlRequest.UpdateCredential _,

@@ -59,7 +59,7 @@ record CollectionLookup(ProxyDeps deps) {
         cached -> {
           List<PartitionId> partitions = new ArrayList<>();
           for (String name : target.partitions()) {
-            NameValidator.checkPartition(name, false);
+            NameValidator.checkPartition(name, /* strict= */ false);
             partitions.add(cached.partitionId(name));
           }
           return work.apply(cached, partitions);
@@ -74,7 +74,9 @@ record CollectionLookup(ProxyDeps deps) {
         (cached, partitions) -> {
           List<CompletableFuture<DataCoordService.RowCount>> counts = new ArrayList<>();
           if (partitions.isEmpty()) {
-            counts.add(count(context, new DataCoordService.CountRows(cached.id(), null)));
+            counts.add(
+                count(
+                    context, new DataCoordService.CountRows(cached.id(), /* partitionId= */ null)));
           }
           for (PartitionId partition : partitions) {
             counts.add(count(context, new DataCoordService.CountRows(cached.id(), partition)));

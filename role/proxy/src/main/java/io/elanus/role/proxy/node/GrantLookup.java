@@ -13,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Lists the grants of a role, optionally restricted to a database or an object.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe: stateless.
 record GrantLookup(ProxyDeps deps) {
   CompletableFuture<Collection<GrantMeta>> find(

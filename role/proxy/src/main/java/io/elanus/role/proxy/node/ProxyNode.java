@@ -43,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public final class ProxyNode implements ProxyCacheService, AutoCloseable {
+  private static final int CONVERSION_THREADS = 2;
   private static final int CONVERSION_QUEUE_CAPACITY = 1024;
 
   private final ProxyDeps deps;
@@ -65,7 +66,8 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     Threads threads = environment.threads();
     ProxyMetrics metrics =
         new ProxyMetrics(environment.metrics(), threads.clock(), config.timing().slowQuery());
-    FairPool conversionPool = new FairPool(threads, "proxy/convert", 2, CONVERSION_QUEUE_CAPACITY);
+    FairPool conversionPool =
+        new FairPool(threads, "proxy/convert", CONVERSION_THREADS, CONVERSION_QUEUE_CAPACITY);
     RequestRetrier retry = new RequestRetrier(threads, threads.blocking("proxy/retry"));
     this.deps =
         new ProxyDeps(

@@ -47,9 +47,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Implements [io.elanus.role.proxy.api.ProxyApi] by sending each call through the
-/// [RequestPipeline] to the task or the coordinator service that handles it. It performs no
-/// authorization.
+/// Implements [ProxyApi] by sending each call through the [RequestPipeline] to the task or the
+/// coordinator service that handles it. It performs no authorization.
 ///
 /// Thread-safe.
 final class RequestDispatcher implements ProxyApi {
@@ -220,9 +219,15 @@ final class RequestDispatcher implements ProxyApi {
             collection.isEmpty()
                 ? services
                     .catalog()
-                    .imports(context, new CatalogService.FindImports(0, null, database))
+                    .imports(
+                        context,
+                        new CatalogService.FindImports(
+                            /* jobId= */ 0, /* collectionId= */ null, database))
                 : collectionLookup.withCollection(
-                    context, database, collection, cached -> listImports(context, 0, cached.id())));
+                    context,
+                    database,
+                    collection,
+                    cached -> listImports(context, /* jobId= */ 0, cached.id())));
   }
 
   private CompletableFuture<CatalogService.ImportList> listImports(
@@ -239,7 +244,8 @@ final class RequestDispatcher implements ProxyApi {
           if (jobId <= 0) {
             throw DbException.invalid("import job id", "above 0", jobId);
           }
-          return listImports(context, jobId, null).thenApply(found -> found.imports().getFirst());
+          return listImports(context, jobId, /* collection= */ null)
+              .thenApply(found -> found.imports().getFirst());
         });
   }
 
@@ -270,12 +276,12 @@ final class RequestDispatcher implements ProxyApi {
         context,
         () ->
             collection.isEmpty()
-                ? listRestores(context, 0, null)
+                ? listRestores(context, /* jobId= */ 0, /* collection= */ null)
                 : collectionLookup.withCollection(
                     context,
                     database,
                     collection,
-                    cached -> listRestores(context, 0, cached.id())));
+                    cached -> listRestores(context, /* jobId= */ 0, cached.id())));
   }
 
   private CompletableFuture<CatalogService.RestoreList> listRestores(
@@ -293,7 +299,8 @@ final class RequestDispatcher implements ProxyApi {
           if (jobId <= 0) {
             throw DbException.invalid("restore job id", "above 0", jobId);
           }
-          return listRestores(context, jobId, null).thenApply(found -> found.restores().getFirst());
+          return listRestores(context, jobId, /* collection= */ null)
+              .thenApply(found -> found.restores().getFirst());
         });
   }
 
@@ -526,7 +533,7 @@ final class RequestDispatcher implements ProxyApi {
         Operation.QUERY,
         context,
         request.target(),
-        1,
+        /* cost= */ 1,
         QueryResponse::longestWait,
         () -> tasks.query().run(context, request));
   }

@@ -14,6 +14,8 @@ import java.util.TreeSet;
 
 /// The output fields of a request, resolved against the schema.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param fields the fields to fetch, in schema order and without the primary key
@@ -116,7 +118,7 @@ public record OutputPlan(
         root.equals(CollectionSchema.DYNAMIC_FIELD)
             && schema.field(root) != null
             && inner.indexOf('[', 1) < 0
-            && inner.length() >= 5
+            && inner.length() > "['']".length()
             && ((inner.startsWith("[\"") && inner.endsWith("\"]"))
                 || (inner.startsWith("['") && inner.endsWith("']")));
     if (!oneKey) {

@@ -22,6 +22,9 @@ public final class PartitionKeyValues {
 
   /// Returns a superset of the values of `partitionKey` in matching rows, or null if none can be
   /// derived.
+  ///
+  /// The values are not primary keys. [PrimaryKeys] serves as their container because both kinds of
+  /// key are INT64 or VARCHAR and are hashed by the same code.
   public static @Nullable PrimaryKeys of(Expr expr, FieldSchema partitionKey) {
     Set<Value> values = allowedValues(expr, partitionKey.id());
     if (values == null) {
@@ -49,6 +52,8 @@ public final class PartitionKeyValues {
     return PrimaryKeys.of(keys);
   }
 
+  /// Returns the values to which `expr` restricts the field, or null if it does not. For `and`, the
+  /// smallest set of any operand is used.
   private static @Nullable Set<Value> allowedValues(Expr expr, FieldId partitionKey) {
     if (expr instanceof Expr.Compare(FieldRef field, CompareOp op, Value value)) {
       return field.id().equals(partitionKey) && op == CompareOp.EQ ? Set.of(value) : null;

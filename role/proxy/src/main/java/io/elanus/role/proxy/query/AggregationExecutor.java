@@ -88,11 +88,11 @@ final class AggregationExecutor {
                         guarantee.apply(shard.vchannel()),
                         filter,
                         fields,
-                        -1)
+                        /* limit= */ -1)
                     .withOutputLimit(maxBytes))
         .thenCompose(responses ->
             shardReader
-                .mergeRows(context, source.collection, responses, 0, -1)
+                .mergeRows(context, source.collection, responses, /* offset= */ 0, /* limit= */ -1)
                 .thenApply(rows -> new RowResult(rows, responses)));
   }
 
@@ -150,6 +150,7 @@ final class AggregationExecutor {
         RowOrder.sorted(by, all.keys().size(), source.page.offset(), source.page.limit()));
   }
 
+  /// Returns the offset in `found` of each key of the page, skipping keys that were not found.
   private static int[] positions(PrimaryKeys pageKeys, PrimaryKeys found) {
     Map<Object, Integer> positionByKey = new HashMap<>();
     for (int i = 0; i < found.size(); i++) {
@@ -229,10 +230,10 @@ final class AggregationExecutor {
   private static NamedColumn toNamedColumn(
       String name, @Nullable FieldSchema field, Column column, TimestampOptions timeOptions) {
     if (field == null) {
-      return new NamedColumn(name, false, column);
+      return new NamedColumn(name, /* dynamic= */ false, column);
     }
     NamedColumn formatted = timeOptions.format(field, column);
     return new NamedColumn(
-        name, false, formatted.type(), formatted.column(), formatted.elementType());
+        name, /* dynamic= */ false, formatted.type(), formatted.column(), formatted.elementType());
   }
 }

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// The validated grouping, aggregation and ordering of a query: `group_by_fields`, the aggregates
 /// among its output fields, and `order_by_fields`.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
   // Whitespace around the field is stripped later; matching it here would cause catastrophic
@@ -48,7 +50,7 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
     }
     if (!aggregates.isEmpty() && aggregates.size() < outputs.size() && groupBy.isEmpty()) {
       throw DbException.invalid(
-          "an output field beside aggregates is not allowed without group_by_fields");
+          "mixing aggregates with other output fields is not allowed without group_by_fields");
     }
     List<OrderBy> order = OrderBy.parseAll(params, "must be");
     AggregationPlan plan = new AggregationPlan(groupBy, aggregates, order);
@@ -91,7 +93,7 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       if (function != Aggregation.Function.COUNT) {
         throw DbException.invalid(name + "(*) is not supported, only count(*) is allowed");
       }
-      return new Aggregate(output, function, null);
+      return new Aggregate(output, function, /* field= */ null);
     }
     FieldSchema field = schema.field(target);
     if (field == null) {
@@ -111,8 +113,8 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
         throw DbException.invalid(
             "ORDER BY field '"
                 + orderBy.name()
-                + "' is not valid: with groups it can only be a group by field or an aggregate of"
-                + " the output");
+                + "' is not valid: a grouped query can be ordered only by its group-by fields"
+                + " and aggregates");
       }
       return;
     }

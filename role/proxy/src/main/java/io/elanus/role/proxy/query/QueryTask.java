@@ -63,6 +63,7 @@ public final class QueryTask {
 
   /// The pagination options. `limit` is -1 for all rows.
   record Page(long offset, long limit, boolean iterating, boolean ignoreGrowing) {
+    /// Returns the number of rows that each shard must return, or -1 for all.
     long depth() {
       return limit < 0 ? -1 : offset + limit;
     }
@@ -123,7 +124,7 @@ public final class QueryTask {
         throw DbException.invalid("count entities with pagination is not allowed");
       }
       OutputPlan none = OutputPlan.of(List.of(), collection.schema());
-      return new Plan(filter, none, partitions, page, timeOptions, null);
+      return new Plan(filter, none, partitions, page, timeOptions, /* aggregation= */ null);
     }
     if (aggregation != null) {
       checkAggregation(aggregation, page);
@@ -138,7 +139,8 @@ public final class QueryTask {
             collection.schema());
     // The primary key is returned even if it was not requested.
     OutputPlan withKey =
-        new OutputPlan(outputs.fields(), outputs.names(), outputs.dynamicKeys(), true);
+        new OutputPlan(
+            outputs.fields(), outputs.names(), outputs.dynamicKeys(), /* primaryKey= */ true);
     return new Plan(filter, withKey, partitions, page, timeOptions, aggregation);
   }
 
@@ -195,7 +197,7 @@ public final class QueryTask {
     boolean ignoreGrowing = RequestParams.isTrue(params, "ignore_growing");
     Long limit = RequestParams.getLong(params, "limit");
     if (limit == null) {
-      return new Page(0, -1, iterating, ignoreGrowing);
+      return new Page(/* offset= */ 0, /* limit= */ -1, iterating, ignoreGrowing);
     }
     Long offset = RequestParams.getLong(params, "offset");
     long from = offset == null ? 0 : offset;
@@ -235,7 +237,7 @@ public final class QueryTask {
           column.addInteger(total);
           return new QueryResponse(
               collection.meta().name(),
-              List.of(new NamedColumn(COUNT, false, column.build())),
+              List.of(new NamedColumn(COUNT, /* dynamic= */ false, column.build())),
               List.of(COUNT),
               collection.primaryKey().name(),
               HybridTs.ZERO,
@@ -254,7 +256,7 @@ public final class QueryTask {
     // Without a limit every candidate is returned.
     var counts =
         page.limit() < 0
-            ? new Requery.Counts(0, 0)
+            ? new Requery.Counts(/* candidates= */ 0, /* returned= */ 0)
             : new Requery.Counts(page.depth() * collection.meta().vchannels().size(), page.limit());
     return new Requery(shardReader, context, collection, plan.partitions(), guarantee)
         .run(

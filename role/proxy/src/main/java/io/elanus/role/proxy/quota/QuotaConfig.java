@@ -28,6 +28,7 @@ public record QuotaConfig(
           SearchRates.class,
           QueryRates.class);
 
+  /// The default configuration, in which quotas are disabled.
   public static final QuotaConfig DEFAULT = bind(Settings.EMPTY);
 
   /// Reads and validates the quota settings.

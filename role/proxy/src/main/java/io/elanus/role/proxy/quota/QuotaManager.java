@@ -20,6 +20,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.ListStoredSizes;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,7 +105,7 @@ public final class QuotaManager implements AutoCloseable {
   /// failure, the previous snapshot stays in effect.
   public CompletableFuture<Void> refreshUsage() {
     CallContext context = CallContext.background("quotas");
-    long hourAgo = threads.clock().nanoTime() - 3_600_000_000_000L;
+    long hourAgo = threads.clock().nanoTime() - Duration.ofHours(1).toNanos();
     buckets.values().removeIf(bucket -> bucket.isIdleSince(hourAgo));
     return sources
         .catalog()
@@ -144,7 +145,7 @@ public final class QuotaManager implements AutoCloseable {
       return work.get();
     }
     if (request.collection().isEmpty()) {
-      admit(request, null);
+      admit(request, /* collection= */ null);
       return work.get();
     }
     return collection

@@ -25,7 +25,7 @@ public record QuotaRequest(
 
   /// Returns a request of cost 1.
   public static QuotaRequest of(Operation operation, String database, String collection) {
-    return new QuotaRequest(rateClassOf(operation), database, collection, List.of(), 1);
+    return new QuotaRequest(rateClassOf(operation), database, collection, List.of(), /* cost= */ 1);
   }
 
   /// Returns the request for a DDL. An import costs the total length of its file paths.

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double memoryUsage) {
-  static final UsageSnapshot NONE = new UsageSnapshot(Map.of(), Sizes.of(List.of()), 0);
+  static final UsageSnapshot NONE =
+      new UsageSnapshot(Map.of(), Sizes.of(List.of()), /* memoryUsage= */ 0);
 
   /// Persisted bytes at each level.
   record Sizes(
@@ -50,7 +51,7 @@ record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double me
       String database,
       @Nullable CollectionMeta collection,
       List<PartitionId> requested) {
-    if (isFull(sizes.cluster(), quotas.cluster(), null)) {
+    if (isFull(sizes.cluster(), quotas.cluster(), /* overrideMb= */ null)) {
       return "cluster disk quota exceeded";
     }
     boolean full =

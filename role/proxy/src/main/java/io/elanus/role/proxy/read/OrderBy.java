@@ -47,8 +47,8 @@ public record OrderBy(String name, boolean descending, boolean nullsFirst) {
     String nulls = parts.length < 3 ? "" : parts[2].strip().toLowerCase(Locale.ROOT);
     return switch (nulls) {
       case "" -> new OrderBy(name, descending, descending);
-      case "nulls_first" -> new OrderBy(name, descending, true);
-      case "nulls_last" -> new OrderBy(name, descending, false);
+      case "nulls_first" -> new OrderBy(name, descending, /* nullsFirst= */ true);
+      case "nulls_last" -> new OrderBy(name, descending, /* nullsFirst= */ false);
       default ->
           throw DbException.invalid(
               "invalid null ordering '" + nulls + "', must be 'nulls_first' or 'nulls_last'");

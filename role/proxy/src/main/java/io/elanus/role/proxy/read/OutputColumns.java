@@ -27,7 +27,7 @@ public final class OutputColumns {
       columns.add(
           new NamedColumn(
               collection.primaryKey().name(),
-              false,
+              /* dynamic= */ false,
               PrimaryKeyColumns.of(collection.primaryKey(), rows.keys())));
     }
     for (FieldSchema field : outputs.fields()) {

@@ -20,6 +20,8 @@ import java.util.TreeSet;
 
 /// Resolves the partitions that a search or query reads, and verifies its target collection.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe: stateless.
 public final class ReadScopes {
   private ReadScopes() {}
@@ -37,7 +39,7 @@ public final class ReadScopes {
     }
     List<PartitionId> ids = new ArrayList<>();
     for (String name : target.partitions()) {
-      NameValidator.checkPartition(name, false);
+      NameValidator.checkPartition(name, /* strict= */ false);
       var partition = collection.meta().partition(name);
       if (partition == null) {
         throw DbException.invalid("partition name " + name + " not found");

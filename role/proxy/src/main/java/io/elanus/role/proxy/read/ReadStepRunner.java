@@ -53,14 +53,14 @@ public final class ReadStepRunner implements AutoCloseable {
         context,
         AnalyzerTask.class,
         Math.min(expectedBytes, context.memory().pool().guaranteedBytes()),
-        false,
+        /* inline= */ false,
         step);
   }
 
   /// Runs a step that merges or reorders `rows` rows without reading their fields.
   public <T> CompletableFuture<T> merge(
       CallContext context, CachedCollection collection, long rows, Supplier<T> step) {
-    return run(context, collection, ROW_BYTES * rows, 0, step);
+    return run(context, collection, ROW_BYTES * rows, /* readBytes= */ 0, step);
   }
 
   /// Runs a step that ranks, groups or aggregates `inputs` and may read their fields.
@@ -98,7 +98,9 @@ public final class ReadStepRunner implements AutoCloseable {
         step);
   }
 
-  /// Memory that the step does not release stays reserved until the request ends.
+  /// Runs a step that allocates about `expectedBytes` and reads `readBytes`; their sum decides
+  /// whether it runs inline. Memory that the step does not release stays reserved until the request
+  /// ends.
   private <T> CompletableFuture<T> run(
       CallContext context,
       CachedCollection collection,

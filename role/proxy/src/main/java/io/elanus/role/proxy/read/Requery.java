@@ -39,8 +39,13 @@ public record Requery(
   /// If fewer bytes than this can be wasted, further round trips cost more than they save.
   private static final long MIN_WASTE_BYTES = 16 << 20;
 
+  /// The assumed size of a value without a declared maximum, such as JSON.
   private static final int UNBOUNDED_VALUE_BYTES = 64 << 10;
+
+  /// The length of the `pk in [...]` filter at which a new batch is started.
   private static final int MAX_FILTER_CHARS = 64 << 10;
+
+  /// The length of the longest INT64 literal and its comma.
   private static final int NUMBER_CHARS = 21;
 
   /// Estimated heap for one entry in the map of requested keys.
@@ -73,6 +78,7 @@ public record Requery(
 
   private record Origin(VChannel shard, HybridTs readTs) {}
 
+  /// The batches, the filter of each batch, and the batch index of each hit.
   private record Plan(List<Batch> batches, List<String> filters, int[] batchOf) {}
 
   /// Runs `read` with the fields that it should fetch, and returns its result with all of them.
@@ -104,6 +110,8 @@ public record Requery(
                         : read.apply(all)));
   }
 
+  /// Returns whether fetching `deferred` for all candidates could exceed the output limit, or would
+  /// mostly fetch data that is discarded.
   private boolean isWorthwhile(Counts counts, List<FieldId> deferred) {
     long surplus = counts.candidates - counts.returned;
     if (surplus <= 0) {
@@ -138,7 +146,7 @@ public record Requery(
         .steps()
         .merge(context, collection, size, () -> plan(rows))
         .thenCompose(plan ->
-            readBatches(plan, null)
+            readBatches(plan, /* fields= */ null)
                 .thenCompose(counts ->
                     isOneToOne(plan, counts)
                         ? fetch(rows, fields, plan)
@@ -203,7 +211,9 @@ public record Requery(
       Plan plan, @Nullable List<FieldId> fields) {
     List<CompletableFuture<ReadResponse>> calls = new ArrayList<>();
     for (Batch batch : plan.batches) {
-      var scope = new ReadRequest.Scope(batch.origin.shard, collection.id(), partitions, false);
+      var scope =
+          new ReadRequest.Scope(
+              batch.origin.shard, collection.id(), partitions, /* ignoreGrowing= */ false);
       var batchGuarantee = new ReadRequest.Guarantee(guarantee.guaranteeTs(), batch.origin.readTs);
       String filter = plan.filters.get(batch.index);
       calls.add(
@@ -212,7 +222,7 @@ public record Requery(
               collection,
               fields == null
                   ? new ReadRequest.Count(scope, batchGuarantee, filter)
-                  : new ReadRequest.Query(scope, batchGuarantee, filter, fields, -1)
+                  : new ReadRequest.Query(scope, batchGuarantee, filter, fields, /* limit= */ -1)
                       .withOutputLimit(shardReader.maxOutputBytes())));
     }
     return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))

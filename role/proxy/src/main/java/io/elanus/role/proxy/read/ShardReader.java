@@ -67,8 +67,8 @@ public final class ShardReader {
     if (!iterating) {
       return resolved;
     }
-    // The first page reads at a second timestamp, taken after the pin, which no compaction planned
-    // before the pin can have reached.
+    // The first page takes a new timestamp after the pin. That timestamp is later than any
+    // compaction that was planned before the pin.
     return resolved
         .thenCompose(snapshot ->
             deps.services()
@@ -77,9 +77,10 @@ public final class ShardReader {
                     context,
                     new DataCoordService.PinReads(
                         collection.id(), Objects.requireNonNull(snapshot.readTs()))))
-        .thenCompose(_ -> resolve(context, collection, consistency, true))
-        .thenApply(
-            snapshot -> new ReadRequest.Guarantee(snapshot.guaranteeTs(), snapshot.readTs(), true));
+        .thenCompose(_ -> resolve(context, collection, consistency, /* iterating= */ true))
+        .thenApply(snapshot ->
+            new ReadRequest.Guarantee(
+                snapshot.guaranteeTs(), snapshot.readTs(), /* iterating= */ true));
   }
 
   private CompletableFuture<ReadRequest.Guarantee> resolve(
@@ -112,8 +113,8 @@ public final class ShardReader {
   ///
   /// @param partitions the partitions that must be loaded
   /// @param request builds the request for one shard; called again on each attempt
-  /// @return the responses in shard order. Fails with COLLECTION_NOT_LOADED or
-  ///   PARTITION_NOT_LOADED.
+  /// @return the responses in shard order. Fails with COLLECTION_NOT_LOADED or PARTITION_NOT_LOADED
+  ///   if the collection or one of `partitions` is not loaded.
   public CompletableFuture<List<ReadResponse>> readAll(
       CallContext context,
       CachedCollection collection,
@@ -154,15 +155,17 @@ public final class ShardReader {
     BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request =
         (route, shard) ->
             new ReadRequest.Query(
-                new ReadRequest.Scope(shard.vchannel(), collection.id(), partitions, false),
+                new ReadRequest.Scope(
+                    shard.vchannel(), collection.id(), partitions, /* ignoreGrowing= */ false),
                 guarantee,
                 filter,
                 outputs,
-                -1);
+                /* limit= */ -1);
     return deps.retry()
         .onRoutingError(
             context, () -> readOnce(context, collection, partitions, shards::contains, request))
-        .thenCompose(responses -> mergeRows(context, collection, responses, 0, -1));
+        .thenCompose(responses ->
+            mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
   }
 
   /// Merges query responses in primary key order. `limit` is -1 for all rows.
@@ -195,7 +198,7 @@ public final class ShardReader {
         .thenCompose(route -> {
           CompletableFuture<List<ReadResponse>> responses =
               send(context, route, shardFilter, request);
-          return responses.whenComplete((ignored, failure) -> {
+          return responses.whenComplete((_, failure) -> {
             if (failure != null && RequestRetrier.isRoutingError(failure)) {
               deps.caches().routes().invalidateIfSame(collection.id(), route);
             }

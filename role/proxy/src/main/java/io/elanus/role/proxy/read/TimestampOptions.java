@@ -23,6 +23,8 @@ import java.util.Map;
 
 /// The options of a request for parsing and formatting TIMESTAMPTZ values.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param zone the zone of literals without an offset, and of output values
@@ -70,7 +72,11 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
   public NamedColumn format(FieldSchema field, Column stored) {
     if (field.type() == DataType.TIMESTAMPTZ && !timeFields.isEmpty()) {
       return new NamedColumn(
-          field.name(), false, DataType.ARRAY, extractFields(stored), DataType.INT64);
+          field.name(),
+          /* dynamic= */ false,
+          DataType.ARRAY,
+          extractFields(stored),
+          DataType.INT64);
     }
     return NamedColumn.of(
         field,

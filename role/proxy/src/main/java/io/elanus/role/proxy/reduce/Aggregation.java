@@ -114,13 +114,13 @@ public final class Aggregation {
   /// @throws DbException PARAMETER_INVALID if an integer sum overflows
   public Column apply(Function function, @Nullable Column column) {
     if (column == null) {
-      return counts(null);
+      return counts(/* column= */ null);
     }
     return switch (function) {
       case COUNT -> counts(column);
       case SUM, AVG -> sums(column, function == Function.AVG);
-      case MIN -> take(column, extremes(column, -1));
-      case MAX -> take(column, extremes(column, 1));
+      case MIN -> take(column, extremes(column, /* sign= */ -1));
+      case MAX -> take(column, extremes(column, /* sign= */ 1));
     };
   }
 

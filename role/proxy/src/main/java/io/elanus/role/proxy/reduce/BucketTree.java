@@ -92,7 +92,7 @@ public final class BucketTree {
     List<List<Bucket>> buckets = new ArrayList<>();
     int from = 0;
     for (int count : hits.counts()) {
-      buckets.add(buildLevel(0, sortByScore(from, from + count, metric)));
+      buckets.add(buildLevel(/* depth= */ 0, sortByScore(from, from + count, metric)));
       from += count;
     }
     return buckets;
@@ -122,7 +122,7 @@ public final class BucketTree {
         level.fields.stream().map(field -> Aggregation.take(column(field), rows)).toList();
     Aggregation groups = new Aggregation(keys, rows.length, Math.max(1, rows.length));
     List<Column> values = keys.stream().map(groups::valuesOf).toList();
-    Column counts = groups.apply(Aggregation.Function.COUNT, null);
+    Column counts = groups.apply(Aggregation.Function.COUNT, /* column= */ null);
     Map<String, Column> metrics = new TreeMap<>();
     level.metrics.forEach((name, metric) -> {
       FieldSchema field = metric.field;
@@ -141,7 +141,7 @@ public final class BucketTree {
           column -> order.add(new RowOrder.SortKey(column, by.descending, !by.descending)));
     }
     List<Bucket> buckets = new ArrayList<>();
-    for (int group : RowOrder.sorted(order, groups.groupCount(), 0, level.size)) {
+    for (int group : RowOrder.sorted(order, groups.groupCount(), /* offset= */ 0, level.size)) {
       WorkScope.reserve(4 * OBJECT_BYTES);
       int[] members = groups.rowsOf(group);
       for (int i = 0; i < members.length; i++) {
@@ -182,7 +182,7 @@ public final class BucketTree {
       order.add(new RowOrder.SortKey(column, by.descending, by.nullsFirst));
     }
     List<Bucket.Hit> topHits = new ArrayList<>();
-    for (int position : RowOrder.sorted(order, rows.length, 0, level.hits)) {
+    for (int position : RowOrder.sorted(order, rows.length, /* offset= */ 0, level.hits)) {
       WorkScope.reserve(2 * OBJECT_BYTES);
       int row = rows[position];
       List<Bucket.Value> fields = new ArrayList<>();

@@ -79,7 +79,7 @@ public final class Fusion {
   /// @param elements the index of each hit within its struct array, or null if the hits are rows
   public record Input(RankedRows hits, MetricType metric, @Nullable Column elements) {
     public Input(RankedRows hits, MetricType metric) {
-      this(hits, metric, null);
+      this(hits, metric, /* elements= */ null);
     }
 
     /// Returns an input whose hits are identified by primary key and, if `elementLevel` is set, by
@@ -94,7 +94,8 @@ public final class Fusion {
     }
   }
 
-  /// A hit with its accumulated score.
+  /// A hit with its accumulated score. `source` is the index of the first search that found it, and
+  /// `row` is its offset in that search's hits.
   static final class Entry {
     final int source;
     final int row;
@@ -126,7 +127,7 @@ public final class Fusion {
   /// Fuses `searches` without grouping.
   public static RankedRows fuse(
       List<Input> searches, Scorer scorer, int nq, int offset, int limit) {
-    return fuse(searches, scorer, nq, new Page(offset, limit, null));
+    return fuse(searches, scorer, nq, new Page(offset, limit, /* grouping= */ null));
   }
 
   /// Fuses `searches`, each of which has `nq` queries. The fields of a hit come from the first
@@ -246,6 +247,7 @@ public final class Fusion {
     return new RankedRows.Source(direct, batches, origins);
   }
 
+  /// Returns whether some searches use a distance and others a similarity.
   private static boolean isMixed(List<Input> searches) {
     boolean larger = searches.get(0).metric().isLargerBetter();
     return searches.stream().anyMatch(s -> s.metric().isLargerBetter() != larger);
@@ -268,7 +270,8 @@ public final class Fusion {
       case Scorer.Model model -> score;
       case Scorer.Weighted weighted ->
           weighted.weights().get(search) * adjustScore(score, metric, weighted.normalized(), mixed);
-      case DecayScorer decay -> adjustScore(score, metric, decay.normalized(), true);
+      case DecayScorer decay ->
+          adjustScore(score, metric, decay.normalized(), /* alignDirection= */ true);
     };
   }
 
@@ -277,11 +280,14 @@ public final class Fusion {
   private static double adjustScore(
       float score, MetricType metric, boolean normalized, boolean alignDirection) {
     return normalized || (alignDirection && !metric.isLargerBetter())
-        ? normalized(score, metric)
+        ? normalize(score, metric)
         : score;
   }
 
-  private static double normalized(float score, MetricType metric) {
+  /// Normalizes a score with Milvus's formulas. Like Milvus, it treats every metric other than
+  /// COSINE, IP and BM25 as a distance. This reverses the order of MHJACCARD, MAX_SIM,
+  /// MAX_SIM_COSINE and MAX_SIM_IP, for which larger is better.
+  private static double normalize(float score, MetricType metric) {
     return switch (metric) {
       case COSINE -> (1 + score) / 2.0;
       case IP -> 0.5 + Math.atan(score) / Math.PI;

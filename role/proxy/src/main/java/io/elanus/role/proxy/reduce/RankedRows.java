@@ -34,7 +34,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
 
     /// Creates a source. `origins` holds the shard and read timestamp of each batch in `fields`.
     Source(RowReferences references, List<ColumnBatch> fields, List<ReadResponse.Cost> origins) {
-      this(references, fields, origins, null);
+      this(references, fields, origins, /* deferred= */ null);
     }
 
     private Source(
@@ -101,7 +101,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
 
   /// Returns the rows at the given offsets, divided among the queries by `counts`.
   public RankedRows take(int[] rows, int[] counts) {
-    WorkScope.reserve(12L * rows.length);
+    WorkScope.reserve((long) (Long.BYTES + Float.BYTES) * rows.length);
     float[] taken = new float[scores.length == 0 ? 0 : rows.length];
     for (int i = 0; i < taken.length; i++) {
       taken[i] = scores[rows[i]];
@@ -145,8 +145,10 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
     return source.origins.get(source.references.sourceAt(hit));
   }
 
-  /// Returns these hits with more fields. Hit `i` is the row with its key in
-  /// `replies.get(replyOf[i])`; there is at least one reply.
+  /// Returns these hits with more fields.
+  ///
+  /// @param responses the additional fields, in primary key order; not empty
+  /// @param responseIndexes for each hit, the index of the response that contains its primary key
   public RankedRows withFields(List<ReadResponse.Rows> responses, int[] responseIndexes) {
     RowReferences references = new RowReferences(responseIndexes.length);
     for (int hit = 0; hit < responseIndexes.length; hit++) {
@@ -162,6 +164,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
         new Source(source.references, source.fields, source.origins, deferred));
   }
 
+  /// Finds the primary key of a hit in `sorted` by binary search.
   private int rowOf(int hit, PrimaryKeys sorted) {
     int low = 0;
     int high = sorted.size() - 1;

@@ -16,19 +16,21 @@ import java.util.List;
 ///
 /// Not thread-safe.
 final class RowReferences {
+  private static final long REFERENCE_BYTES = 2L * Integer.BYTES;
+
   private int[] sources;
   private int[] rows;
   private int size;
 
   RowReferences(int expected) {
-    WorkScope.reserve(8L * expected);
+    WorkScope.reserve(REFERENCE_BYTES * expected);
     sources = new int[Math.max(4, expected)];
     rows = new int[sources.length];
   }
 
   void add(int source, int row) {
     if (size == rows.length) {
-      WorkScope.reserve(8L * size);
+      WorkScope.reserve(REFERENCE_BYTES * size);
       sources = Arrays.copyOf(sources, size * 2);
       rows = Arrays.copyOf(rows, size * 2);
     }
@@ -65,7 +67,7 @@ final class RowReferences {
     if (from.isEmpty()) {
       return PrimaryKeys.of(new long[0]);
     }
-    WorkScope.reserve(8L * size);
+    WorkScope.reserve((long) Long.BYTES * size);
     return switch (from.get(0)) {
       case PrimaryKeys.Longs first -> {
         long[] keys = new long[size];
@@ -85,7 +87,7 @@ final class RowReferences {
   }
 
   float[] scores(List<float[]> from) {
-    WorkScope.reserve(4L * size);
+    WorkScope.reserve((long) Float.BYTES * size);
     float[] scores = new float[size];
     for (int i = 0; i < size; i++) {
       scores[i] = from.get(sources[i])[rows[i]];
@@ -112,10 +114,11 @@ final class RowReferences {
   RankedRows.Size measure(FieldId field, List<ColumnBatch> from) {
     Column[] columns = columns(field, from);
     if (isWhole(columns)) {
-      return new RankedRows.Size(columns[sources[0]].sizeBytes(), 0);
+      return new RankedRows.Size(columns[sources[0]].sizeBytes(), /* copiedBytes= */ 0);
     }
     long bytes = dataBytes(field, columns);
-    bytes += size > 0 && columns[sources[0]].offsets() != null ? 4L * (size + 1) : 0;
+    bytes +=
+        size > 0 && columns[sources[0]].offsets() != null ? (long) Integer.BYTES * (size + 1) : 0;
     return new RankedRows.Size(bytes, bytes);
   }
 

@@ -194,7 +194,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
       if (function != Aggregation.Function.COUNT) {
         throw DbException.invalid("field_name '*' only supports count op");
       }
-      return new BucketTree.Metric(function, null);
+      return new BucketTree.Metric(function, /* field= */ null);
     }
     if (source.equals(BucketTree.SCORE.name())) {
       return new BucketTree.Metric(function, BucketTree.SCORE);

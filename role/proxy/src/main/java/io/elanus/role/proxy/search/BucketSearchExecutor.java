@@ -82,13 +82,13 @@ final class BucketSearchExecutor {
             List.of(),
             outputs.names(),
             collection.primaryKey().name(),
-            0,
+            /* topK= */ 0,
             List.of(),
-            null,
+            /* elements= */ null,
             List.of(),
             tree.buckets(merged.metric())),
         merged.stats(),
-        new SearchResponse.Paging(HybridTs.ZERO, null, 0));
+        new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
   }
 
   private static SearchPlan toGroupingSearch(SearchPlan plan, BucketPlan buckets) {
@@ -100,9 +100,9 @@ final class BucketSearchExecutor {
         plan.field(),
         plan.queries(),
         plan.filter(),
-        new SearchPlan.Window(buckets.groups(), 0, -1),
+        new SearchPlan.Window(buckets.groups(), /* offset= */ 0, /* roundDigits= */ -1),
         plan.options(),
-        null,
+        /* iterator= */ null,
         buckets.grouping());
   }
 }

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// The validated group-by options of a search. Groups are always filled as far as possible, so
 /// `strict_group_size` has no effect.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param size the maximum number of hits per group
@@ -40,7 +42,8 @@ record GroupPlan(GroupKey key, int size) {
     name = names.getFirst();
     FieldSchema field = schema.field(name);
     if (field != null && field.type() != DataType.JSON) {
-      return new GroupPlan(new GroupKey(field, List.of(), null, false), size);
+      return new GroupPlan(
+          new GroupKey(field, List.of(), /* jsonType= */ null, /* strict= */ false), size);
     }
     FieldRef fieldRef =
         resolveJsonPath(
@@ -73,7 +76,11 @@ record GroupPlan(GroupKey key, int size) {
   /// Returns a composite key of scalar fields.
   static GroupKey keyOf(List<FieldSchema> fields) {
     return new GroupKey(
-        fields.getFirst(), List.of(), null, false, fields.subList(1, fields.size()));
+        fields.getFirst(),
+        List.of(),
+        /* jsonType= */ null,
+        /* strict= */ false,
+        fields.subList(1, fields.size()));
   }
 
   private static DbException fieldNotFound(String name) {
@@ -155,7 +162,7 @@ record GroupPlan(GroupKey key, int size) {
 
   /// Returns the shard request for the first round, which finds the best hit of each group.
   ReadRequest.Grouping bestHitPerGroup() {
-    return grouping(null);
+    return grouping(/* groups= */ null);
   }
 
   /// Returns the shard request for the second round, which finds the hits of the selected groups.

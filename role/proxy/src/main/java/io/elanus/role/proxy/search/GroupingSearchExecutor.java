@@ -77,7 +77,7 @@ final class GroupingSearchExecutor {
                       context,
                       collection,
                       members,
-                      () -> merge(plan, grouping, members, grouping.size(), 0)));
+                      () -> merge(plan, grouping, members, grouping.size(), /* offset= */ 0)));
         });
   }
 
@@ -89,7 +89,7 @@ final class GroupingSearchExecutor {
 
   private static FirstRound selectGroups(
       SearchPlan plan, GroupPlan grouping, ShardSearcher.Responses responses) {
-    ReducedHits best = merge(plan, grouping, responses, 1, plan.window().offset());
+    ReducedHits best = merge(plan, grouping, responses, /* size= */ 1, plan.window().offset());
     boolean isComplete = grouping.size() == 1 || best.hits().scores().length == 0;
     return new FirstRound(
         best,

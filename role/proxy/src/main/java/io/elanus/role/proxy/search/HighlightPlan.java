@@ -32,11 +32,16 @@ import tools.jackson.databind.JsonNode;
 /// The validated highlighter of a search: the fields to highlight and the terms to mark for each
 /// query.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 final class HighlightPlan {
   static final HighlightPlan NONE =
       new HighlightPlan(
-          new Highlighter(List.of(""), List.of(""), new Highlighter.FragmentOptions(0, 0, 0)),
+          new Highlighter(
+              List.of(""),
+              List.of(""),
+              new Highlighter.FragmentOptions(/* size= */ 0, /* offset= */ 0, /* count= */ 0)),
           List.of());
 
   private final Highlighter highlighter;
@@ -77,9 +82,9 @@ final class HighlightPlan {
             tags(params, "pre_tags", "<em>"),
             tags(params, "post_tags", "</em>"),
             new Highlighter.FragmentOptions(
-                number(params, "fragment_size", 100, 1),
-                number(params, "fragment_offset", 0, 0),
-                number(params, "num_of_fragments", 5, 0)));
+                number(params, "fragment_size", 100, /* min= */ 1),
+                number(params, "fragment_offset", 0, /* min= */ 0),
+                number(params, "num_of_fragments", 5, /* min= */ 0)));
     Map<String, HighlightedField> fields = new LinkedHashMap<>();
     if (RequestParams.getBoolean(params, "highlight_search_text")) {
       HighlightedField highlighted = forSearchText(collection, request);
@@ -184,6 +189,7 @@ final class HighlightPlan {
     return tags;
   }
 
+  /// Returns an integer parameter, capped at 2^30 to leave room for offset arithmetic.
   private static int number(Map<String, String> params, String key, int defaultValue, int min) {
     String text = params.get(key);
     if (text == null) {

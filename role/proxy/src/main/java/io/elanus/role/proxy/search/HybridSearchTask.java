@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 /// Runs the sub-searches of a hybrid search concurrently with the same guarantee timestamp, and
 /// fuses their hits into one ranking.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class HybridSearchTask {
   private static final int MAX_SEARCHES = 1024;
@@ -71,7 +73,7 @@ public final class HybridSearchTask {
       if (order == null) {
         return Fusion.fuse(inputs, scorer, nq, new Fusion.Page(offset, limit, grouped));
       }
-      Fusion.Page whole = new Fusion.Page(0, offset + limit, grouped);
+      Fusion.Page whole = new Fusion.Page(/* offset= */ 0, offset + limit, grouped);
       return order.page(Fusion.fuse(inputs, scorer, nq, whole), grouping, offset, limit);
     }
   }
@@ -85,7 +87,10 @@ public final class HybridSearchTask {
                 .thenApply(request::withSearches)
                 .thenCompose(prepared ->
                     deps.runInlineOrOnPool(
-                        context, collection, 0, () -> run(context, collection, prepared))));
+                        context,
+                        collection,
+                        /* bytes= */ 0,
+                        () -> run(context, collection, prepared))));
   }
 
   private CompletableFuture<SearchResponse> run(
@@ -115,7 +120,7 @@ public final class HybridSearchTask {
             searches.getFirst().maxHits(rerank.limit()));
     TimestampOptions timeOptions = TimestampOptions.of(collection, request.rankParams());
     return shardReader
-        .guarantee(context, collection, request.consistency(), false)
+        .guarantee(context, collection, request.consistency(), /* iterating= */ false)
         .thenCompose(guarantee ->
             new Requery(shardReader, context, collection, partitions(searches), guarantee)
                 .run(
@@ -288,7 +293,7 @@ public final class HybridSearchTask {
             List.of(),
             List.of()),
         result.stats(),
-        new SearchResponse.Paging(HybridTs.ZERO, null, 0));
+        new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
   }
 
   /// Returns whether all sub-searches target elements of the same struct array. If so, elements are

@@ -34,7 +34,7 @@ final class QueryEmbedder {
     List<String> texts = QueryVectors.decodeStrings(queries, FunctionType.TEXT_EMBEDDING);
     return deps.models()
         .embeddings()
-        .embed(function, field, texts, true, deadline)
+        .embed(function, field, texts, /* areQueries= */ true, deadline)
         .thenApply(vectors ->
             request.withQueries(
                 new SearchRequest.Queries(field.type(), vectors, queries.declaredCount())));

@@ -61,13 +61,13 @@ final class SearchByPrimaryKey {
               List.of(),
               SearchPlanner.outputs(collection, request.target()).names(),
               collection.primaryKey().name(),
-              0,
+              /* topK= */ 0,
               List.of(),
-              null,
+              /* elements= */ null,
               List.of(),
               List.of()),
-          new SearchResponse.Stats(0, longestWait),
-          new SearchResponse.Paging(HybridTs.ZERO, null, 0));
+          new SearchResponse.Stats(/* searchedRows= */ 0, longestWait),
+          new SearchResponse.Paging(HybridTs.ZERO, /* token= */ null, /* lastBound= */ 0));
     }
 
     /// Returns the response with one hit count per key; a key with a null vector has no hits.
@@ -108,7 +108,7 @@ final class SearchByPrimaryKey {
     }
     List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
     return shardReader
-        .guarantee(context, collection, request.consistency(), false)
+        .guarantee(context, collection, request.consistency(), /* iterating= */ false)
         .thenCompose(guarantee ->
             shardReader.readAll(
                 context,
@@ -116,14 +116,18 @@ final class SearchByPrimaryKey {
                 partitions,
                 (route, shard) ->
                     new ReadRequest.Query(
-                        new ReadRequest.Scope(shard.vchannel(), collection.id(), partitions, false),
+                        new ReadRequest.Scope(
+                            shard.vchannel(),
+                            collection.id(),
+                            partitions,
+                            /* ignoreGrowing= */ false),
                         guarantee,
                         KeyFilter.expression(primary, keys),
                         List.of(field.id()),
-                        -1)))
+                        /* limit= */ -1)))
         .thenCompose(responses ->
             shardReader
-                .mergeRows(context, collection, responses, 0, -1)
+                .mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1)
                 .thenCompose(rows ->
                     shardReader
                         .steps()

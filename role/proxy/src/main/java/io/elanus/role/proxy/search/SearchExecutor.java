@@ -59,7 +59,7 @@ final class SearchExecutor {
       return grouped.run(context, collection, plan, grouping, outputs, guarantee);
     }
     return shards
-        .search(context, collection, plan, outputs, shard -> guarantee, null)
+        .search(context, collection, plan, outputs, shard -> guarantee, /* grouping= */ null)
         .thenCompose(responses ->
             steps.merge(
                 context,

@@ -72,19 +72,22 @@ record SearchIterator(
             .causedBy(e);
       }
     }
-    return new SearchIterator(token, batch.intValue(), bound, null);
+    return new SearchIterator(token, batch.intValue(), bound, /* tiedScore= */ null);
   }
 
   private static DbException missing(String message) {
     return DbException.of(ErrorCode.PARAMETER_MISSING, message);
   }
 
+  /// Returns a random UUID. The masks set version 4 and the variant bits of RFC 9562.
+  /// `UUID.randomUUID` is not used because simulations must be deterministic.
   private static String newToken(Rng rng) {
     long high = (rng.nextLong() & ~0xF000L) | 0x4000L;
     long low = (rng.nextLong() >>> 2) | Long.MIN_VALUE;
     return new UUID(high, low).toString();
   }
 
+  /// Returns whether `text` is a UUID in its full 36-character form.
   private static boolean isToken(String text) {
     try {
       UUID uuid = UUID.fromString(text);

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// A search that has passed every check that does not depend on the index. It defines the request
 /// for each shard and how to merge the responses.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param queries one row per query
@@ -36,6 +38,7 @@ record SearchPlan(
   /// Selects `topK` hits or groups after skipping `offset`. Scores are rounded to `roundDigits`
   /// decimals unless that is -1.
   record Window(int topK, int offset, int roundDigits) {
+    /// Returns the number of hits or groups that each shard must return per query.
     int depth() {
       return topK + offset;
     }
@@ -73,7 +76,7 @@ record SearchPlan(
         new Options(
             options.partitions,
             options.ignoreGrowing,
-            false,
+            /* iterating= */ false,
             options.metric,
             options.params,
             boosting),
@@ -84,13 +87,13 @@ record SearchPlan(
   /// Returns a copy that keeps the skipped hits and does not round, because both must follow
   /// reranking.
   SearchPlan forReranking() {
-    Window whole = new Window(window.depth(), 0, -1);
+    Window whole = new Window(window.depth(), /* offset= */ 0, /* roundDigits= */ -1);
     return new SearchPlan(field, queries, filter, whole, options, iterator, grouping);
   }
 
   /// Returns a copy that retrieves `topK` hits for an iterator page.
   SearchPlan forPage(SearchIterator pageIterator, int topK) {
-    Window page = new Window(topK, 0, window.roundDigits);
+    Window page = new Window(topK, /* offset= */ 0, window.roundDigits);
     return new SearchPlan(field, queries, filter, page, options, pageIterator, grouping);
   }
 

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates search requests and turns them into [SearchPlan]s.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class SearchPlanner {
   private static final Set<String> HINTS = Set.of("iterative_filter", "disable");
@@ -50,7 +52,7 @@ public final class SearchPlanner {
   SearchPlan plan(CachedCollection collection, SearchRequest request) {
     GroupPlan grouping =
         GroupPlan.parse(request.params(), collection.schema(), config.requests().maxGroupSize());
-    return plan(collection, request, 0, grouping);
+    return plan(collection, request, /* hybridDepth= */ 0, grouping);
   }
 
   /// Plans a search with the given grouping.
@@ -74,7 +76,7 @@ public final class SearchPlanner {
     SearchPlan.Window window = window(params, limits, iterating, hybridDepth);
     SearchIterator iterator = SearchIterator.parse(params, iterating, window.offset(), limits, rng);
     if (iterator != null) {
-      window = new SearchPlan.Window(iterator.batchSize(), 0, window.roundDigits());
+      window = new SearchPlan.Window(iterator.batchSize(), /* offset= */ 0, window.roundDigits());
     }
     FieldSchema field = annsField(collection, params);
     if (grouping != null) {
@@ -127,7 +129,7 @@ public final class SearchPlanner {
             iterating,
             RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
             searchParams,
-            null),
+            /* boosting= */ null),
         iterator,
         grouping);
   }
@@ -207,7 +209,7 @@ public final class SearchPlanner {
   private static void checkSupported(Map<String, String> params, boolean inHybrid) {
     if (inHybrid && !RequestParams.getString(params, "order_by_fields").isEmpty()) {
       throw DbException.invalid(
-          "order_by_fields belongs to the hybrid search, not to one of its searches");
+          "order_by_fields must be set on the hybrid search, not on a sub-search");
     }
   }
 
@@ -250,6 +252,7 @@ public final class SearchPlanner {
     return new SearchPlan.Window(topK.intValue(), (int) offset, roundDigits(params));
   }
 
+  /// Parses `round_decimal`. Returns -1 for no rounding.
   static int roundDigits(Map<String, String> params) {
     String text = params.get("round_decimal");
     if (text == null) {
@@ -263,6 +266,7 @@ public final class SearchPlanner {
     return digits.intValue();
   }
 
+  /// Returns the vector field to search. `anns_field` may be omitted if there is only one.
   static FieldSchema annsField(CachedCollection collection, Map<String, String> params) {
     String name = RequestParams.getString(params, "anns_field");
     if (name.isEmpty()) {

@@ -80,7 +80,7 @@ public final class SearchTask {
     return QueryEmbedder.embed(deps, collection, request, context.deadline())
         .thenCompose(prepared ->
             deps.runInlineOrOnPool(
-                context, collection, 0, () -> run(context, collection, prepared)));
+                context, collection, /* bytes= */ 0, () -> run(context, collection, prepared)));
   }
 
   private CompletableFuture<SearchResponse> run(
@@ -119,7 +119,8 @@ public final class SearchTask {
       HighlightPlan highlights,
       SearchPlan plan) {
     Fusion.Scorer scorer =
-        RerankerParser.parseFunctions(request.functionScore(), collection.schema(), 1);
+        RerankerParser.parseFunctions(
+            request.functionScore(), collection.schema(), /* searches= */ 1);
     if (scorer != null && plan.options().iterating()) {
       throw DbException.invalid("rerank functions are not supported in a search iterator");
     }
@@ -198,7 +199,7 @@ public final class SearchTask {
             () -> planner.plan(collection, request))
         .thenCompose(plan ->
             shardReader
-                .guarantee(context, collection, request.consistency(), false)
+                .guarantee(context, collection, request.consistency(), /* iterating= */ false)
                 .thenCompose(guarantee ->
                     bucketExecutor.run(context, collection, request, plan, buckets, guarantee)));
   }
@@ -290,7 +291,7 @@ public final class SearchTask {
     FieldSchema first = grouping.key().field();
     if (first.type() == DataType.JSON) {
       Column values = grouping.key().valuesOf(hits::column);
-      return List.of(new NamedColumn(first.name(), false, values));
+      return List.of(new NamedColumn(first.name(), /* dynamic= */ false, values));
     }
     return grouping.key().fields().stream()
         .map(field -> timeOptions.format(field, hits.column(field)))

@@ -29,11 +29,11 @@ public final class DdlValidator {
       }
       case DdlRequest.CreatePartition create -> {
         NameValidator.checkCollection(create.collection());
-        NameValidator.checkPartition(create.partition(), true);
+        NameValidator.checkPartition(create.partition(), /* strict= */ true);
       }
       case DdlRequest.DropPartition drop -> {
         NameValidator.checkCollection(drop.collection());
-        NameValidator.checkPartition(drop.partition(), true);
+        NameValidator.checkPartition(drop.partition(), /* strict= */ true);
       }
       case DdlRequest.CreateAlias create -> {
         NameValidator.checkAlias(create.alias());

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates a single field: its name, data type, type parameters and default value.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 final class FieldValidator {
   private static final int MAX_DEFAULT_GEOMETRY_BYTES = 65_535;
@@ -252,7 +254,7 @@ final class FieldValidator {
     AnalyzerValidator.check(field);
   }
 
-  static DbException unsupported(String subject, FieldSchema field) {
+  private static DbException unsupported(String subject, FieldSchema field) {
     return DbException.invalid(subject + " of field " + field.name() + " is not supported yet");
   }
 }

@@ -11,11 +11,12 @@ import java.util.TreeSet;
 /// Validates the names of catalog objects. In general, a name has at most 255 bytes, starts with an
 /// ASCII letter or an underscore, and continues with letters, digits and underscores.
 ///
-/// The checks throw a [io.elanus.base.error.DbException] with Milvus's message and, unless noted,
-/// the code PARAMETER_INVALID.
+/// The checks throw a [DbException] with Milvus's message and, unless noted, the code
+/// PARAMETER_INVALID.
 ///
 /// Thread-safe: stateless.
 public final class NameValidator {
+  /// Maximum length of a name, in UTF-8 bytes.
   public static final int MAX_LENGTH = 255;
 
   /// The subject to pass to [#checkIdentifier] for a snapshot name.
@@ -152,7 +153,7 @@ public final class NameValidator {
     }
   }
 
-  /// Checks a database name. Throws DATABASE_INVALID_NAME.
+  /// Checks a database name against the general rule. A violation throws DATABASE_INVALID_NAME.
   public static void checkDatabase(String name) {
     String message = null;
     if (name.isEmpty()) {
@@ -219,7 +220,7 @@ public final class NameValidator {
     }
   }
 
-  /// Checks a field name, which must not be a keyword of filter expressions. Throws
+  /// Checks a field name, which must not be a keyword of filter expressions. A violation throws
   /// FIELD_INVALID_NAME.
   public static void checkField(String untrimmed) {
     String name = untrimmed.strip();

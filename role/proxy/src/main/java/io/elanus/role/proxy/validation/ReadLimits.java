@@ -4,11 +4,14 @@ import io.elanus.base.error.DbException;
 
 /// The limits on the size of a search or query. The checks throw PARAMETER_INVALID.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 ///
 /// @param maxWindow the maximum offset plus limit of a query or hybrid search
 public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
-  private static final ReadLimits LARGE = new ReadLimits(16384, 1_000_000, 1_000_000);
+  private static final ReadLimits LARGE =
+      new ReadLimits(/* maxNq= */ 16384, /* maxTopK= */ 1_000_000, /* maxWindow= */ 1_000_000);
 
   /// Returns the limits for a collection whose `query_mode` is `large_topk`.
   public ReadLimits forLargeTopK() {

@@ -17,8 +17,10 @@ import java.util.Map;
 import java.util.Set;
 
 /// Validates new and altered schemas. The checks run in the same order as in Milvus, because
-/// clients see only the first violation, which is thrown as a [io.elanus.base.error.DbException].
-/// Features that Milvus allows but Elanus lacks are rejected last, never ignored.
+/// clients see only the first violation, which is thrown as a [DbException]. Features that Milvus
+/// allows but Elanus lacks are rejected last, never ignored.
+///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///
 /// Immutable.
 public final class SchemaValidator {
@@ -207,7 +209,8 @@ public final class SchemaValidator {
     FieldValidator.checkDefault(field);
     // Existing rows would receive the default as WKT instead of WKB.
     if (field.type() == DataType.GEOMETRY && field.defaultValue() != null) {
-      throw FieldValidator.unsupported("default value of an added field:", field);
+      throw DbException.invalid(
+          "a default value for the added Geometry field " + name + " is not supported yet");
     }
     FieldValidator.checkSupported(field);
   }

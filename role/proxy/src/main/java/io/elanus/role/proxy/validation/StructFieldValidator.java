@@ -11,6 +11,8 @@ import java.util.List;
 
 /// Validates the struct array fields of a schema.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Immutable.
 public final class StructFieldValidator {
   private final FieldValidator fieldValidator;

@@ -51,6 +51,8 @@ final class ColocatedKeyGenerator {
         });
   }
 
+  /// Gives each id of the range to the next row of its shard that has none. Surplus ids are
+  /// discarded.
   private void assign(long first, int count) {
     int[] shards =
         KeyHashing.buckets(

@@ -45,7 +45,7 @@ public final class DeleteTask {
     NameValidator.checkCollection(request.collection());
     WalWriter.Write write = writer.begin(context);
     return steps.withFreshSchema(
-        write, request, 0, collection -> delete(write, collection, request));
+        write, request, /* schemaTimestamp= */ 0, collection -> delete(write, collection, request));
   }
 
   private CompletableFuture<WriteResponse> delete(
@@ -73,7 +73,8 @@ public final class DeleteTask {
     if (lookup != null && lookup.isExact()) {
       return append(write, collection, partition, lookup.keys());
     }
-    return deleteMatches(write, collection, partition, filter.text(), 1, 0);
+    return deleteMatches(
+        write, collection, partition, filter.text(), /* pass= */ 1, /* deletedBefore= */ 0);
   }
 
   /// With auto ids, an upsert gives its row a new key, so a skipped row may still match the filter.
@@ -110,7 +111,7 @@ public final class DeleteTask {
     if (keys.size() == 0) {
       return deps.timestamps()
           .next(write.context())
-          .thenApply(now -> buildResponse(collection, 0, now));
+          .thenApply(now -> buildResponse(collection, /* deleted= */ 0, now));
     }
     return deps.withMemory(
             write.context(),
@@ -126,6 +127,6 @@ public final class DeleteTask {
         collection.primaryKey().type() == DataType.INT64
             ? PrimaryKeys.of(new long[0])
             : PrimaryKeys.of(new String[0]);
-    return new WriteResponse(none, 0, deleted, 0, timeTick);
+    return new WriteResponse(none, /* inserted= */ 0, deleted, /* upserted= */ 0, timeTick);
   }
 }

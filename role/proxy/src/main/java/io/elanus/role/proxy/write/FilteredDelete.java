@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 /// One delete by filter: deletes the rows that match, unless they have changed since they were
 /// read.
 ///
-/// A retry considers only the keys that matched before, which are the locked ones. For any other
-/// key the delete took effect at the earlier read.
+/// A retry considers only the primary keys that matched before, because only those are locked. A
+/// row that has begun to match since then is kept, as if it had been written after the delete.
 ///
 /// Thread-safe.
 final class FilteredDelete {

@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 /// Inserts rows: validates them, fills in auto ids, defaults and function outputs, routes them to
 /// shards and appends them to the WAL.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class InsertTask {
   private final ProxyDeps deps;
@@ -91,7 +93,9 @@ public final class InsertTask {
               .exceptionally(failure -> {
                 throw toClientError(write, WireStatus.classify(failure));
               })
-              .thenApply(timeTick -> new WriteResponse(keys, batch.rows(), 0, 0, timeTick));
+              .thenApply(timeTick ->
+                  new WriteResponse(
+                      keys, batch.rows(), /* deleted= */ 0, /* upserted= */ 0, timeTick));
         });
   }
 

@@ -36,6 +36,8 @@ final class ReadModifyWrite {
   private static final int MAX_ATTEMPTS = 10;
 
   private static final long MIN_LEASE_MS = 1000;
+
+  /// A lock's lease includes this multiple of the time that the rejected attempt took to prepare.
   private static final long LEASE_DURATION_FACTOR = 4;
 
   /// Reads some shards at a timestamp and returns the messages to append to them, if any. The
@@ -64,7 +66,7 @@ final class ReadModifyWrite {
       CachedCollection collection, Collection<VChannel> shards, Step step) {
     Set<VChannel> pending = new TreeSet<>(shards);
     pending.removeAll(committed.keySet());
-    return attempt(collection, pending, step, 1)
+    return attempt(collection, pending, step, /* attempt= */ 1)
         .thenApply(_ -> Collections.max(committed.values()));
   }
 

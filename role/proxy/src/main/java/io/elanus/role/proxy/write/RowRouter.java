@@ -63,7 +63,8 @@ final class RowRouter {
             rows));
   }
 
-  /// Returns the exclusive end of the delete message that starts at `indexes[from]`.
+  /// Returns the exclusive end of the delete message that starts at `indexes[from]`. A character
+  /// counts as three bytes, its maximum in UTF-8.
   private static int endOfMessage(PrimaryKeys keys, int[] indexes, int from) {
     int to = from;
     for (long bytes = 0; to < indexes.length && bytes < MAX_MESSAGE_BYTES; to++) {

@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Appends the messages of a write to their VChannels, concurrently and atomically per VChannel,
 /// and retries while a channel moves. Retries are idempotent: the channel recognizes the
-/// [io.elanus.wire.message.WriteHeader] of a write that it has applied and returns the original
-/// result (rule W-12).
+/// [WriteHeader] of a write that it has applied and returns the original result (rule W-12).
 ///
 /// Thread-safe.
 public final class WalWriter {
@@ -114,7 +113,8 @@ public final class WalWriter {
       return applied;
     }
 
-    /// Runs `work`, retrying `retriable` errors within the deadline, and then settles the write.
+    /// Runs `work`, retrying `retriable` errors within the deadline. The write is then *settled*:
+    /// it will not be sent again, so the channels may forget it.
     CompletableFuture<WriteResponse> execute(
         Predicate<DbException> retriable, Supplier<CompletableFuture<WriteResponse>> work) {
       long before = context.memory().bytes();
@@ -131,7 +131,8 @@ public final class WalWriter {
     /// after every VChannel has responded.
     CompletableFuture<HybridTs> append(Map<VChannel, ? extends List<Message>> messages) {
       List<CompletableFuture<HybridTs>> appends = new ArrayList<>(messages.size());
-      messages.forEach((channel, bodies) -> appends.add(appendTo(channel, bodies, null)));
+      messages.forEach(
+          (channel, bodies) -> appends.add(appendTo(channel, bodies, /* precondition= */ null)));
       if (appends.size() == 1) {
         return appends.get(0);
       }
@@ -146,8 +147,7 @@ public final class WalWriter {
     }
 
     /// Appends one VChannel's part and returns its tick. All calls for a VChannel share one
-    /// [io.elanus.wire.message.WriteHeader], so at most one takes effect. Calls for different
-    /// VChannels may overlap.
+    /// [WriteHeader], so at most one takes effect. Calls for different VChannels may overlap.
     CompletableFuture<HybridTs> appendTo(
         VChannel channel, List<Message> bodies, @Nullable Precondition precondition) {
       Span span =

@@ -25,6 +25,8 @@ import java.util.function.Function;
 /// The steps that inserts, upserts and deletes share: resolving the schema and the partition,
 /// generating primary keys, and computing defaults and function outputs.
 ///
+/// Error messages that clients match on keep Milvus's wording, including its mistakes.
+///
 /// Thread-safe.
 public final class WriteSteps {
   private final ProxyDeps deps;
@@ -122,7 +124,7 @@ public final class WriteSteps {
             deps.runInlineOrOnPool(
                 context,
                 collection,
-                0,
+                /* bytes= */ 0,
                 () ->
                     CompletableFuture.completedFuture(
                         deps.runCancellable(
@@ -164,7 +166,7 @@ public final class WriteSteps {
     if (name.isEmpty()) {
       return collection.partitionId(PartitionMeta.DEFAULT_NAME);
     }
-    NameValidator.checkPartition(name, true);
+    NameValidator.checkPartition(name, /* strict= */ true);
     return collection.partitionId(name);
   }
 }

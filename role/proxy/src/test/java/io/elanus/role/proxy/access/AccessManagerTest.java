@@ -80,7 +80,7 @@ class AccessManagerTest {
 
   private CompletableFuture<Boolean> authenticate(String user, String password) {
     return access.authenticate(
-        CONTEXT, new Credentials(user, password), new Peer("10.0.0.1", null));
+        CONTEXT, new Credentials(user, password), new Peer("10.0.0.1", /* connection= */ null));
   }
 
   @Test
@@ -197,37 +197,40 @@ class AccessManagerTest {
   private CompletableFuture<DdlResponse> update(
       String caller, String oldPassword, @Nullable String password, @Nullable String description) {
     UserUpdate update = new UserUpdate(new Credentials("ann", oldPassword), password, description);
-    CompletableFuture<DdlResponse> reply =
+    CompletableFuture<DdlResponse> response =
         access.updateUser(
             CONTEXT.withCaller(new Caller(caller, Operation.of("UpdateCredential"), "default")),
             update);
-    loads.forEach(response -> response.complete(rbacWithAnn("secret")));
-    return reply;
+    loads.forEach(load -> load.complete(rbacWithAnn("secret")));
+    return response;
   }
 
   @Test
   void throttlesGuessesOfTheOldPassword() {
     for (int i = 0; i < 10; i++) {
-      assertThat(update("ann", "guess" + i, "secret2", null)).isNotDone();
+      assertThat(update("ann", "guess" + i, "secret2", /* description= */ null)).isNotDone();
     }
 
-    assertThatThrownBy(() -> threads.await(update("ann", "secret", "secret2", null)))
+    assertThatThrownBy(
+            () -> threads.await(update("ann", "secret", "secret2", /* description= */ null)))
         .hasMessageContaining("too many failed login attempts");
     assertThat(sent).isEmpty();
   }
 
   @Test
   void passwordChangeRequiresOldPasswordOrSuperuser() {
-    assertThatThrownBy(() -> threads.await(update("ann", "guess", "secret2", null)))
+    assertThatThrownBy(
+            () -> threads.await(update("ann", "guess", "secret2", /* description= */ null)))
         .hasMessage("old password not correct for ann: not authenticated");
     assertThat(sent).isEmpty();
 
-    threads.await(update("ann", "secret", "secret2", null));
-    threads.await(update("boss", "", "secret3", null));
-    threads.await(update("", "", null, "text"));
+    threads.await(update("ann", "secret", "secret2", /* description= */ null));
+    threads.await(update("boss", "", "secret3", /* description= */ null));
+    threads.await(update("", "", /* password= */ null, "text"));
 
     assertThat(sent).hasSize(3);
-    assertThat(sent.getLast()).isEqualTo(new DdlRequest.UpdateCredential("ann", null, "text"));
+    assertThat(sent.getLast())
+        .isEqualTo(new DdlRequest.UpdateCredential("ann", /* passwordHash= */ null, "text"));
   }
 
   @Test
@@ -240,9 +243,9 @@ class AccessManagerTest {
         "ann",
         "short",
         "invalid password length: invalid parameter[5 out of range 6 <= value <= 72]");
-    assertThatThrownBy(() -> update("", "secret", null, null))
+    assertThatThrownBy(() -> update("", "secret", /* password= */ null, /* description= */ null))
         .hasMessageContaining("out of range 6 <= value <= 72");
-    assertThatThrownBy(() -> update("", "secret", null, "x".repeat(1025)))
+    assertThatThrownBy(() -> update("", "secret", /* password= */ null, "x".repeat(1025)))
         .hasMessageContaining("invalid user description with length 1025");
     assertThat(sent).isEmpty();
   }

@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Tests login throttling. Bcrypt runs only when the test pumps its threads, so an admitted guess
-/// is a pending future.
+/// Tests login throttling. [LoginThrottle] admits a burst of 10 failures per source, 30 per user
+/// and 60 per network. Bcrypt runs only when the test pumps its threads, so an admitted guess is a
+/// pending future.
 class PasswordVerifierTest {
   private static final UserMeta ANN =
       new UserMeta("ann", Bcrypt.hash("secret", Bcrypt.MIN_COST), "");
@@ -71,7 +72,8 @@ class PasswordVerifierTest {
     assertThat(
             admitted(i ->
                 verify("ann", "secret", new Peer("10.0.0.2", "c" + i))
-                    .thenCompose(_ -> verify("ann", "guess" + i, new Peer("10.0.0.2", null)))))
+                    .thenCompose(_ ->
+                        verify("ann", "guess" + i, new Peer("10.0.0.2", /* connection= */ null)))))
         .isEqualTo(10);
   }
 
@@ -130,7 +132,7 @@ class PasswordVerifierTest {
     assertThat(verify("ann", "secret", NEIGHBOR)).isCompletedWithValue(true);
 
     assertThat(threads.await(passwords.verify(old, changed, CLIENT))).isFalse();
-    assertThat(threads.await(passwords.verify(old, null, NEIGHBOR))).isFalse();
+    assertThat(threads.await(passwords.verify(old, /* user= */ null, NEIGHBOR))).isFalse();
   }
 
   @Test

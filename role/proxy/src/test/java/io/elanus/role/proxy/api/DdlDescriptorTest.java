@@ -20,6 +20,6 @@ class DdlDescriptorTest {
   @Test
   void databaseRequestsHaveNoEnclosingDatabase() {
     assertThat(DdlDescriptor.of(new DdlRequest.DropDatabase("d")))
-        .isEqualTo(new DdlDescriptor(Operation.DROP_DATABASE, "", null));
+        .isEqualTo(new DdlDescriptor(Operation.DROP_DATABASE, "", /* collection= */ null));
   }
 }

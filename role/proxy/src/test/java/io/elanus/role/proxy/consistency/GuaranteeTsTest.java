@@ -83,13 +83,16 @@ class GuaranteeTsTest {
   @Test
   void raisesTheGuaranteeToTheSchemaButNeverTheReadTimestamp() {
     HybridTs schemaTs = HybridTs.of(999_999, 0);
-    Consistency page = new Consistency(true, ConsistencyLevel.STRONG, WRITTEN);
-    Consistency eventually = new Consistency(false, ConsistencyLevel.EVENTUALLY, 0);
+    Consistency page = new Consistency(/* useDefault= */ true, ConsistencyLevel.STRONG, WRITTEN);
+    Consistency eventually =
+        new Consistency(
+            /* useDefault= */ false, ConsistencyLevel.EVENTUALLY, /* guaranteeTimestamp= */ 0);
 
     ReadRequest.Guarantee iterator =
-        guarantees.guarantee(page, ConsistencyLevel.BOUNDED, true, NOW, schemaTs);
+        guarantees.guarantee(page, ConsistencyLevel.BOUNDED, /* iterator= */ true, NOW, schemaTs);
     ReadRequest.Guarantee weak =
-        guarantees.guarantee(eventually, ConsistencyLevel.BOUNDED, false, NOW, schemaTs);
+        guarantees.guarantee(
+            eventually, ConsistencyLevel.BOUNDED, /* iterator= */ false, NOW, schemaTs);
 
     assertThat(iterator.guaranteeTs()).isEqualTo(schemaTs);
     assertThat(iterator.readTs()).isEqualTo(new HybridTs(WRITTEN));
@@ -112,7 +115,12 @@ class GuaranteeTsTest {
 
   private long withLowerBound(ConsistencyLevel level, long bound) {
     return guarantees
-        .guarantee(new Consistency(false, level, 0, bound), level, false, NOW, HybridTs.ZERO)
+        .guarantee(
+            new Consistency(/* useDefault= */ false, level, /* guaranteeTimestamp= */ 0, bound),
+            level,
+            /* iterator= */ false,
+            NOW,
+            HybridTs.ZERO)
         .guaranteeTs()
         .value();
   }

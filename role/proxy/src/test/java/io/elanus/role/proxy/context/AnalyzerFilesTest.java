@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class AnalyzerFilesTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
   private final ProxyApi proxy = cluster.proxy();
   private String content = "";
 
@@ -69,14 +69,14 @@ class AnalyzerFilesTest {
         new CollectionSchema(
             "new",
             "",
-            false,
-            0,
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 0,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                 FakeCluster.vectorField(),
                 text)),
-        1,
-        0,
+        /* shards= */ 1,
+        /* partitions= */ 0,
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.STRONG, Map.of()));
   }
 
@@ -111,13 +111,13 @@ class AnalyzerFilesTest {
             .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
     List<FieldSchema> fields =
         List.of(
-            FakeCluster.primaryKeyField(DataType.INT64, true),
+            FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
             text(params("others", "o.txt"), Map.of("others", path)),
             terms);
     FunctionSchema function =
         new FunctionSchema(
             1, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
-    CollectionMeta meta = FakeCluster.collection(0, 1, fields);
+    CollectionMeta meta = FakeCluster.collection(/* shards= */ 1, fields);
     FakeCluster bm25Cluster =
         new FakeCluster(
             meta.withSchema(
@@ -135,9 +135,9 @@ class AnalyzerFilesTest {
                     "default",
                     "c",
                     "",
-                    List.of(new NamedColumn("text", false, texts.build())),
-                    1,
-                    0));
+                    List.of(new NamedColumn("text", /* dynamic= */ false, texts.build())),
+                    /* rowCount= */ 1,
+                    /* schemaTimestamp= */ 0));
     bm25Cluster.threads.pump();
 
     bm25Cluster.idAllocationGate.complete(null);

@@ -17,7 +17,7 @@ class DdlTaskTest {
 
   @Test
   void rejectsMaxLengthOnNonStringField() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     DdlRequest longer =
         new DdlRequest.AlterField("default", "c", "v", Map.of("max_length", "9"), List.of());
 
@@ -28,7 +28,7 @@ class DdlTaskTest {
 
   @Test
   void restoresGrantsIntoDefaultDatabase() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     DdlRequest.RestoreRBAC backup = backup("");
 
     cluster.proxy().ddl(CONTEXT, backup).join();

@@ -58,7 +58,7 @@ import org.junit.jupiter.api.Test;
 /// Interleaves catalog changes with the requests of a user who has grants on collection `c` only.
 final class AuthorizationTest {
   private static final String DB = "default";
-  private static final CollectionMeta GRANTED = FakeCluster.collection(0, 1);
+  private static final CollectionMeta GRANTED = FakeCluster.collection(/* shards= */ 1);
 
   private final FakeCluster cluster = new FakeCluster(GRANTED);
   private final Map<String, CollectionMeta> names =
@@ -144,7 +144,8 @@ final class AuthorizationTest {
   private static CollectionMeta ungrantedCollection(String name) {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), DB, new CollectionId(8)),
-        new CollectionSchema(name, "", true, 0, GRANTED.schema().fields()),
+        new CollectionSchema(
+            name, "", /* dynamicFieldEnabled= */ true, /* version= */ 0, GRANTED.schema().fields()),
         GRANTED.vchannels(),
         GRANTED.partitions(),
         GRANTED.options(),
@@ -186,7 +187,8 @@ final class AuthorizationTest {
         new QueryRequest(
             new ReadTarget(DB, name, List.of(), "id > 0", Map.of(), List.of()),
             Map.of(),
-            new Consistency(false, ConsistencyLevel.STRONG, 0)));
+            new Consistency(
+                /* useDefault= */ false, ConsistencyLevel.STRONG, /* guaranteeTimestamp= */ 0)));
   }
 
   private void assertDenied(CompletableFuture<?> result) {
@@ -214,10 +216,13 @@ final class AuthorizationTest {
     vectors.addFloatVector(new float[2], 0);
     var columns =
         List.of(
-            new NamedColumn("id", false, ids.build()),
-            new NamedColumn("v", false, vectors.build()));
+            new NamedColumn("id", /* dynamic= */ false, ids.build()),
+            new NamedColumn("v", /* dynamic= */ false, vectors.build()));
     cluster.threads.await(
-        proxy.insert(asAnn("Insert"), new WriteRequest.Insert(DB, "alias", "", columns, 1, 0)),
+        proxy.insert(
+            asAnn("Insert"),
+            new WriteRequest.Insert(
+                DB, "alias", "", columns, /* rowCount= */ 1, /* schemaTimestamp= */ 0)),
         Duration.ofSeconds(10));
     assertThat(cluster.bodies(Message.Insert.class))
         .extracting(Message.Insert::collectionId)

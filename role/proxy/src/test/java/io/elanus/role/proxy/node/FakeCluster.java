@@ -71,6 +71,12 @@ public final class FakeCluster {
   static final PartitionId OTHER_PARTITION = new PartitionId(71);
   public static final long FIRST_TS = HybridTs.of(1_000_000, 0).value();
 
+  public static final long FIRST_ID = 5000;
+  public static final FieldId PRIMARY_KEY_ID = new FieldId(100);
+  public static final FieldId VECTOR_ID = new FieldId(101);
+  public static final FieldId NUMBER_ID = new FieldId(102);
+  public static final FieldId DYNAMIC_ID = new FieldId(103);
+
   public final TestThreads threads = new TestThreads();
   final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   public final List<WalMessage> appended = new ArrayList<>();
@@ -80,23 +86,28 @@ public final class FakeCluster {
   public final List<HybridTs> pinned = new ArrayList<>();
   public final List<DdlRequest> ddls = new ArrayList<>();
   public final Map<FileResourceMeta, byte[]> files = new HashMap<>();
+
+  /// Errors with which the next appends fail without being applied.
   public final Deque<DbException> appendFailures = new ArrayDeque<>();
 
   /// Errors to return after applying an append, which simulates a lost response.
   public final Deque<DbException> lostAppendResponses = new ArrayDeque<>();
 
   private final Map<List<Object>, StreamingService.AppendResponse> written = new HashMap<>();
+
+  /// Errors with which the next reads fail.
   public final Deque<DbException> readFailures = new ArrayDeque<>();
+
   public final Set<NodeId> offlineNodes = new TreeSet<>();
   public NodeId leader = new NodeId(1);
   public CollectionMeta meta;
   public int collectionLookups;
   public int routeLookups;
   public long nextTs = FIRST_TS;
-  public long nextId = 5000;
+  public long nextId = FIRST_ID;
   public int tsoCalls;
 
-  /// A channel whose time ticks are far ahead of the others, or null.
+  /// A channel whose time ticks are 1,000 ahead of the others, or null.
   public @Nullable VChannel leadingChannel;
 
   /// Id allocations complete only once this future has completed.
@@ -110,6 +121,7 @@ public final class FakeCluster {
   /// The clock time until which the collection is reported as loading.
   public long loadingUntilNanos;
 
+  /// Computes the response of a shard to a read.
   public Function<ReadRequest, ReadResponse> reader = FakeCluster::emptyResponse;
 
   public FakeCluster(CollectionMeta meta) {
@@ -117,21 +129,34 @@ public final class FakeCluster {
   }
 
   public static FieldSchema primaryKeyField(DataType type, boolean autoId) {
-    return FieldSchema.of(100, "id", type)
-        .withFlags(new FieldSchema.Flags(true, autoId, false, false, false, false, false))
+    return FieldSchema.of(PRIMARY_KEY_ID.value(), "id", type)
+        .withFlags(autoId ? FieldSchema.Flags.AUTO_ID_PRIMARY_KEY : FieldSchema.Flags.PRIMARY_KEY)
         .withTypeParams(type == DataType.VARCHAR ? Map.of("max_length", "64") : Map.of());
   }
 
   public static FieldSchema vectorField() {
-    return FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
+    return FieldSchema.of(VECTOR_ID.value(), "v", DataType.FLOAT_VECTOR)
+        .withTypeParams(Map.of("dim", "2"));
   }
 
   public static FieldSchema numberField() {
-    return FieldSchema.of(102, "n", DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE);
+    return FieldSchema.of(NUMBER_ID.value(), "n", DataType.INT64)
+        .withFlags(FieldSchema.Flags.NULLABLE);
   }
 
   public static FieldSchema dynamicField() {
-    return FieldSchema.of(103, "$meta", DataType.JSON).withFlags(FieldSchema.Flags.DYNAMIC);
+    return FieldSchema.of(DYNAMIC_ID.value(), "$meta", DataType.JSON)
+        .withFlags(FieldSchema.Flags.DYNAMIC);
+  }
+
+  /// Returns the default collection at schema version 0.
+  public static CollectionMeta collection(int shards) {
+    return collection(/* schemaVersion= */ 0, shards);
+  }
+
+  /// Returns a collection `c` with `fields` at schema version 0.
+  public static CollectionMeta collection(int shards, List<FieldSchema> fields) {
+    return collection(/* schemaVersion= */ 0, shards, fields);
   }
 
   /// Returns a collection `c` with an INT64 primary key, a vector, a nullable number and a dynamic
@@ -141,7 +166,10 @@ public final class FakeCluster {
         schemaVersion,
         shards,
         List.of(
-            primaryKeyField(DataType.INT64, false), vectorField(), numberField(), dynamicField()));
+            primaryKeyField(DataType.INT64, /* autoId= */ false),
+            vectorField(),
+            numberField(),
+            dynamicField()));
   }
 
   public static CollectionMeta collection(int schemaVersion, int shards, List<FieldSchema> fields) {
@@ -151,7 +179,7 @@ public final class FakeCluster {
     }
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", COLLECTION),
-        new CollectionSchema("c", "", true, schemaVersion, fields),
+        new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, schemaVersion, fields),
         channels,
         List.of(
             new PartitionMeta(DEFAULT_PARTITION, "_default", HybridTs.ZERO),
@@ -258,7 +286,14 @@ public final class FakeCluster {
               case DataCoordService.ListIndexes list ->
                   CompletableFuture.completedFuture(
                       new DataCoordService.IndexList(
-                          List.of(new DataCoordService.IndexStatus(index(), 3, "", 0, 0, 0))));
+                          List.of(
+                              new DataCoordService.IndexStatus(
+                                  index(),
+                                  /* state= */ 3,
+                                  "",
+                                  /* totalRows= */ 0,
+                                  /* indexedRows= */ 0,
+                                  /* pendingRows= */ 0))));
               default -> throw new AssertionError(request);
             });
   }
@@ -267,7 +302,7 @@ public final class FakeCluster {
     return new IndexMeta(
         new IndexId(1),
         COLLECTION,
-        new FieldId(101),
+        VECTOR_ID,
         "v",
         Map.of(),
         Map.of("metric_type", metric, "index_type", indexType),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class RequestPipelineTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
 
   private double count(String operation, String status) {
     return cluster
@@ -35,7 +35,8 @@ class RequestPipelineTest {
         new QueryRequest(
             new ReadTarget("default", "c", List.of(), "id > 0", Map.of(), List.of()),
             Map.of(),
-            new Consistency(false, ConsistencyLevel.STRONG, 0));
+            new Consistency(
+                /* useDefault= */ false, ConsistencyLevel.STRONG, /* guaranteeTimestamp= */ 0));
 
     cluster.threads.await(cluster.proxy().query(CONTEXT, request));
 

@@ -35,12 +35,12 @@ class FilterPlanCacheTest {
     if (dynamic) {
       fields.add(FieldSchema.of(104, "$meta", DataType.JSON).withFlags(DYNAMIC));
     }
-    return new CollectionSchema("c", "", dynamic, 0, fields);
+    return new CollectionSchema("c", "", dynamic, /* version= */ 0, fields);
   }
 
   @Test
   void cachesParsedFilters() {
-    FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneOffset.UTC);
+    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
 
     assertThat(plans.forQuery("id > 3", Map.of())).isSameAs(plans.forQuery("id > 3", Map.of()));
     assertThat(plans.forQuery("  ", Map.of()).text()).isEmpty();
@@ -49,7 +49,7 @@ class FilterPlanCacheTest {
   /// Most collections specify UTC by name in their `timezone` property.
   @Test
   void keepsFilterTextInUtc() {
-    FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneId.of("UTC"));
+    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneId.of("UTC"));
 
     assertThat(plans.forQuery("id  >  3", Map.of()).text()).isEqualTo("id  >  3");
     assertThat(plans.withZone(ZoneOffset.UTC)).isSameAs(plans);
@@ -57,7 +57,7 @@ class FilterPlanCacheTest {
 
   @Test
   void writesTemplateValuesIntoTheText() {
-    FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneOffset.UTC);
+    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
     TemplateArgument needsEscaping = new TemplateArgument.Text("a\"b\\{x}\n");
     TemplateArgument list =
         new TemplateArgument.ListOf(
@@ -74,7 +74,7 @@ class FilterPlanCacheTest {
 
   @Test
   void rejectsInvalidFiltersWithMilvusMessages() {
-    FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneOffset.UTC);
+    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
 
     assertThatThrownBy(() -> plans.forQuery("nope > 1", Map.of()))
         .hasMessageStartingWith("failed to create query plan: ")
@@ -85,10 +85,12 @@ class FilterPlanCacheTest {
 
   @Test
   void selectsByKeys() {
-    FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneOffset.UTC);
+    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
     FieldSchema text = FieldSchema.of(100, "k", DataType.VARCHAR);
 
-    assertThat(KeyFilter.expression(schema(false).primaryKey(), PrimaryKeys.of(-1L, 7L)))
+    assertThat(
+            KeyFilter.expression(
+                schema(/* dynamic= */ false).primaryKey(), PrimaryKeys.of(-1L, 7L)))
         .isEqualTo("id in [-1,7]");
     assertThat(KeyFilter.expression(text, PrimaryKeys.of("a\"", "b")))
         .isEqualTo("k in [\"a\\\"\",\"b\"]");
@@ -97,8 +99,8 @@ class FilterPlanCacheTest {
 
   @Test
   void extractsPartitionKeyValues() {
-    FilterPlanCache plans = new FilterPlanCache(schema(false), ZoneOffset.UTC);
-    FieldSchema text = Objects.requireNonNull(schema(false).field("t"));
+    FilterPlanCache plans = new FilterPlanCache(schema(/* dynamic= */ false), ZoneOffset.UTC);
+    FieldSchema text = Objects.requireNonNull(schema(/* dynamic= */ false).field("t"));
 
     assertThat(keyValues(plans, "t == \"a\" and id > 3", text)).isEqualTo(PrimaryKeys.of("a"));
     assertThat(keyValues(plans, "t in [\"a\", \"b\"] or t == \"c\"", text))
@@ -106,7 +108,7 @@ class FilterPlanCacheTest {
     assertThat(keyValues(plans, "t == \"a\" or id > 3", text)).isNull();
     assertThat(keyValues(plans, "t != \"a\"", text)).isNull();
     assertThat(keyValues(plans, "not (t == \"a\")", text)).isNull();
-    assertThat(keyValues(plans, "id == 5", schema(false).primaryKey()))
+    assertThat(keyValues(plans, "id == 5", schema(/* dynamic= */ false).primaryKey()))
         .isEqualTo(PrimaryKeys.of(5L));
   }
 
@@ -117,8 +119,9 @@ class FilterPlanCacheTest {
 
   @Test
   void resolvesOutputFields() {
-    OutputPlan all = OutputPlan.of(List.of("*"), schema(true));
-    OutputPlan some = OutputPlan.of(List.of("t", "id", "color", "$meta[\"x\"]"), schema(true));
+    OutputPlan all = OutputPlan.of(List.of("*"), schema(/* dynamic= */ true));
+    OutputPlan some =
+        OutputPlan.of(List.of("t", "id", "color", "$meta[\"x\"]"), schema(/* dynamic= */ true));
 
     assertThat(all.names()).containsExactly("id", "v", "t", "j", "$meta");
     assertThat(all.primaryKey()).isTrue();
@@ -126,16 +129,18 @@ class FilterPlanCacheTest {
     assertThat(some.fields()).extracting(FieldSchema::name).containsExactly("t", "$meta");
     assertThat(some.names()).containsExactly("t", "id", "color", "$meta[\"x\"]");
     assertThat(some.dynamicKeys()).isEqualTo(Set.of("color", "x"));
-    assertThat(OutputPlan.of(List.of("color", "$meta"), schema(true)).dynamicKeys()).isEmpty();
+    assertThat(OutputPlan.of(List.of("color", "$meta"), schema(/* dynamic= */ true)).dynamicKeys())
+        .isEmpty();
   }
 
   @Test
   void rejectsUnknownOutputFields() {
-    assertThatThrownBy(() -> OutputPlan.of(List.of("color"), schema(false)))
+    assertThatThrownBy(() -> OutputPlan.of(List.of("color"), schema(/* dynamic= */ false)))
         .hasMessage("field color not exist: invalid parameter");
-    assertThatThrownBy(() -> OutputPlan.of(List.of("j[\"a\"]"), schema(true)))
+    assertThatThrownBy(() -> OutputPlan.of(List.of("j[\"a\"]"), schema(/* dynamic= */ true)))
         .hasMessageContaining("parse output field name failed: j[\"a\"]");
-    assertThatThrownBy(() -> OutputPlan.of(List.of("$meta[\"a\"][\"b\"]"), schema(true)))
+    assertThatThrownBy(
+            () -> OutputPlan.of(List.of("$meta[\"a\"][\"b\"]"), schema(/* dynamic= */ true)))
         .hasMessageContaining("parse output field name failed");
   }
 }

@@ -22,8 +22,8 @@ class TenantIsolationTest {
           new CollectionSchema(
               "c",
               "",
-              false,
-              0,
+              /* dynamicFieldEnabled= */ false,
+              /* version= */ 0,
               List.of(
                   FieldSchema.of(100, "id", DataType.INT64)
                       .withFlags(FieldSchema.Flags.PRIMARY_KEY),

@@ -39,6 +39,7 @@ class QueryAggregationProperties {
       FieldSchema.of(104, "s", DataType.VARCHAR).withTypeParams(Map.of("max_length", "9"));
   private static final FieldSchema REAL = FieldSchema.of(105, "d", DataType.DOUBLE);
 
+  /// A row whose components are named after the fields of the collection.
   private record Row(long id, @Nullable Long n, String s, double d) {}
 
   /// Random rows, distributed over one to three fake shards.
@@ -51,10 +52,9 @@ class QueryAggregationProperties {
       cluster =
           new FakeCluster(
               FakeCluster.collection(
-                  0,
                   shards,
                   List.of(
-                      FakeCluster.primaryKeyField(DataType.INT64, false),
+                      FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                       FakeCluster.vectorField(),
                       FakeCluster.numberField(),
                       TEXT,
@@ -84,19 +84,22 @@ class QueryAggregationProperties {
       Map<FieldId, Column> columns = new TreeMap<>();
       for (FieldId field : query.outputs()) {
         DataType type =
-            field.value() == 104
+            field.equals(TEXT.id())
                 ? DataType.VARCHAR
-                : field.value() == 105 ? DataType.DOUBLE : DataType.INT64;
+                : field.equals(REAL.id()) ? DataType.DOUBLE : DataType.INT64;
         ColumnBuilder column = new ColumnBuilder(type, 0, found.size());
         for (Row row : found) {
           if (type == DataType.VARCHAR) {
             column.addString(row.s);
           } else if (type == DataType.DOUBLE) {
             column.addDouble(row.d);
-          } else if (field.value() == 102 && row.n == null) {
+          } else if (field.equals(FakeCluster.numberField().id()) && row.n == null) {
             column.addNull();
           } else {
-            column.addInteger(field.value() == 102 ? Objects.requireNonNull(row.n) : row.id);
+            column.addInteger(
+                field.equals(FakeCluster.numberField().id())
+                    ? Objects.requireNonNull(row.n)
+                    : row.id);
           }
         }
         columns.put(field, column.build());
@@ -115,7 +118,10 @@ class QueryAggregationProperties {
               new QueryRequest(
                   new ReadTarget("default", "c", List.of(), "", Map.of(), List.of(outputs)),
                   params,
-                  new Consistency(false, ConsistencyLevel.STRONG, 0)))
+                  new Consistency(
+                      /* useDefault= */ false,
+                      ConsistencyLevel.STRONG,
+                      /* guaranteeTimestamp= */ 0)))
           .join();
     }
 
@@ -252,7 +258,7 @@ class QueryAggregationProperties {
     assertRejected(Map.of(), "sum(*) is not supported, only count(*) is allowed", "sum(*)");
     assertRejected(
         Map.of(),
-        "an output field beside aggregates is not allowed without group_by_fields",
+        "mixing aggregates with other output fields is not allowed without group_by_fields",
         "count(*)",
         "n");
     assertRejected(

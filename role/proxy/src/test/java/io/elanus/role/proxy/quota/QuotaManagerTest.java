@@ -31,14 +31,14 @@ import org.junit.jupiter.api.Test;
 
 /// Tests rate limits, force-deny switches, and memory and disk protection.
 class QuotaManagerTest {
-  private static final String MB = Integer.toString(1 << 20);
+  private static final int MB = 1 << 20;
 
   private final TestThreads threads = new TestThreads();
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private final Map<String, String> settings =
       new HashMap<>(Map.of("quotaAndLimits.enabled", "true"));
   private Map<String, String> databaseProperties = Map.of();
-  private CollectionMeta collection = FakeCluster.collection(0, 1);
+  private CollectionMeta collection = FakeCluster.collection(/* shards= */ 1);
   private long storedBytes;
   private double memoryUsage;
 
@@ -163,7 +163,7 @@ class QuotaManagerTest {
   void collectionPropertyOverridesInsertRate() {
     withProperties(Map.of("collection.insertRate.max.mb", "2"));
     QuotaManager quotas = quotas();
-    submit(quotas, RateClass.DML_INSERT, 2 << 20);
+    submit(quotas, RateClass.DML_INSERT, 2 * MB);
 
     assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1).code())
         .isEqualTo(ErrorCode.RATE_LIMIT);
@@ -205,7 +205,7 @@ class QuotaManagerTest {
   @Test
   void diskQuotaDeniesInsertsButNotDeletes() {
     withProperties(Map.of("collection.diskProtection.diskQuota.mb", "1"));
-    storedBytes = Long.parseLong(MB) - 1;
+    storedBytes = MB - 1;
     QuotaManager quotas = quotas();
     submit(quotas, RateClass.DML_INSERT, 1);
 
@@ -218,12 +218,13 @@ class QuotaManagerTest {
     submit(quotas, RateClass.DQL_QUERY, 1);
   }
 
+  /// A usage of 0.9 is halfway between the default watermarks, which halves the rate to 1 MB/s.
   @Test
   void throttlesThenDeniesWritesUnderMemoryPressure() {
     withProperties(Map.of("collection.insertRate.max.mb", "2"));
     memoryUsage = 0.9;
     QuotaManager quotas = quotas();
-    submit(quotas, RateClass.DML_INSERT, 3 << 19);
+    submit(quotas, RateClass.DML_INSERT, 1.5 * MB);
     threads.advance(Duration.ofMillis(400));
     assertRejected(quotas, RateClass.DML_INSERT, 1);
     threads.advance(Duration.ofMillis(200));

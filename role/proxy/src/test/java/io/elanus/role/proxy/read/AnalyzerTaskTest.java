@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests that RunAnalyzer stays within the memory budget.
 class AnalyzerTaskTest {
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
 
   private List<List<Token>> tokens(List<String> texts) {
     return tokens("", texts);
@@ -28,7 +28,9 @@ class AnalyzerTaskTest {
             .runAnalyzer(
                 CallContext.background("test")
                     .withMemory(
-                        new MemoryBudget(96 << 20, 0).pool(MemoryUse.REQUESTS).open("the request")),
+                        new MemoryBudget(96 << 20, /* offHeapBytes= */ 0)
+                            .pool(MemoryUse.REQUESTS)
+                            .open("the request")),
                 new AnalyzerRequest(params, "default", "", "", List.of(), texts)));
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests that iterators pin their snapshot (rule C-08).
 final class IteratorSnapshotTest {
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
 
   /// Reads a page through a new proxy and returns its read timestamp.
   private HybridTs page(long snapshot) {
@@ -28,7 +28,7 @@ final class IteratorSnapshotTest {
         new QueryRequest(
             new ReadTarget("default", "c", List.of(), "id > 0", Map.of(), List.of("id")),
             Map.of("iterator", "true", "limit", "10"),
-            new Consistency(true, ConsistencyLevel.STRONG, snapshot));
+            new Consistency(/* useDefault= */ true, ConsistencyLevel.STRONG, snapshot));
     cluster.threads.await(cluster.proxy().query(CallContext.background("test"), request));
     return Objects.requireNonNull(cluster.reads.getLast().guarantee().readTs());
   }

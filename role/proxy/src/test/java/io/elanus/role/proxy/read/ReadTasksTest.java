@@ -8,7 +8,6 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
@@ -43,9 +42,11 @@ import org.junit.jupiter.api.Test;
 /// Tests searches, hybrid searches and queries against fake shards.
 class ReadTasksTest {
   private static final CallContext CONTEXT = CallContext.background("test");
-  private static final Consistency STRONG = new Consistency(false, ConsistencyLevel.STRONG, 0);
+  private static final Consistency STRONG =
+      new Consistency(
+          /* useDefault= */ false, ConsistencyLevel.STRONG, /* guaranteeTimestamp= */ 0);
 
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
   private final ProxyNode node = cluster.node();
   private final ProxyApi proxy = node.clientApi();
 
@@ -74,6 +75,7 @@ class ReadTasksTest {
     return new SearchRequest(target(""), queries(1), params, STRONG);
   }
 
+  /// Returns a shard response in which the field `n` is ten times the primary key.
   private static ReadResponse hits(ReadRequest request, long[] keys, float... scores) {
     ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, 0, keys.length);
     ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, keys.length);
@@ -87,7 +89,8 @@ class ReadTasksTest {
         scores,
         new ColumnBatch(
             keys.length,
-            Map.of(new FieldId(102), numbers.build(), new FieldId(103), dynamic.build())),
+            Map.of(
+                FakeCluster.NUMBER_ID, numbers.build(), FakeCluster.DYNAMIC_ID, dynamic.build())),
         keys.length,
         FakeCluster.cost(request));
   }
@@ -133,13 +136,13 @@ class ReadTasksTest {
     assertThat(read.target().queries().floatVectorAt(1)).containsExactly(1, 1);
     assertThat(read.target().params())
         .containsExactly(Map.entry("ef", "64"), Map.entry("radius", "\"3\""));
-    assertThat(read.outputs()).containsExactly(new FieldId(102));
+    assertThat(read.outputs()).containsExactly(FakeCluster.NUMBER_ID);
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
   }
 
   @Test
   void mergesShardsAndAppliesOffsetAndLimit() {
-    FakeCluster sharded = new FakeCluster(FakeCluster.collection(0, 2));
+    FakeCluster sharded = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
     sharded.reader =
         request ->
             request.scope().vchannel().equals(sharded.meta.vchannels().get(0))
@@ -188,7 +191,9 @@ class ReadTasksTest {
 
   @Test
   void allocatesTimestampOnlyIfLevelNeedsOne() {
-    Consistency eventually = new Consistency(false, ConsistencyLevel.EVENTUALLY, 0);
+    Consistency eventually =
+        new Consistency(
+            /* useDefault= */ false, ConsistencyLevel.EVENTUALLY, /* guaranteeTimestamp= */ 0);
 
     proxy.search(CONTEXT, new SearchRequest(target(""), queries(1), params(), eventually)).join();
 
@@ -284,10 +289,9 @@ class ReadTasksTest {
     FakeCluster strict =
         new FakeCluster(
             FakeCluster.collection(
-                0,
-                1,
+                /* shards= */ 1,
                 List.of(
-                    FakeCluster.primaryKeyField(DataType.INT64, false),
+                    FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                     FakeCluster.vectorField())));
     assertRejected(
         strict.proxy().search(CONTEXT, search(params("group_by_field", "color"))),
@@ -298,7 +302,8 @@ class ReadTasksTest {
     FakeCluster binary =
         new FakeCluster(
             FakeCluster.collection(
-                0, 1, List.of(FakeCluster.primaryKeyField(DataType.INT64, false), bits)));
+                /* shards= */ 1,
+                List.of(FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false), bits)));
     assertRejected(
         binary.proxy().search(CONTEXT, search(params("group_by_field", "v"))),
         ErrorCode.SEGCORE,
@@ -342,10 +347,9 @@ class ReadTasksTest {
         FieldSchema.of(105, "w", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
     cluster.meta =
         FakeCluster.collection(
-            0,
-            1,
+            /* shards= */ 1,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                 FakeCluster.vectorField(),
                 second));
 
@@ -448,7 +452,8 @@ class ReadTasksTest {
     next.put("search_iter_id", String.valueOf(page.paging().token()));
     next.put("search_iter_last_bound", "0.75");
     Consistency session =
-        new Consistency(true, ConsistencyLevel.STRONG, page.paging().sessionTs().value());
+        new Consistency(
+            /* useDefault= */ true, ConsistencyLevel.STRONG, page.paging().sessionTs().value());
     cluster.reader = FakeCluster::emptyResponse;
     SearchResponse end =
         proxy.search(CONTEXT, new SearchRequest(target(""), queries(1), next, session)).join();
@@ -578,7 +583,15 @@ class ReadTasksTest {
   private CompletableFuture<SearchResponse> reranked(FunctionScore score, String... params) {
     return proxy.search(
         CONTEXT,
-        new SearchRequest(target(""), queries(1), params(params), STRONG, score, null, null, null));
+        new SearchRequest(
+            target(""),
+            queries(1),
+            params(params),
+            STRONG,
+            score,
+            /* keys= */ null,
+            /* highlighter= */ null,
+            /* buckets= */ null));
   }
 
   @Test
@@ -662,9 +675,9 @@ class ReadTasksTest {
                         "n > 3",
                         1.5f,
                         new ReadRequest.RandomScore(
-                            7, FakeCluster.primaryKeyField(DataType.INT64, false)))),
-                false,
-                false));
+                            7, FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false)))),
+                /* sumScores= */ false,
+                /* sumFunctions= */ false));
   }
 
   private void assertKeysRejected(PrimaryKeys keys, String message) {
@@ -676,8 +689,8 @@ class ReadTasksTest {
             STRONG,
             FunctionScore.NONE,
             keys,
-            null,
-            null);
+            /* highlighter= */ null,
+            /* buckets= */ null);
     assertRejected(proxy.search(CONTEXT, request), ErrorCode.PARAMETER_INVALID, message);
   }
 
@@ -695,7 +708,7 @@ class ReadTasksTest {
 
   @Test
   void queryReturnsPrimaryKeysInAscendingOrder() {
-    FakeCluster sharded = new FakeCluster(FakeCluster.collection(0, 2));
+    FakeCluster sharded = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
     sharded.reader =
         request -> {
           boolean first = request.scope().vchannel().equals(sharded.meta.vchannels().get(0));
@@ -723,7 +736,7 @@ class ReadTasksTest {
 
   @Test
   void countsRowsOfAllShards() {
-    FakeCluster sharded = new FakeCluster(FakeCluster.collection(0, 3));
+    FakeCluster sharded = new FakeCluster(FakeCluster.collection(/* shards= */ 3));
     sharded.reader = request -> new ReadResponse.Counted(5, FakeCluster.cost(request));
 
     QueryResponse response =

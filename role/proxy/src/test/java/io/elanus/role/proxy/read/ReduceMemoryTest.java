@@ -33,11 +33,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// return only keys, so every reserved byte is the reduce's own.
 class ReduceMemoryTest {
   private static final int ROWS = 16_000;
-  private static final Consistency STRONG = new Consistency(false, ConsistencyLevel.STRONG, 0);
+  private static final Consistency STRONG =
+      new Consistency(
+          /* useDefault= */ false, ConsistencyLevel.STRONG, /* guaranteeTimestamp= */ 0);
   private static final ReadTarget TARGET =
       new ReadTarget("default", "c", List.of(), "id >= 0", Map.of(), List.of());
 
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
 
   private ReadResponse shardResponse(ReadRequest request) {
     int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
@@ -84,7 +86,9 @@ class ReduceMemoryTest {
         CallContext context =
             CallContext.background("test")
                 .withMemory(
-                    new MemoryBudget(4 << 20, 0).pool(MemoryUse.REQUESTS).open("the request"));
+                    new MemoryBudget(4 << 20, /* offHeapBytes= */ 0)
+                        .pool(MemoryUse.REQUESTS)
+                        .open("the request"));
         ReadTarget target = new ReadTarget("default", "c", List.of(), filter, templates, List.of());
 
         assertThatThrownBy(() ->

@@ -43,13 +43,14 @@ import org.junit.jupiter.api.Test;
 class RequeryAndLargeResultsTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Consistency EVENTUALLY =
-      new Consistency(false, ConsistencyLevel.EVENTUALLY, 0);
+      new Consistency(
+          /* useDefault= */ false, ConsistencyLevel.EVENTUALLY, /* guaranteeTimestamp= */ 0);
   private static final FieldId DYNAMIC_FIELD_ID = FakeCluster.dynamicField().id();
   private static final ReadTarget TARGET =
       new ReadTarget("default", "c", List.of(), "", Map.of(), List.of("$meta"));
   private static final int ROWS = 40_000;
 
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
   private final ProxyApi proxy = cluster.proxy();
   private int fetchedRows;
   private int copiesPerKey = 1;
@@ -135,7 +136,7 @@ class RequeryAndLargeResultsTest {
 
     SearchResponse response = cluster.threads.await(proxy.hybridSearch(CONTEXT, request));
 
-    assertRows(response.fields().columns(), 0, 5);
+    assertRows(response.fields().columns(), /* first= */ 0, /* count= */ 5);
     assertThat(fetchedRows).isEqualTo(5);
     assertThat(cluster.reads.getLast().guarantee().readTs())
         .isEqualTo(FakeCluster.cost(cluster.reads.getFirst()).readTs());
@@ -151,8 +152,8 @@ class RequeryAndLargeResultsTest {
                 CONTEXT,
                 new QueryRequest(TARGET, Map.of("limit", "8000", "offset", "2000"), EVENTUALLY)));
 
-    assertRows(hits.fields().columns(), 2000, 3);
-    assertRows(rows.columns(), 2000, 8000);
+    assertRows(hits.fields().columns(), /* first= */ 2000, /* count= */ 3);
+    assertRows(rows.columns(), /* first= */ 2000, /* count= */ 8000);
     assertThat(fetchedRows).isEqualTo(8003);
   }
 
@@ -163,7 +164,7 @@ class RequeryAndLargeResultsTest {
     SearchResponse hits =
         cluster.threads.await(proxy.search(CONTEXT, search(Map.of("topk", "3", "offset", "2000"))));
 
-    assertRows(hits.fields().columns(), 2000, 3);
+    assertRows(hits.fields().columns(), /* first= */ 2000, /* count= */ 3);
     assertThat(cluster.reads).noneMatch(ReadRequest.Query.class::isInstance);
   }
 
@@ -189,7 +190,7 @@ class RequeryAndLargeResultsTest {
 
     SearchResponse page = cluster.threads.await(proxy.search(CONTEXT, search(params)));
 
-    assertRows(page.fields().columns(), 0, ROWS);
+    assertRows(page.fields().columns(), /* first= */ 0, ROWS);
     assertThat(cluster.reads)
         .allMatch(read ->
             ((ReadRequest.Search) read)
@@ -217,6 +218,6 @@ class RequeryAndLargeResultsTest {
         cluster.threads.await(
             proxy.search(CONTEXT, search(Map.of("topk", "3"))), Duration.ofSeconds(1));
 
-    assertRows(hits.fields().columns(), 0, 3);
+    assertRows(hits.fields().columns(), /* first= */ 0, /* count= */ 3);
   }
 }

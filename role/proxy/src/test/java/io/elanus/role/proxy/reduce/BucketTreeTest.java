@@ -24,7 +24,8 @@ class BucketTreeTest {
   private static final FieldSchema SIZE = FieldSchema.of(102, "size", DataType.INT64);
   private static final FieldSchema PRICE = FieldSchema.of(103, "price", DataType.DOUBLE);
   private static final CollectionSchema SCHEMA =
-      new CollectionSchema("c", "", false, 0, List.of(BRAND, SIZE, PRICE));
+      new CollectionSchema(
+          "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(BRAND, SIZE, PRICE));
 
   private static final BucketTree.Metric MEAN =
       new BucketTree.Metric(Aggregation.Function.AVG, PRICE);
@@ -61,13 +62,14 @@ class BucketTreeTest {
                     PRICE.id(), prices.build())),
             6,
             cost);
-    return SearchReduce.merge(List.of(hits), MetricType.L2, 1, 0, 6);
+    return SearchReduce.merge(
+        List.of(hits), MetricType.L2, /* nq= */ 1, /* offset= */ 0, /* limit= */ 6);
   }
 
   private static List<Bucket> buckets(BucketTree.Level... levels) {
     RankedRows hits = hits();
     List<NamedColumn> outputs = List.of(NamedColumn.of(PRICE, hits.column(PRICE)));
-    return new BucketTree(List.of(levels), hits, outputs, SCHEMA, 1)
+    return new BucketTree(List.of(levels), hits, outputs, SCHEMA, /* roundDigits= */ 1)
         .buckets(MetricType.L2)
         .getFirst();
   }
@@ -84,7 +86,12 @@ class BucketTreeTest {
     List<Bucket> buckets =
         buckets(
             new BucketTree.Level(
-                List.of(BRAND), 10, Map.of("mean", MEAN), List.of(), 2, List.of()));
+                List.of(BRAND),
+                /* size= */ 10,
+                Map.of("mean", MEAN),
+                List.of(),
+                /* hits= */ 2,
+                List.of()));
 
     assertThat(keys(buckets)).containsExactly("b", "a", "null");
     assertThat(buckets).extracting(Bucket::count).containsExactly(3L, 2L, 1L);
@@ -103,11 +110,13 @@ class BucketTreeTest {
         buckets(
             new BucketTree.Level(
                 List.of(SIZE, BRAND),
-                2,
+                /* size= */ 2,
                 Map.of("mean", MEAN, "worst", worst),
-                List.of(new BucketTree.Order("mean", true)),
-                5,
-                List.of(new BucketTree.Sort(BucketTree.SCORE, true, false))));
+                List.of(new BucketTree.Order("mean", /* descending= */ true)),
+                /* hits= */ 5,
+                List.of(
+                    new BucketTree.Sort(
+                        BucketTree.SCORE, /* descending= */ true, /* nullsFirst= */ false))));
 
     assertThat(keys(buckets)).containsExactly("2", "1");
     assertThat(buckets.getLast().key()).extracting(Bucket.Value::value).containsExactly(1L, "b");
@@ -117,11 +126,13 @@ class BucketTreeTest {
 
   @Test
   void nestsSubAggregations() {
-    BucketTree.Order byKey = new BucketTree.Order(BucketTree.BY_KEY, false);
+    BucketTree.Order byKey = new BucketTree.Order(BucketTree.BY_KEY, /* descending= */ false);
     List<Bucket> buckets =
         buckets(
-            new BucketTree.Level(List.of(BRAND), 3, Map.of(), List.of(byKey), 0, List.of()),
-            new BucketTree.Level(List.of(SIZE), 3, Map.of(), List.of(byKey), 1, List.of()));
+            new BucketTree.Level(
+                List.of(BRAND), /* size= */ 3, Map.of(), List.of(byKey), /* hits= */ 0, List.of()),
+            new BucketTree.Level(
+                List.of(SIZE), /* size= */ 3, Map.of(), List.of(byKey), /* hits= */ 1, List.of()));
 
     assertThat(keys(buckets)).containsExactly("null", "a", "b");
     assertThat(buckets.getLast().hits()).isEmpty();

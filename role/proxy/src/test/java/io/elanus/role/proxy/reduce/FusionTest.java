@@ -29,6 +29,7 @@ class FusionTest {
       new ReadResponse.Cost(
           HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
 
+  /// Returns the hits of one query, whose field `n` is 100 times the primary key.
   private static Fusion.Input input(MetricType metric, long[] keys, float... scores) {
     ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, keys.length);
     for (long key : keys) {
@@ -42,7 +43,9 @@ class FusionTest {
             new ColumnBatch(keys.length, Map.of(FIELD.id(), column.build())),
             keys.length,
             COST);
-    return new Fusion.Input(SearchReduce.merge(List.of(hits), metric, 1, 0, keys.length), metric);
+    return new Fusion.Input(
+        SearchReduce.merge(List.of(hits), metric, /* nq= */ 1, /* offset= */ 0, keys.length),
+        metric);
   }
 
   private static long[] keys(long... keys) {
@@ -57,9 +60,9 @@ class FusionTest {
                 input(MetricType.L2, keys(1, 2, 3), 0.1f, 0.2f, 0.3f),
                 input(MetricType.IP, keys(3, 1), 9f, 8f)),
             new Fusion.Scorer.Rrf(60),
-            1,
-            0,
-            10);
+            /* nq= */ 1,
+            /* offset= */ 0,
+            /* limit= */ 10);
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(1L, 3L, 2L));
     assertThat(fused.scores()[0]).isCloseTo((float) (1.0 / 61 + 1.0 / 62), within(1e-7f));
@@ -75,9 +78,9 @@ class FusionTest {
             List.of(
                 input(MetricType.IP, keys(5, 9), 2f, 1f), input(MetricType.IP, keys(9, 5), 2f, 1f)),
             new Fusion.Scorer.Rrf(60),
-            1,
-            1,
-            1);
+            /* nq= */ 1,
+            /* offset= */ 1,
+            /* limit= */ 1);
 
     assertThat(fused.counts()).containsExactly(1);
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(9L));
@@ -90,10 +93,10 @@ class FusionTest {
         Fusion.fuse(
             List.of(
                 input(MetricType.L2, keys(1, 2), 1f, 2f), input(MetricType.L2, keys(2, 1), 1f, 4f)),
-            new Fusion.Scorer.Weighted(List.of(0.5, 1.0), false),
-            1,
-            0,
-            10);
+            new Fusion.Scorer.Weighted(List.of(0.5, 1.0), /* normalized= */ false),
+            /* nq= */ 1,
+            /* offset= */ 0,
+            /* limit= */ 10);
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
     assertThat(fused.scores()).containsExactly(2f, 4.5f);
@@ -104,10 +107,10 @@ class FusionTest {
     RankedRows fused =
         Fusion.fuse(
             List.of(input(MetricType.COSINE, keys(1), 0.5f), input(MetricType.L2, keys(2), 1f)),
-            new Fusion.Scorer.Weighted(List.of(1.0, 1.0), true),
-            1,
-            0,
-            10);
+            new Fusion.Scorer.Weighted(List.of(1.0, 1.0), /* normalized= */ true),
+            /* nq= */ 1,
+            /* offset= */ 0,
+            /* limit= */ 10);
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(1L, 2L));
     assertThat(fused.scores()[0]).isCloseTo(0.75f, within(1e-6f));
@@ -115,10 +118,11 @@ class FusionTest {
         .isCloseTo((float) (1 - 2 * Math.atan(1) / Math.PI), within(1e-6f));
   }
 
+  /// Returns the expected factor for origin 250, scale 200, offset 50 and decay 0.25.
   private static double decayFactor(DecayScorer.Curve curve, double number) {
     double distance = Math.max(0, Math.abs(number - 250) - 50);
     return switch (curve) {
-      case GAUSS -> Math.pow(0.25, distance * distance / 40_000);
+      case GAUSS -> Math.pow(0.25, distance * distance / (200 * 200));
       case EXP -> Math.pow(0.25, distance / 200);
       case LINEAR -> Math.max(0.25, 1 - 0.75 * distance / 200);
     };
@@ -133,7 +137,13 @@ class FusionTest {
     for (DecayScorer.Curve curve : DecayScorer.Curve.values()) {
       for (Fusion.ScoreMode mode : Fusion.ScoreMode.values()) {
         DecayScorer decay =
-            new DecayScorer(FIELD, curve, new DecayScorer.Shape(250, 200, 50, 0.25), false, mode);
+            new DecayScorer(
+                FIELD,
+                curve,
+                new DecayScorer.Shape(
+                    /* origin= */ 250, /* scale= */ 200, /* offset= */ 50, /* decay= */ 0.25),
+                /* normalized= */ false,
+                mode);
         double second =
             switch (mode) {
               case MAX -> 8;
@@ -141,7 +151,8 @@ class FusionTest {
               case AVG -> 7;
             };
 
-        RankedRows fused = Fusion.fuse(searches, decay, 1, 0, 10);
+        RankedRows fused =
+            Fusion.fuse(searches, decay, /* nq= */ 1, /* offset= */ 0, /* limit= */ 10);
 
         Map<Object, Double> expected =
             Map.of(
@@ -175,32 +186,38 @@ class FusionTest {
             new ColumnBatch(keys.length, Map.of(field.id(), documents.build())),
             keys.length,
             COST);
-    GroupKey key = new GroupKey(field, List.of("g"), DataType.INT64, false);
+    GroupKey key = new GroupKey(field, List.of("g"), DataType.INT64, /* strict= */ false);
     return Fusion.fuse(
             List.of(
                 new Fusion.Input(
-                    SearchReduce.merge(List.of(hits), MetricType.IP, 1, 0, keys.length),
+                    SearchReduce.merge(
+                        List.of(hits), MetricType.IP, /* nq= */ 1, /* offset= */ 0, keys.length),
                     MetricType.IP)),
-            new Fusion.Scorer.Weighted(List.of(1.0), false),
-            1,
+            new Fusion.Scorer.Weighted(List.of(1.0), /* normalized= */ false),
+            /* nq= */ 1,
             new Fusion.Page(offset, limit, new Fusion.Grouping(key, size, score)))
         .keys();
   }
 
   @Test
   void ranksGroupsByMaxSumOrAverage() {
-    assertThat(groups(Fusion.ScoreMode.MAX, 2, 0, 3)).isEqualTo(PrimaryKeys.of(1L, 5L, 2L, 6L, 3L));
-    assertThat(groups(Fusion.ScoreMode.SUM, 2, 0, 3)).isEqualTo(PrimaryKeys.of(2L, 6L, 1L, 5L, 3L));
-    assertThat(groups(Fusion.ScoreMode.AVG, 2, 0, 3)).isEqualTo(PrimaryKeys.of(2L, 6L, 3L, 1L, 5L));
-    assertThat(groups(Fusion.ScoreMode.SUM, 1, 0, 3)).isEqualTo(PrimaryKeys.of(1L, 2L, 3L));
-    assertThat(groups(Fusion.ScoreMode.SUM, 2, 1, 1)).isEqualTo(PrimaryKeys.of(1L, 5L));
+    assertThat(groups(Fusion.ScoreMode.MAX, /* size= */ 2, /* offset= */ 0, /* limit= */ 3))
+        .isEqualTo(PrimaryKeys.of(1L, 5L, 2L, 6L, 3L));
+    assertThat(groups(Fusion.ScoreMode.SUM, /* size= */ 2, /* offset= */ 0, /* limit= */ 3))
+        .isEqualTo(PrimaryKeys.of(2L, 6L, 1L, 5L, 3L));
+    assertThat(groups(Fusion.ScoreMode.AVG, /* size= */ 2, /* offset= */ 0, /* limit= */ 3))
+        .isEqualTo(PrimaryKeys.of(2L, 6L, 3L, 1L, 5L));
+    assertThat(groups(Fusion.ScoreMode.SUM, /* size= */ 1, /* offset= */ 0, /* limit= */ 3))
+        .isEqualTo(PrimaryKeys.of(1L, 2L, 3L));
+    assertThat(groups(Fusion.ScoreMode.SUM, /* size= */ 2, /* offset= */ 1, /* limit= */ 1))
+        .isEqualTo(PrimaryKeys.of(1L, 5L));
   }
 
   @Test
   void roundsToDecimals() {
     float[] scores = {0.12345f, -1.005f, 7f};
 
-    SearchReduce.round(scores, 2);
+    SearchReduce.round(scores, /* digits= */ 2);
 
     assertThat(scores[0]).isEqualTo(0.12f);
     assertThat(scores[2]).isEqualTo(7f);

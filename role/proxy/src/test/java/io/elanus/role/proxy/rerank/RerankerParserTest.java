@@ -18,8 +18,8 @@ class RerankerParserTest {
       new CollectionSchema(
           "c",
           "",
-          false,
-          0,
+          /* dynamicFieldEnabled= */ false,
+          /* version= */ 0,
           List.of(
               FieldSchema.of(100, "id", DataType.INT64),
               FieldSchema.of(101, "text", DataType.VARCHAR),
@@ -30,7 +30,7 @@ class RerankerParserTest {
         new FunctionScore.Function("Rerank", List.of(inputs.split(" ")), List.of(), params);
     FunctionScore score = new FunctionScore(List.of(function), Map.of());
 
-    assertThatThrownBy(() -> RerankerParser.parseFunctions(score, SCHEMA, 1))
+    assertThatThrownBy(() -> RerankerParser.parseFunctions(score, SCHEMA, /* searches= */ 1))
         .hasMessageContaining(message);
   }
 

@@ -17,8 +17,8 @@ class GroupPlanTest {
       new CollectionSchema(
           "c",
           "",
-          true,
-          0,
+          /* dynamicFieldEnabled= */ true,
+          /* version= */ 0,
           List.of(
               FieldSchema.of(100, "j", DataType.JSON),
               FieldSchema.of(101, CollectionSchema.DYNAMIC_FIELD, DataType.JSON)
@@ -29,7 +29,8 @@ class GroupPlanTest {
         params.length == 1
             ? Map.of("group_by_field", params[0])
             : Map.of("group_by_field", params[0], "json_path", params[1]);
-    GroupKey key = Objects.requireNonNull(GroupPlan.parse(supplied, SCHEMA, 10)).key();
+    GroupKey key =
+        Objects.requireNonNull(GroupPlan.parse(supplied, SCHEMA, /* maxSize= */ 10)).key();
     return key.field().name() + key.path();
   }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /// Compares grouping searches over random shards with grouping all rows in one list.
 class GroupingProperties {
-  private static final FieldId NUMBER = new FieldId(102);
+  private static final FieldId NUMBER = FakeCluster.NUMBER_ID;
 
   /// A row with one score per query.
   private record Row(long key, Object group, float[] scores) {}
@@ -123,7 +123,7 @@ class GroupingProperties {
     int nq = 1 + rng.nextInt(3);
     List<Row> rows = rows(rng, nq);
     int shards = 1 + rng.nextInt(3);
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, shards));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(shards));
     List<List<Row>> rowsByShard = new ArrayList<>();
     for (int i = 0; i < shards; i++) {
       rowsByShard.add(new ArrayList<>());
@@ -152,7 +152,10 @@ class GroupingProperties {
                         "offset", Integer.toString(offset),
                         "group_by_field", "n",
                         "group_size", Integer.toString(size)),
-                    new Consistency(false, ConsistencyLevel.STRONG, 0)))
+                    new Consistency(
+                        /* useDefault= */ false,
+                        ConsistencyLevel.STRONG,
+                        /* guaranteeTimestamp= */ 0)))
             .join();
 
     List<Long> keys = new ArrayList<>();

@@ -275,7 +275,7 @@ class IndexParamsResolverTest {
         element,
         FieldSchema.Flags.NONE,
         Map.of("max_capacity", "9"),
-        null);
+        /* defaultValue= */ null);
   }
 
   @Test
@@ -298,7 +298,8 @@ class IndexParamsResolverTest {
 
   private static Map<String, String> withPath(String path, FieldSchema field) {
     List<FieldSchema> fields = List.of(NUMBER, JSON, DYNAMIC);
-    CollectionSchema schema = new CollectionSchema("c", "", true, 0, fields);
+    CollectionSchema schema =
+        new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, /* version= */ 0, fields);
     return IndexParamsResolver.withPointer(Map.of("json_path", path), field, schema);
   }
 

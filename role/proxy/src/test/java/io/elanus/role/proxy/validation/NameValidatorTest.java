@@ -45,18 +45,21 @@ class NameValidatorTest {
   @Test
   void rejectsInvalidPartitionNames() {
     assertInvalid(
-        () -> NameValidator.checkPartition(" ", true), "Partition name should not be empty.");
+        () -> NameValidator.checkPartition(" ", /* strict= */ true),
+        "Partition name should not be empty.");
     assertInvalid(
-        () -> NameValidator.checkPartition(LONG, false),
+        () -> NameValidator.checkPartition(LONG, /* strict= */ false),
         "The length of a partition name must be less than 255 characters.");
     assertInvalid(
-        () -> NameValidator.checkPartition("-a", true),
+        () -> NameValidator.checkPartition("-a", /* strict= */ true),
         "The first character of a partition name must be an underscore or letter.");
     assertInvalid(
-        () -> NameValidator.checkPartition("a$b", true),
+        () -> NameValidator.checkPartition("a$b", /* strict= */ true),
         "Partition name can only contain numbers, letters and underscores.");
-    assertThatCode(() -> NameValidator.checkPartition("2024-01", true)).doesNotThrowAnyException();
-    assertThatCode(() -> NameValidator.checkPartition("a$b", false)).doesNotThrowAnyException();
+    assertThatCode(() -> NameValidator.checkPartition("2024-01", /* strict= */ true))
+        .doesNotThrowAnyException();
+    assertThatCode(() -> NameValidator.checkPartition("a$b", /* strict= */ false))
+        .doesNotThrowAnyException();
   }
 
   @Test

@@ -23,15 +23,29 @@ class SchemaValidatorTest {
   private static final FieldSchema VECTOR = vector("v", "8");
 
   private final SchemaValidator validator =
-      new SchemaValidator(new SchemaValidator.Limits(5, 2, 32768, 65535, 16, 1024));
+      new SchemaValidator(
+          new SchemaValidator.Limits(
+              /* maxFields= */ 5,
+              /* maxVectorFields= */ 2,
+              /* maxDimension= */ 32768,
+              /* maxVarCharLength= */ 65535,
+              /* maxShards= */ 16,
+              /* maxPartitions= */ 1024));
 
   private static FieldSchema key(String name, DataType type) {
-    return FieldSchema.of(0, name, type).withFlags(flags(true, false, false, false));
+    return FieldSchema.of(0, name, type).withFlags(FieldSchema.Flags.PRIMARY_KEY);
   }
 
   private static FieldSchema.Flags flags(
       boolean primaryKey, boolean autoId, boolean partitionKey, boolean nullable) {
-    return new FieldSchema.Flags(primaryKey, autoId, partitionKey, false, false, nullable, false);
+    return new FieldSchema.Flags(
+        primaryKey,
+        autoId,
+        partitionKey,
+        /* clusteringKey= */ false,
+        /* dynamic= */ false,
+        nullable,
+        /* functionOutput= */ false);
   }
 
   private static FieldSchema vector(String name, String dim) {
@@ -56,12 +70,16 @@ class SchemaValidatorTest {
   }
 
   private void check(FieldSchema... fields) {
-    check("c", 1, 0, fields);
+    check("c", /* shards= */ 1, /* partitions= */ 0, fields);
   }
 
   private void check(String name, int shards, int partitions, FieldSchema... fields) {
     validator.checkCollection(
-        new CollectionSchema(name, "", false, 0, List.of(fields)), shards, partitions, Map.of());
+        new CollectionSchema(
+            name, "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(fields)),
+        shards,
+        partitions,
+        Map.of());
   }
 
   private void assertRejected(ErrorCode code, String message, FieldSchema... fields) {
@@ -91,7 +109,7 @@ class SchemaValidatorTest {
 
   @Test
   void checksCountsBeforeNames() {
-    assertThatThrownBy(() -> check("1", 17, 0, ID, VECTOR))
+    assertThatThrownBy(() -> check("1", /* shards= */ 17, /* partitions= */ 0, ID, VECTOR))
         .hasMessageContaining("maximum shards's number should be limited to 16");
     assertInvalid(
         "maximum vector field's number should be limited to 2",
@@ -106,7 +124,7 @@ class SchemaValidatorTest {
     }
     assertInvalid(
         "maximum field's number should be limited to 5", many.toArray(FieldSchema[]::new));
-    assertThatThrownBy(() -> check("1", 1, 0, ID, VECTOR))
+    assertThatThrownBy(() -> check("1", /* shards= */ 1, /* partitions= */ 0, ID, VECTOR))
         .hasMessageContaining("Invalid collection name");
   }
 
@@ -125,10 +143,18 @@ class SchemaValidatorTest {
     assertInvalid(
         "only primary field can speficy AutoID with true, field name = a",
         ID,
-        FieldSchema.of(0, "a", DataType.INT64).withFlags(flags(false, true, false, false)),
+        FieldSchema.of(0, "a", DataType.INT64)
+            .withFlags(
+                flags(
+                    /* primaryKey= */ false,
+                    /* autoId= */ true,
+                    /* partitionKey= */ false,
+                    /* nullable= */ false)),
         VECTOR);
     assertInvalid(
-        "primary field not support null", ID.withFlags(flags(true, false, false, true)), VECTOR);
+        "primary field not support null",
+        ID.withFlags(FieldSchema.Flags.PRIMARY_KEY.nullable(true)),
+        VECTOR);
   }
 
   @Test
@@ -171,7 +197,14 @@ class SchemaValidatorTest {
 
   private static FieldSchema array(DataType element, Map<String, String> params) {
     return new FieldSchema(
-        new FieldId(0), "a", "", DataType.ARRAY, element, FieldSchema.Flags.NONE, params, null);
+        new FieldId(0),
+        "a",
+        "",
+        DataType.ARRAY,
+        element,
+        FieldSchema.Flags.NONE,
+        params,
+        /* defaultValue= */ null);
   }
 
   @Test
@@ -224,22 +257,28 @@ class SchemaValidatorTest {
 
   @Test
   void checksPartitionKeys() {
-    FieldSchema key = text("p", "9").withFlags(flags(false, false, true, false));
-    assertThatCode(() -> check("c", 1, 64, ID, VECTOR, key)).doesNotThrowAnyException();
-    assertThatThrownBy(() -> check("c", 1, 4, ID, VECTOR))
+    FieldSchema key = text("p", "9").withFlags(FieldSchema.Flags.PARTITION_KEY);
+    assertThatCode(() -> check("c", /* shards= */ 1, /* partitions= */ 64, ID, VECTOR, key))
+        .doesNotThrowAnyException();
+    assertThatThrownBy(() -> check("c", /* shards= */ 1, /* partitions= */ 4, ID, VECTOR))
         .hasMessageContaining(
             "num_partitions should only be specified with partition key field enabled");
-    assertThatThrownBy(() -> check("c", 1, 1025, ID, VECTOR, key))
+    assertThatThrownBy(() -> check("c", /* shards= */ 1, /* partitions= */ 1025, ID, VECTOR, key))
         .hasMessageContaining("partition number (1025) exceeds max configuration (1024)");
     assertInvalid(
         "the partition key field must not be primary field",
-        ID.withFlags(flags(true, false, true, false)),
+        ID.withFlags(
+            flags(
+                /* primaryKey= */ true,
+                /* autoId= */ false,
+                /* partitionKey= */ true,
+                /* nullable= */ false)),
         VECTOR);
     assertInvalid(
         "partition key field not support nullable",
         ID,
         VECTOR,
-        key.withFlags(flags(false, false, true, true)));
+        key.withFlags(FieldSchema.Flags.PARTITION_KEY.nullable(true)));
   }
 
   @Test
@@ -343,8 +382,16 @@ class SchemaValidatorTest {
     FunctionSchema function =
         new FunctionSchema(0, "f", "", type, List.of(input), List.of(output), Map.of());
     CollectionSchema schema =
-        new CollectionSchema("c", "", false, 0, List.of(fields), List.of(), List.of(function));
-    assertThatThrownBy(() -> validator.checkCollection(schema, 1, 0, Map.of()))
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 0,
+            List.of(fields),
+            List.of(),
+            List.of(function));
+    assertThatThrownBy(
+            () -> validator.checkCollection(schema, /* shards= */ 1, /* partitions= */ 0, Map.of()))
         .hasMessageContaining(message);
   }
 
@@ -375,7 +422,7 @@ class SchemaValidatorTest {
         "s",
         ID,
         text,
-        sparse.withFlags(flags(false, false, false, true)));
+        sparse.withFlags(FieldSchema.Flags.NULLABLE));
     FieldSchema bits =
         FieldSchema.of(0, "b", DataType.BINARY_VECTOR).withTypeParams(Map.of("dim", "48"));
     FunctionType minHash = FunctionType.MIN_HASH;
@@ -431,9 +478,11 @@ class SchemaValidatorTest {
 
   @Test
   void checksAddedStructs() {
-    CollectionSchema schema = new CollectionSchema("c", "", false, 0, List.of(ID, VECTOR));
+    CollectionSchema schema =
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(ID, VECTOR));
     StructSchema struct = new StructSchema(new FieldId(0), "s", "", Map.of());
-    FieldSchema.Flags nullable = flags(false, false, false, true);
+    FieldSchema.Flags nullable = FieldSchema.Flags.NULLABLE;
     FieldSchema numbers =
         new FieldSchema(
             new FieldId(0),
@@ -443,7 +492,7 @@ class SchemaValidatorTest {
             DataType.INT64,
             nullable,
             Map.of("max_capacity", "9"),
-            null);
+            /* defaultValue= */ null);
 
     assertThatCode(() -> validator.checkAddedStruct(struct, List.of(numbers), schema))
         .doesNotThrowAnyException();
@@ -461,10 +510,16 @@ class SchemaValidatorTest {
             DataType.JSON,
             nullable,
             Map.of("max_capacity", "9"),
-            null);
+            /* defaultValue= */ null);
     assertStructRejected("element type", struct, documents);
     CollectionSchema after =
-        new CollectionSchema("c", "", false, 0, List.of(ID, VECTOR, numbers), List.of(struct));
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 0,
+            List.of(ID, VECTOR, numbers),
+            List.of(struct));
     assertThatThrownBy(() ->
             validator.checkAddedField(
                 FieldSchema.of(0, "s", DataType.INT64).withFlags(nullable), after))
@@ -472,16 +527,20 @@ class SchemaValidatorTest {
   }
 
   private void assertStructRejected(String message, StructSchema struct, FieldSchema member) {
-    CollectionSchema schema = new CollectionSchema("c", "", false, 0, List.of(ID, VECTOR));
+    CollectionSchema schema =
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(ID, VECTOR));
     assertThatThrownBy(() -> validator.checkAddedStruct(struct, List.of(member), schema))
         .hasMessageContaining(message);
   }
 
   @Test
   void checksAddedFields() {
-    CollectionSchema schema = new CollectionSchema("c", "", false, 0, List.of(ID, VECTOR));
+    CollectionSchema schema =
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(ID, VECTOR));
     FieldSchema added =
-        FieldSchema.of(0, "a", DataType.INT64).withFlags(flags(false, false, false, true));
+        FieldSchema.of(0, "a", DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE);
 
     assertThatCode(() -> validator.checkAddedField(added, schema)).doesNotThrowAnyException();
     assertThatThrownBy(
@@ -489,14 +548,16 @@ class SchemaValidatorTest {
         .hasMessageContaining("added field must be nullable, please check it, field name = a");
     assertThatThrownBy(() ->
             validator.checkAddedField(
-                FieldSchema.of(0, "id", DataType.INT64).withFlags(flags(false, false, false, true)),
+                FieldSchema.of(0, "id", DataType.INT64).withFlags(FieldSchema.Flags.NULLABLE),
                 schema))
         .hasMessageContaining("duplicate field name: id");
     assertThatThrownBy(() ->
-            validator.checkAddedField(added.withFlags(flags(true, false, false, true)), schema))
+            validator.checkAddedField(
+                added.withFlags(FieldSchema.Flags.PRIMARY_KEY.nullable(true)), schema))
         .hasMessageContaining("not support to add pk field, field name = a");
     assertThatThrownBy(() ->
-            validator.checkAddedField(added.withFlags(flags(false, false, true, true)), schema))
+            validator.checkAddedField(
+                added.withFlags(FieldSchema.Flags.PARTITION_KEY.nullable(true)), schema))
         .hasMessageContaining("not support to add partition key field, field name  = a");
   }
 
@@ -508,11 +569,23 @@ class SchemaValidatorTest {
 
     assertThatCode(() ->
             validator.checkAddedField(
-                first, new CollectionSchema("c", "", false, 0, List.of(ID, VECTOR))))
+                first,
+                new CollectionSchema(
+                    "c",
+                    "",
+                    /* dynamicFieldEnabled= */ false,
+                    /* version= */ 0,
+                    List.of(ID, VECTOR))))
         .doesNotThrowAnyException();
     assertThatThrownBy(() ->
             validator.checkAddedField(
-                second, new CollectionSchema("c", "", false, 0, List.of(ID, VECTOR, first))))
+                second,
+                new CollectionSchema(
+                    "c",
+                    "",
+                    /* dynamicFieldEnabled= */ false,
+                    /* version= */ 0,
+                    List.of(ID, VECTOR, first))))
         .hasMessageContaining("already has another clutering key field, field name: b");
   }
 }

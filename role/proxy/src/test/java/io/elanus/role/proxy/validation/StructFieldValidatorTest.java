@@ -24,7 +24,14 @@ class StructFieldValidatorTest {
   private static FieldSchema member(
       String name, DataType type, DataType element, Map<String, String> params) {
     return new FieldSchema(
-        new FieldId(0), "s[" + name + "]", "", type, element, FieldSchema.Flags.NONE, params, null);
+        new FieldId(0),
+        "s[" + name + "]",
+        "",
+        type,
+        element,
+        FieldSchema.Flags.NONE,
+        params,
+        /* defaultValue= */ null);
   }
 
   private static FieldSchema vectors(String dim) {
@@ -41,9 +48,25 @@ class StructFieldValidatorTest {
         new ArrayList<>(List.of(FieldSchema.of(0, "id", DataType.INT64).withFlags(KEY)));
     fields.add(FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2")));
     fields.addAll(List.of(members));
-    new SchemaValidator(new SchemaValidator.Limits(9, 4, 32768, 65535, 16, 1024))
+    new SchemaValidator(
+            new SchemaValidator.Limits(
+                /* maxFields= */ 9,
+                /* maxVectorFields= */ 4,
+                /* maxDimension= */ 32768,
+                /* maxVarCharLength= */ 65535,
+                /* maxShards= */ 16,
+                /* maxPartitions= */ 1024))
         .checkCollection(
-            new CollectionSchema("c", "", false, 0, fields, List.of(STRUCT)), 1, 0, Map.of());
+            new CollectionSchema(
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ false,
+                /* version= */ 0,
+                fields,
+                List.of(STRUCT)),
+            /* shards= */ 1,
+            /* partitions= */ 0,
+            Map.of());
   }
 
   private static void assertRejected(String message, FieldSchema... members) {
@@ -73,9 +96,9 @@ class StructFieldValidatorTest {
     assertRejected("primary key is not supported for struct field", numbers("9").withFlags(KEY));
     FieldSchema member = numbers("9").withName("n");
     FieldSchema nullable = member.withFlags(NULLABLE);
-    assertThatThrownBy(() -> StructFieldValidator.fieldOf(STRUCT, nullable, false))
+    assertThatThrownBy(() -> StructFieldValidator.fieldOf(STRUCT, nullable, /* nullable= */ false))
         .hasMessageContaining("nullable is not supported for fields in struct");
-    assertThat(StructFieldValidator.fieldOf(STRUCT, member, true))
+    assertThat(StructFieldValidator.fieldOf(STRUCT, member, /* nullable= */ true))
         .isEqualTo(nullable.withName("s[n]"));
   }
 

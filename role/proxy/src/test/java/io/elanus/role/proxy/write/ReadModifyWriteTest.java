@@ -46,7 +46,7 @@ final class ReadModifyWriteTest {
       CallContext.background("test")
           .withMemory(
               new MemoryBudget(8 << 20, 8 << 20).pool(MemoryUse.REQUESTS).open("the request"));
-  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
   private final VChannel first = cluster.meta.vchannels().getFirst();
   private final VChannel second = cluster.meta.vchannels().getLast();
 
@@ -63,10 +63,11 @@ final class ReadModifyWriteTest {
     columns.add(
         new NamedColumn(
             "id",
-            false,
+            /* dynamic= */ false,
             PrimaryKeyColumns.of(
-                FakeCluster.primaryKeyField(DataType.INT64, false), PrimaryKeys.of(keys))));
-    columns.add(new NamedColumn("v", false, vectors.build()));
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
+                PrimaryKeys.of(keys))));
+    columns.add(new NamedColumn("v", /* dynamic= */ false, vectors.build()));
     WriteRequest.Upsert request =
         new WriteRequest.Upsert(
             "default",
@@ -74,7 +75,7 @@ final class ReadModifyWriteTest {
             "",
             columns,
             keys.length,
-            new WriteRequest.Upsert.Options(0, true, ops));
+            new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ true, ops));
     return cluster.threads.await(cluster.proxy().upsert(context, request), Duration.ofSeconds(5));
   }
 
@@ -114,13 +115,12 @@ final class ReadModifyWriteTest {
             DataType.INT64,
             FakeCluster.numberField().flags(),
             Map.of("max_capacity", "8"),
-            null);
+            /* defaultValue= */ null);
     cluster.meta =
         FakeCluster.collection(
-            0,
-            2,
+            /* shards= */ 2,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                 FakeCluster.vectorField(),
                 tags));
     ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, 0, KEYS.length);
@@ -141,9 +141,10 @@ final class ReadModifyWriteTest {
   void generatedKeysStayOnTheShardOfTheKeysTheyReplace() {
     cluster.meta =
         FakeCluster.collection(
-            0,
-            4,
-            List.of(FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField()));
+            /* shards= */ 4,
+            List.of(
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
+                FakeCluster.vectorField()));
     rejectNext(ErrorCode.INCONSISTENT_REQUERY);
 
     PrimaryKeys generated = upsert(KEYS, Map.of()).keys();
@@ -186,7 +187,7 @@ final class ReadModifyWriteTest {
   }
 
   private WriteResponse deleteAfterConflict(PrimaryKeys before, PrimaryKeys after) {
-    cluster.meta = FakeCluster.collection(0, 1);
+    cluster.meta = FakeCluster.collection(/* shards= */ 1);
     return deleteWithOneConflict(before, after);
   }
 
@@ -219,10 +220,9 @@ final class ReadModifyWriteTest {
   void deleteByFilterFailsIfKeysKeepChanging() {
     cluster.meta =
         FakeCluster.collection(
-            0,
-            1,
+            /* shards= */ 1,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, true),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
                 FakeCluster.vectorField(),
                 FakeCluster.numberField()));
     cluster.reader =
@@ -244,10 +244,9 @@ final class ReadModifyWriteTest {
   void deleteByFilterFindsRowUnderNewAutoId() {
     cluster.meta =
         FakeCluster.collection(
-            0,
-            1,
+            /* shards= */ 1,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, true),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
                 FakeCluster.vectorField(),
                 FakeCluster.numberField()));
 
@@ -286,16 +285,15 @@ final class ReadModifyWriteTest {
             "note",
             "",
             DataType.VARCHAR,
-            null,
+            /* elementType= */ null,
             FakeCluster.numberField().flags(),
             Map.of("max_length", "65535"),
             new FieldSchema.DefaultValue.Text("x".repeat(60_000)));
     cluster.meta =
         FakeCluster.collection(
-            0,
-            1,
+            /* shards= */ 1,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                 FakeCluster.vectorField(),
                 note));
 

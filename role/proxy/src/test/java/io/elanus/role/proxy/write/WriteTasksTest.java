@@ -55,7 +55,7 @@ class WriteTasksTest {
     for (long id : ids) {
       column.addInteger(id);
     }
-    return new NamedColumn("id", false, column.build());
+    return new NamedColumn("id", /* dynamic= */ false, column.build());
   }
 
   private static NamedColumn vectors(int rows) {
@@ -63,7 +63,7 @@ class WriteTasksTest {
     for (int i = 0; i < rows; i++) {
       column.addFloatVector(new float[] {i, -i}, 0);
     }
-    return new NamedColumn("v", false, column.build());
+    return new NamedColumn("v", /* dynamic= */ false, column.build());
   }
 
   private static NamedColumn json(String... rows) {
@@ -71,16 +71,22 @@ class WriteTasksTest {
     for (String row : rows) {
       column.addString(row);
     }
-    return new NamedColumn("", true, column.build());
+    return new NamedColumn("", /* dynamic= */ true, column.build());
   }
 
   private static WriteRequest.Insert insert(int rows, NamedColumn... columns) {
-    return new WriteRequest.Insert("default", "c", "", List.of(columns), rows, 0);
+    return new WriteRequest.Insert(
+        "default", "c", "", List.of(columns), rows, /* schemaTimestamp= */ 0);
   }
 
   private static WriteRequest.Upsert upsert(boolean partial, int rows, NamedColumn... columns) {
     return new WriteRequest.Upsert(
-        "default", "c", "", List.of(columns), rows, new WriteRequest.Upsert.Options(0, partial));
+        "default",
+        "c",
+        "",
+        List.of(columns),
+        rows,
+        new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, partial));
   }
 
   private static WriteRequest.Delete delete(String expression) {
@@ -110,13 +116,13 @@ class WriteTasksTest {
         .isEqualTo(code);
   }
 
-  private static Column column(Message.Insert insert, long field) {
-    return Objects.requireNonNull(insert.rows().column(new FieldId(field)));
+  private static Column column(Message.Insert insert, FieldId field) {
+    return Objects.requireNonNull(insert.rows().column(field));
   }
 
   @Test
   void sendsEveryRowToTheShardOfItsKey() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 4));
 
     WriteResponse response =
         cluster.proxy().insert(CONTEXT, insert(50, ids(range(50)), vectors(50))).join();
@@ -126,9 +132,10 @@ class WriteTasksTest {
       Message.Insert insert = (Message.Insert) append.messages().get(0).body();
       int shard = cluster.meta.vchannels().indexOf(append.vchannel());
       for (int i = 0; i < insert.rows().rows(); i++) {
-        long key = column(insert, 100).longAt(i);
+        long key = column(insert, FakeCluster.PRIMARY_KEY_ID).longAt(i);
         assertThat(KeyHashing.hashLong(key) % 4).isEqualTo(shard);
-        assertThat(column(insert, 101).floatVectorAt(i)).containsExactly((float) key, (float) -key);
+        assertThat(column(insert, FakeCluster.VECTOR_ID).floatVectorAt(i))
+            .containsExactly((float) key, (float) -key);
       }
       assertThat(insert.partitionId()).isEqualTo(FakeCluster.DEFAULT_PARTITION);
       rows += insert.rows().rows();
@@ -142,9 +149,9 @@ class WriteTasksTest {
 
   @Test
   void propagatesTraceContextToWal() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     RecordedTraces traces = new RecordedTraces();
-    CallContext context = CONTEXT.withSpan(traces.begin("client", null));
+    CallContext context = CONTEXT.withSpan(traces.begin("client", /* traceparent= */ null));
 
     cluster.proxy().insert(context, insert(1, ids(1), vectors(1))).join();
 
@@ -160,10 +167,10 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                0,
-                4,
+                /* shards= */ 4,
                 List.of(
-                    FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField())));
+                    FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
+                    FakeCluster.vectorField())));
     ProxyApi proxy = cluster.proxy();
     cluster.threads.await(proxy.insert(CONTEXT, insert(1, vectors(1)))); // Allocates the writer id.
     cluster.tsoCalls = 0;
@@ -180,7 +187,7 @@ class WriteTasksTest {
   @Test
   void writeReturnsTheLargestTickWhicheverShardHasIt() {
     for (int shard = 0; shard < 4; shard++) {
-      FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
+      FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 4));
       cluster.leadingChannel = cluster.meta.vchannels().get(shard);
 
       WriteResponse response =
@@ -201,15 +208,17 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                0,
-                1,
+                /* shards= */ 1,
                 List.of(
-                    FakeCluster.primaryKeyField(DataType.VARCHAR, true),
+                    FakeCluster.primaryKeyField(DataType.VARCHAR, /* autoId= */ true),
                     FakeCluster.vectorField())));
 
     WriteResponse response = cluster.proxy().insert(CONTEXT, insert(2, vectors(2))).join();
 
-    assertThat(response.keys()).isEqualTo(PrimaryKeys.of("5000", "5001"));
+    assertThat(response.keys())
+        .isEqualTo(
+            PrimaryKeys.of(
+                Long.toString(FakeCluster.FIRST_ID), Long.toString(FakeCluster.FIRST_ID + 1)));
     assertRejected(
         cluster.proxy().insert(CONTEXT, insert(1, ids(1), vectors(1))),
         ErrorCode.PARAMETER_INVALID,
@@ -218,9 +227,10 @@ class WriteTasksTest {
 
   @Test
   void validatesRowCountBeforeAllocatingIds() {
-    FieldSchema key = FakeCluster.primaryKeyField(DataType.INT64, true);
+    FieldSchema key = FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true);
     FakeCluster cluster =
-        new FakeCluster(FakeCluster.collection(0, 1, List.of(key, FakeCluster.vectorField())));
+        new FakeCluster(
+            FakeCluster.collection(/* shards= */ 1, List.of(key, FakeCluster.vectorField())));
     ProxyApi proxy = cluster.proxy();
     long unused = cluster.nextId;
 
@@ -229,7 +239,7 @@ class WriteTasksTest {
         ErrorCode.PARAMETER_INVALID,
         "the num_rows (1) of field (v) is not equal to passed num_rows (2147483647)");
     assertRejected(
-        proxy.upsert(CONTEXT, upsert(false, Integer.MAX_VALUE, ids(1), vectors(1))),
+        proxy.upsert(CONTEXT, upsert(/* partial= */ false, Integer.MAX_VALUE, ids(1), vectors(1))),
         ErrorCode.PARAMETER_INVALID,
         "is not equal to passed num_rows (2147483647)");
     assertThat(cluster.nextId).isEqualTo(unused);
@@ -246,14 +256,13 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                    0,
-                    1,
+                    /* shards= */ 1,
                     List.of(
-                        FakeCluster.primaryKeyField(DataType.INT64, false),
+                        FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                         FakeCluster.vectorField(),
                         key))
                 .withPartitions(partitions));
-    NamedColumn tenants = new NamedColumn("n", false, ids(range(30)).column());
+    NamedColumn tenants = new NamedColumn("n", /* dynamic= */ false, ids(range(30)).column());
 
     cluster.proxy().insert(CONTEXT, insert(30, ids(range(30)), vectors(30), tenants)).join();
 
@@ -261,7 +270,7 @@ class WriteTasksTest {
     assertThat(inserts.stream().mapToInt(i -> i.rows().rows()).sum()).isEqualTo(30);
     for (Message.Insert insert : inserts) {
       for (int i = 0; i < insert.rows().rows(); i++) {
-        int bucket = KeyHashing.hashLong(column(insert, 102).longAt(i)) % 16;
+        int bucket = KeyHashing.hashLong(column(insert, FakeCluster.NUMBER_ID).longAt(i)) % 16;
         assertThat(insert.partitionId()).isEqualTo(new PartitionId(100 + bucket));
       }
     }
@@ -273,34 +282,48 @@ class WriteTasksTest {
             .insert(
                 CONTEXT,
                 new WriteRequest.Insert(
-                    "default", "c", "p1", List.of(ids(1), vectors(1), tenants), 1, 0)),
+                    "default",
+                    "c",
+                    "p1",
+                    List.of(ids(1), vectors(1), tenants),
+                    /* rowCount= */ 1,
+                    /* schemaTimestamp= */ 0)),
         ErrorCode.PARAMETER_INVALID,
         "not support manually specifying the partition names if partition key mode is used");
   }
 
   @Test
   void rejectsUnknownCollectionsAndPartitions() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     ProxyApi proxy = cluster.proxy();
 
     assertRejected(
-        proxy.insert(CONTEXT, new WriteRequest.Insert("default", "nope", "", List.of(), 1, 0)),
+        proxy.insert(
+            CONTEXT,
+            new WriteRequest.Insert(
+                "default", "nope", "", List.of(), /* rowCount= */ 1, /* schemaTimestamp= */ 0)),
         ErrorCode.COLLECTION_NOT_FOUND,
         "collection not found[database=default][collection=nope]");
     assertRejected(
         proxy.insert(
             CONTEXT,
-            new WriteRequest.Insert("default", "c", "x", List.of(ids(1), vectors(1)), 1, 0)),
+            new WriteRequest.Insert(
+                "default",
+                "c",
+                "x",
+                List.of(ids(1), vectors(1)),
+                /* rowCount= */ 1,
+                /* schemaTimestamp= */ 0)),
         ErrorCode.PARTITION_NOT_FOUND,
         "partition not found[partition=x]");
   }
 
   @Test
   void refreshesAStaleSchemaAndWritesAgain() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     ProxyApi proxy = cluster.proxy();
     proxy.insert(CONTEXT, insert(1, ids(1), vectors(1))).join();
-    cluster.meta = FakeCluster.collection(1, 1);
+    cluster.meta = FakeCluster.collection(/* schemaVersion= */ 1, /* shards= */ 1);
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
 
     cluster.threads.await(
@@ -314,7 +337,7 @@ class WriteTasksTest {
 
   @Test
   void retriesWhileCatalogLagsBehindWal() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     for (int i = 0; i < 5; i++) {
       cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
     }
@@ -328,7 +351,7 @@ class WriteTasksTest {
 
   @Test
   void completesPartlyAppliedWriteDespiteSchemaTimestamp() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 4));
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
     long schemaTs = cluster.meta.updateTs().value();
 
@@ -338,8 +361,13 @@ class WriteTasksTest {
             .insert(
                 CONTEXT,
                 new WriteRequest.Insert(
-                    "default", "c", "", List.of(ids(range(20)), vectors(20)), 20, schemaTs));
-    cluster.meta = FakeCluster.collection(1, 4);
+                    "default",
+                    "c",
+                    "",
+                    List.of(ids(range(20)), vectors(20)),
+                    /* rowCount= */ 20,
+                    schemaTs));
+    cluster.meta = FakeCluster.collection(/* schemaVersion= */ 1, /* shards= */ 4);
     cluster.threads.await(response, Duration.ofSeconds(5));
 
     assertThat(cluster.bodies(Message.Insert.class).stream().mapToInt(i -> i.rows().rows()).sum())
@@ -349,8 +377,10 @@ class WriteTasksTest {
   @Test
   void schemaRetryDoesNotDuplicateRows() {
     List<FieldSchema> fields =
-        List.of(FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField());
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4, fields));
+        List.of(
+            FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
+            FakeCluster.vectorField());
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 4, fields));
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
 
     WriteResponse response =
@@ -359,7 +389,7 @@ class WriteTasksTest {
 
     List<Object> written = new ArrayList<>();
     for (Message.Insert insert : cluster.bodies(Message.Insert.class)) {
-      Column keys = column(insert, 100);
+      Column keys = column(insert, FakeCluster.PRIMARY_KEY_ID);
       for (int i = 0; i < keys.rows(); i++) {
         written.add(keys.longAt(i));
       }
@@ -373,7 +403,7 @@ class WriteTasksTest {
 
   @Test
   void rejectsStaleClientSchemaTimestamp() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     ProxyApi proxy = cluster.proxy();
     long current = cluster.meta.updateTs().value();
 
@@ -381,14 +411,15 @@ class WriteTasksTest {
         proxy.insert(
             CONTEXT,
             new WriteRequest.Insert(
-                "default", "c", "", List.of(ids(1), vectors(1)), 1, current + 1)),
+                "default", "c", "", List.of(ids(1), vectors(1)), /* rowCount= */ 1, current + 1)),
         ErrorCode.COLLECTION_SCHEMA_MISMATCH,
         "collection schema mismatch");
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
     assertRejected(
         proxy.insert(
             CONTEXT,
-            new WriteRequest.Insert("default", "c", "", List.of(ids(1), vectors(1)), 1, current)),
+            new WriteRequest.Insert(
+                "default", "c", "", List.of(ids(1), vectors(1)), /* rowCount= */ 1, current)),
         ErrorCode.COLLECTION_SCHEMA_MISMATCH,
         "collection schema mismatch");
     assertThat(cluster.appended).isEmpty();
@@ -396,7 +427,7 @@ class WriteTasksTest {
 
   @Test
   void waitsForAMovingChannelWithinTheDeadline() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.appendFailures.add(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
     cluster.appendFailures.add(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
 
@@ -410,15 +441,16 @@ class WriteTasksTest {
 
   @Test
   void appliesWriteOnceWhenResponseIsLost() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     ProxyApi proxy = cluster.proxy();
     cluster.lostAppendResponses.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
     CompletableFuture<WriteResponse> response =
-        proxy.upsert(CONTEXT, upsert(false, 1, ids(1), vectors(1)));
+        proxy.upsert(CONTEXT, upsert(/* partial= */ false, 1, ids(1), vectors(1)));
     assertThat(response).isNotDone();
     HybridTs written = cluster.threads.await(response, Duration.ofSeconds(5)).timestamp();
-    cluster.threads.await(proxy.upsert(CONTEXT, upsert(false, 1, ids(1), vectors(1))));
+    cluster.threads.await(
+        proxy.upsert(CONTEXT, upsert(/* partial= */ false, 1, ids(1), vectors(1))));
 
     assertThat(written).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
     assertThat(cluster.appends).hasSize(2);
@@ -426,7 +458,7 @@ class WriteTasksTest {
 
   @Test
   void retriesBackpressureOnlyIfWriteMayBeApplied() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     ProxyApi proxy = cluster.proxy();
     cluster.lostAppendResponses.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
@@ -443,7 +475,7 @@ class WriteTasksTest {
 
   @Test
   void retriedWriteStaysUnsettled() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     ProxyApi proxy = cluster.proxy();
     cluster.lostAppendResponses.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
@@ -455,12 +487,14 @@ class WriteTasksTest {
     assertThat(cluster.appended)
         .extracting(message -> message.header().write())
         .containsExactly(
-            new WriteHeader(5000, 1, 1), new WriteHeader(5000, 2, 1), new WriteHeader(5000, 3, 3));
+            new WriteHeader(FakeCluster.FIRST_ID, /* sequence= */ 1, /* settled= */ 1),
+            new WriteHeader(FakeCluster.FIRST_ID, /* sequence= */ 2, /* settled= */ 1),
+            new WriteHeader(FakeCluster.FIRST_ID, /* sequence= */ 3, /* settled= */ 3));
   }
 
   @Test
   void givesUpOnAMovingChannelAtTheDeadline() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     for (int i = 0; i < 100; i++) {
       cluster.appendFailures.add(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
     }
@@ -476,7 +510,7 @@ class WriteTasksTest {
 
   @Test
   void checksLargeInsertsOnThePool() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     int rows = 200_000;
 
     CompletableFuture<WriteResponse> response =
@@ -488,7 +522,7 @@ class WriteTasksTest {
 
   @Test
   void splitsLargeInsertWithinOneTransaction() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     int rows = 2_000_000;
 
     CompletableFuture<WriteResponse> response =
@@ -505,10 +539,13 @@ class WriteTasksTest {
 
   @Test
   void upsertIsOneTransactionOfDeleteThenInsertPerChannel() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
 
     WriteResponse response =
-        cluster.proxy().upsert(CONTEXT, upsert(false, 20, ids(range(20)), vectors(20))).join();
+        cluster
+            .proxy()
+            .upsert(CONTEXT, upsert(/* partial= */ false, 20, ids(range(20)), vectors(20)))
+            .join();
 
     assertThat(cluster.appends).hasSize(2);
     for (StreamingService.AppendRequest append : cluster.appends) {
@@ -516,7 +553,8 @@ class WriteTasksTest {
       assertThat(append.messages()).hasSize(2);
       Message.Delete deleted = (Message.Delete) append.messages().get(0).body();
       Message.Insert inserted = (Message.Insert) append.messages().get(1).body();
-      assertThat(deleted.keys()).isEqualTo(PrimaryKeys.ofColumn(column(inserted, 100)));
+      assertThat(deleted.keys())
+          .isEqualTo(PrimaryKeys.ofColumn(column(inserted, FakeCluster.PRIMARY_KEY_ID)));
       assertThat(deleted.partitionId()).isEqualTo(FakeCluster.DEFAULT_PARTITION);
     }
     assertThat(response.upserted()).isEqualTo(20);
@@ -527,23 +565,27 @@ class WriteTasksTest {
     FakeCluster cluster =
         new FakeCluster(
             FakeCluster.collection(
-                0,
-                1,
+                /* shards= */ 1,
                 List.of(
-                    FakeCluster.primaryKeyField(DataType.INT64, true), FakeCluster.vectorField())));
+                    FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ true),
+                    FakeCluster.vectorField())));
 
     WriteResponse response =
-        cluster.proxy().upsert(CONTEXT, upsert(false, 2, ids(1, 2), vectors(2))).join();
+        cluster
+            .proxy()
+            .upsert(CONTEXT, upsert(/* partial= */ false, 2, ids(1, 2), vectors(2)))
+            .join();
 
     assertThat(cluster.bodies(Message.Delete.class).get(0).keys())
         .isEqualTo(PrimaryKeys.of(1L, 2L));
-    assertThat(response.keys()).isEqualTo(PrimaryKeys.of(5000L, 5001L));
+    assertThat(response.keys())
+        .isEqualTo(PrimaryKeys.of(FakeCluster.FIRST_ID, FakeCluster.FIRST_ID + 1));
   }
 
   /// Other clients could change the rows during the wait.
   @Test
   void readModifyWriteDoesNotWaitForLoading() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.loadingUntilNanos = Long.MAX_VALUE;
 
     assertRejected(
@@ -554,10 +596,10 @@ class WriteTasksTest {
 
   @Test
   void upsertRequiresUniqueKeys() {
-    ProxyApi proxy = new FakeCluster(FakeCluster.collection(0, 1)).proxy();
+    ProxyApi proxy = new FakeCluster(FakeCluster.collection(/* shards= */ 1)).proxy();
 
     assertRejected(
-        proxy.upsert(CONTEXT, upsert(false, 1, vectors(1))),
+        proxy.upsert(CONTEXT, upsert(/* partial= */ false, 1, vectors(1))),
         ErrorCode.PARAMETER_INVALID,
         "must assign pk when checking duplicates, primary field: id");
     assertRejected(
@@ -569,18 +611,18 @@ class WriteTasksTest {
                 "unknown",
                 List.of(),
                 0,
-                new WriteRequest.Upsert.Options(0, false))),
+                new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ false))),
         ErrorCode.PARAMETER_INVALID,
         "num_rows should be greater than 0");
     assertRejected(
-        proxy.upsert(CONTEXT, upsert(false, 2, ids(3, 3), vectors(2))),
+        proxy.upsert(CONTEXT, upsert(/* partial= */ false, 2, ids(3, 3), vectors(2))),
         ErrorCode.PARAMETER_INVALID,
         "duplicate primary keys are not allowed in the same batch");
   }
 
   @Test
   void partialUpsertKeepsOmittedFields() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.reader =
         request -> {
           ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
@@ -592,52 +634,55 @@ class WriteTasksTest {
               new ColumnBatch(
                   1,
                   Map.of(
-                      new FieldId(101), vector.build(),
-                      new FieldId(102), number.build(),
-                      new FieldId(103), json("{\"a\":1,\"b\":2}").column())),
+                      FakeCluster.VECTOR_ID, vector.build(),
+                      FakeCluster.NUMBER_ID, number.build(),
+                      FakeCluster.DYNAMIC_ID, json("{\"a\":1,\"b\":2}").column())),
               FakeCluster.cost(request));
         };
 
-    cluster.proxy().upsert(CONTEXT, upsert(true, 1, ids(2), json("{\"b\":3}"))).join();
+    cluster
+        .proxy()
+        .upsert(CONTEXT, upsert(/* partial= */ true, 1, ids(2), json("{\"b\":3}")))
+        .join();
 
     ReadRequest.Query read = (ReadRequest.Query) cluster.reads.get(0);
     assertThat(read.filter()).isEqualTo("id in [2]");
     assertThat(read.guarantee().readTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
     Message.Insert inserted = cluster.bodies(Message.Insert.class).get(0);
-    assertThat(column(inserted, 101).floatVectorAt(0)).containsExactly(7, 8);
-    assertThat(column(inserted, 102).longAt(0)).isEqualTo(9);
-    assertThat(column(inserted, 103).stringAt(0)).isEqualTo("{\"a\":1,\"b\":3}");
+    assertThat(column(inserted, FakeCluster.VECTOR_ID).floatVectorAt(0)).containsExactly(7, 8);
+    assertThat(column(inserted, FakeCluster.NUMBER_ID).longAt(0)).isEqualTo(9);
+    assertThat(column(inserted, FakeCluster.DYNAMIC_ID).stringAt(0)).isEqualTo("{\"a\":1,\"b\":3}");
   }
 
   @Test
   void partialUpsertRequiresLoadedCollection() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.loaded = false;
 
     assertRejected(
-        cluster.proxy().upsert(CONTEXT, upsert(true, 1, ids(1), json("{}"))),
+        cluster.proxy().upsert(CONTEXT, upsert(/* partial= */ true, 1, ids(1), json("{}"))),
         ErrorCode.COLLECTION_NOT_LOADED,
         "failed to query: collection not loaded[collection=7]");
   }
 
   @Test
   void partialUpsertOfANewKeyNeedsEveryRequiredField() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
 
     assertRejected(
-        cluster.proxy().upsert(CONTEXT, upsert(true, 1, ids(2), json("{}"))),
+        cluster.proxy().upsert(CONTEXT, upsert(/* partial= */ true, 1, ids(2), json("{}"))),
         ErrorCode.PARAMETER_INVALID,
         "fieldSchema(v) has no corresponding fieldData pass in");
-    cluster.proxy().upsert(CONTEXT, upsert(true, 1, ids(2), vectors(1))).join();
+    cluster.proxy().upsert(CONTEXT, upsert(/* partial= */ true, 1, ids(2), vectors(1))).join();
 
     Message.Insert inserted = cluster.bodies(Message.Insert.class).get(0);
-    assertThat(column(inserted, 102).isNull(0)).isTrue();
-    assertThat(column(inserted, 103).stringAt(0)).isEqualTo("{}");
+    assertThat(column(inserted, FakeCluster.NUMBER_ID).isNull(0)).isTrue();
+    assertThat(column(inserted, FakeCluster.DYNAMIC_ID).stringAt(0)).isEqualTo("{}");
   }
 
   @Test
   void deletesNamedKeysWithoutReadingThem() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
     cluster.loaded = false;
 
     WriteResponse response = cluster.proxy().delete(CONTEXT, delete("id in [1, 2, 3]")).join();
@@ -652,7 +697,7 @@ class WriteTasksTest {
 
   @Test
   void deleteByFilterReadsAtFreshTimestamp() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.reader =
         request ->
             new ReadResponse.Rows(
@@ -670,7 +715,7 @@ class WriteTasksTest {
 
   @Test
   void deleteRejectsInvalidFilterAndUnloadedCollection() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.loaded = false;
     ProxyApi proxy = cluster.proxy();
 
@@ -700,16 +745,15 @@ class WriteTasksTest {
   }
 
   private static MemoryPool smallPool() {
-    return new MemoryBudget(16 << 20, 0).pool(MemoryUse.REQUESTS);
+    return new MemoryBudget(16 << 20, /* offHeapBytes= */ 0).pool(MemoryUse.REQUESTS);
   }
 
   private static FakeCluster withField(FieldSchema field) {
     return new FakeCluster(
         FakeCluster.collection(
-            0,
-            2,
+            /* shards= */ 2,
             List.of(
-                FakeCluster.primaryKeyField(DataType.INT64, false),
+                FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                 FakeCluster.vectorField(),
                 field)));
   }
@@ -721,7 +765,7 @@ class WriteTasksTest {
             "t",
             "",
             DataType.VARCHAR,
-            null,
+            /* elementType= */ null,
             FieldSchema.Flags.NONE,
             Map.of("max_length", "65535"),
             new FieldSchema.DefaultValue.Text("x".repeat(60_000))));
@@ -741,7 +785,7 @@ class WriteTasksTest {
             .proxy()
             .upsert(
                 contextWithMemory(smallPool()),
-                upsert(false, rows, ids(range(rows)), vectors(rows)));
+                upsert(/* partial= */ false, rows, ids(range(rows)), vectors(rows)));
     cluster.threads.pump();
 
     assertRejected(inserted, ErrorCode.MEMORY_LIMIT_EXCEEDED, MemoryBudget.SETTING);
@@ -786,7 +830,7 @@ class WriteTasksTest {
 
   @Test
   void backpressureOnOneOfTwoShardsIsNotRetriable() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
     cluster.appendFailures.add(DbException.of(ErrorCode.RATE_LIMIT));
 
     assertRejected(
