@@ -119,7 +119,7 @@ public final class ScalarNodes {
   /// Creates the node for `lower < column < upper`.
   public static FilterNode range(int slot, Expr.Range e) {
     DataType type = e.field().type();
-    if (type.isInteger()) {
+    if (type.isIntegerBacked()) {
       long low = longValue(e.lower());
       long high = longValue(e.upper());
       boolean isEmpty =
