@@ -18,6 +18,10 @@
 ///
 /// At most one coordinator is active. Every metadata write is fenced by its term (rule R-20), and
 /// row data never passes through it (rule R-01).
+///
+/// Each PChannel has a term of its own, which fences its StreamingNodes and is unrelated to the
+/// coordinator's. In this module, *transaction* means an atomic write to the metadata store, not a
+/// WAL transaction.
 @NullMarked
 package io.elanus.role.coord;
 

@@ -96,7 +96,7 @@ class CoordinatorTest {
   void assignsMoreChannelsThanFitInOneTransaction() {
     fixture.config =
         new CoordConfig(
-            new CoordConfig.Channels("c", "dml", 300),
+            new CoordConfig.Channels("c", "dml", /* count= */ 300),
             CoordConfig.DEFAULT.limits(),
             CoordConfig.DEFAULT.broadcasts(),
             CoordConfig.DEFAULT.users(),
@@ -142,7 +142,7 @@ class CoordinatorTest {
   @Test
   void truncateWaitsForAllConsumersAndAdvancesUpdateTs() {
     CoordinatorFixture.Instance instance = fixture.start();
-    instance.ddl(newCollection(CoordinatorFixture.schema("c"), 2));
+    instance.ddl(newCollection(CoordinatorFixture.schema("c"), /* shards= */ 2));
     instance.ddl(alias("c", "also"));
     CollectionMeta before = instance.collection("c");
 
@@ -275,7 +275,11 @@ class CoordinatorTest {
 
   /// The code must be SERVICE_NOT_READY, which makes clients wait for the next coordinator.
   private static void assertNoTimestampFrom(CoordinatorFixture.Instance instance) {
-    assertThat(instance.coordinator.tso().allocTimestamp(CONTEXT, new AllocTimestamp(1, null)))
+    assertThat(
+            instance
+                .coordinator
+                .tso()
+                .allocTimestamp(CONTEXT, new AllocTimestamp(1, /* tickFor= */ null)))
         .failsWithin(Duration.ZERO)
         .withThrowableOfType(ExecutionException.class)
         .havingCause()
@@ -290,7 +294,7 @@ class CoordinatorTest {
     fixture.start().threads.pump();
     assertThat(fixture.wal.terms().values()).containsOnly(2L);
     PChannel pchannel = PChannel.of("by-dev-rootcoord-dml", 3);
-    AllocTimestamp tick = new AllocTimestamp(1, new ChannelTerm(pchannel, 1));
+    AllocTimestamp tick = new AllocTimestamp(1, new ChannelTerm(pchannel, /* term= */ 1));
 
     CoordinatorFixture.Instance third = fixture.new Instance();
     CompletableFuture<Void> started = third.coordinator.start();
@@ -321,7 +325,7 @@ class CoordinatorTest {
       CoordinatorFixture fresh = new CoordinatorFixture();
       CoordinatorFixture.Instance first = fresh.start();
       first.threads.pump();
-      var sent = first.send(newCollection(CoordinatorFixture.schema("c"), 2));
+      var sent = first.send(newCollection(CoordinatorFixture.schema("c"), /* shards= */ 2));
       for (int i = 0; i < steps; i++) {
         finished = !first.threads.step();
       }
@@ -339,7 +343,7 @@ class CoordinatorTest {
         assertThat(copies).isEqualTo(3);
         assertThat(second.coordinator.catalogView().startPositions(found.id())).hasSize(2);
       }
-      second.ddl(newCollection(CoordinatorFixture.schema("c"), 2));
+      second.ddl(newCollection(CoordinatorFixture.schema("c"), /* shards= */ 2));
       assertThat(second.coordinator.catalogView().collections()).hasSize(1);
     }
     assertThat(seen).isPositive();

@@ -105,6 +105,7 @@ class FailoverSimulationTest {
     }
   }
 
+  /// A request with an idempotency key, and the index of the catalog state that it produced.
   private record Retry(DdlRequest request, CallContext context, int catalogVersion) {}
 
   private static final class Run {
@@ -112,9 +113,16 @@ class FailoverSimulationTest {
     private final Rng rng;
     private final TestCluster primary;
     private final TestCluster secondary;
+
+    /// The number of messages replicated so far, by channel.
     private final int[] sent = new int[CHANNELS];
+
+    /// The chance, in tenths, that a step advances each channel.
     private final int[] pace = new int[CHANNELS];
+
+    /// The primary's catalog before the first DDL and after each one.
     private final List<String> catalogs = new ArrayList<>();
+
     private final List<Retry> keyed = new ArrayList<>();
 
     Run(int seed) {
@@ -152,14 +160,15 @@ class FailoverSimulationTest {
       for (TestCluster cluster : List.of(primary, secondary)) {
         assertThat(
                 cluster.runUntilDone(
-                    cluster.instance.send(new DdlRequest.AlterReplication(config(), false))))
+                    cluster.instance.send(
+                        new DdlRequest.AlterReplication(config(), /* forcePromote= */ false))))
             .isTrue();
       }
       for (int i = 0; i < CHANNELS; i++) {
         sent[i] = primary.fixture.wal.messagesOn(primary.pchannel(i)).size();
       }
       catalogs.add(describeCatalog(primary));
-      failAppends(10);
+      failAppends(/* odds= */ 10);
       int ddl = 5 + rng.nextInt(40);
       for (int i = 0; i < ddl; i++) {
         runRandomDdl();
@@ -167,7 +176,7 @@ class FailoverSimulationTest {
           step();
         }
       }
-      failAppends(4);
+      failAppends(/* odds= */ 4);
       promote();
       secondary.fixture.wal.failBefore(_ -> false);
       secondary.fixture.wal.failAfter(_ -> false);
@@ -208,7 +217,9 @@ class FailoverSimulationTest {
     private void runRandomDdl() {
       if (rng.nextInt(8) == 0) {
         ReplicateConfig next = rng.nextInt(2) == 0 ? config() : config("t");
-        primary.runUntilDone(primary.instance.send(new DdlRequest.AlterReplication(next, false)));
+        primary.runUntilDone(
+            primary.instance.send(
+                new DdlRequest.AlterReplication(next, /* forcePromote= */ false)));
         return;
       }
       DdlRequest request = randomRequest();
@@ -265,7 +276,7 @@ class FailoverSimulationTest {
       CompletableFuture<?> appended =
           secondary.fixture.wal.append(
               CallContext.background("sender"),
-              new AppendRequest(copy.vchannel(), List.of(copy), false));
+              new AppendRequest(copy.vchannel(), List.of(copy), /* atomic= */ false));
       if (!appended.isCompletedExceptionally()) {
         sent[channel] = Math.max(sent[channel], next + 1);
       }
@@ -334,7 +345,7 @@ class FailoverSimulationTest {
     private void promote() {
       DdlRequest promotion =
           new DdlRequest.AlterReplication(
-              new ReplicateConfig(List.of(cluster("s")), List.of()), true);
+              new ReplicateConfig(List.of(cluster("s")), List.of()), /* forcePromote= */ true);
       CompletableFuture<DdlResponse> response = secondary.instance.send(promotion);
       for (int crashes = rng.nextInt(4); crashes > 0; crashes--) {
         for (int steps = rng.nextInt(200); steps > 0; steps--) {

@@ -76,7 +76,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         threads.pool("data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
     this.compactions =
         threads.pool("data/compaction", config.compactionThreads(), config.queueLength());
-    this.imports = threads.pool("data/import", 1, config.queueLength());
+    this.imports = threads.pool("data/import", /* threads= */ 1, config.queueLength());
     this.importer =
         new FileImporter(
             config.importDirectory().isEmpty()

@@ -18,6 +18,7 @@ import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.data.SegmentFixture.Row;
@@ -108,7 +109,8 @@ class DataNodeTest {
 
   @Test
   void builtIndexIsStoredAndFindsEachRowByItsVector() {
-    SegmentMeta segment = segments.write(11, rows(0, 2000, 100));
+    SegmentMeta segment =
+        segments.write(11, rows(/* fromKey= */ 0, /* count= */ 2000, /* ts= */ 100));
 
     SegmentIndexMeta built =
         build(segment, Map.of("index_type", "HNSW", "metric_type", "L2", "M", "16"));
@@ -119,6 +121,7 @@ class DataNodeTest {
     assertThat(countSelfMatches(segment)).isGreaterThan(1990);
   }
 
+  /// Counts the rows that the index returns as the nearest neighbor of their own vector.
   @SuppressWarnings("NullAway") // A missing column is a failure of the test.
   private int countSelfMatches(SegmentMeta meta) {
     SealedSegment segment = SealedSegment.open(store, meta.path());
@@ -129,7 +132,7 @@ class DataNodeTest {
       TopK top = new TopK();
       int found = 0;
       for (int row = 0; row < meta.stats().rows(); row++) {
-        index.search(vectors, row, 1, params, null, top);
+        index.search(vectors, row, /* k= */ 1, params, /* filter= */ null, top);
         found += top.size() == 1 && top.rowAt(0) == row ? 1 : 0;
       }
       return found;
@@ -140,7 +143,8 @@ class DataNodeTest {
 
   @Test
   void storesScalarIndexCoveringAllRows() {
-    SegmentMeta segment = segments.write(11, rows(0, 2000, 100));
+    SegmentMeta segment =
+        segments.write(11, rows(/* fromKey= */ 0, /* count= */ 2000, /* ts= */ 100));
     IndexMeta index =
         new IndexMeta(
             new IndexId(5),
@@ -168,7 +172,8 @@ class DataNodeTest {
 
   @Test
   void rejectsUnsupportedIndexType() {
-    SegmentMeta segment = segments.write(11, rows(0, 10, 100));
+    SegmentMeta segment =
+        segments.write(11, rows(/* fromKey= */ 0, /* count= */ 10, /* ts= */ 100));
 
     assertThatThrownBy(() -> build(segment, Map.of("index_type", "GPU_CAGRA", "metric_type", "L2")))
         .isInstanceOfSatisfying(
@@ -178,10 +183,12 @@ class DataNodeTest {
 
   @Test
   void failsBuildOnCorruptVectors() {
-    SegmentMeta segment = segments.write(11, rows(0, 100, 100));
+    SegmentMeta segment =
+        segments.write(11, rows(/* fromKey= */ 0, /* count= */ 100, /* ts= */ 100));
     String key = segment.path() + "/f101.col";
     byte[] bytes = store.get(key);
-    bytes[500] ^= 1;
+    bytes[500] ^= 1; // Inside the vector data.
+
     store.put(key, bytes);
 
     assertThatThrownBy(() -> build(segment, Map.of("index_type", "HNSW", "metric_type", "L2")))
@@ -196,11 +203,14 @@ class DataNodeTest {
 
   @Test
   void compactionMergesRowsWithTheirTimestamps() {
-    List<Row> first = rows(0, 50, 100);
-    List<Row> second = rows(1000, 70, 300);
+    List<Row> first = rows(/* fromKey= */ 0, /* count= */ 50, /* ts= */ 100);
+    List<Row> second = rows(/* fromKey= */ 1000, /* count= */ 70, /* ts= */ 300);
 
     SegmentMeta merged =
-        compact(List.of(segments.write(11, first), segments.write(12, second)), List.of(), 900);
+        compact(
+            List.of(segments.write(11, first), segments.write(12, second)),
+            List.of(),
+            /* readTs= */ 900);
 
     List<Row> expected = new ArrayList<>(first);
     expected.addAll(second);
@@ -213,6 +223,8 @@ class DataNodeTest {
 
   @Test
   void compactionAppliesOnlyDeletesBetweenInsertAndReadTimestamp() {
+    long all = DeltaLog.ALL_PARTITIONS;
+    long own = SegmentFixture.PARTITION.value();
     SegmentMeta input =
         segments.write(
             11,
@@ -228,9 +240,9 @@ class DataNodeTest {
             1,
             new long[] {1, 2, 3, 4, 5},
             new long[] {200, 501, 200, 200, 500},
-            new long[] {-1, -1, 8, -1, 7});
+            new long[] {all, all, own + 1, all, own});
 
-    SegmentMeta compacted = compact(List.of(input), List.of(deltas), 500);
+    SegmentMeta compacted = compact(List.of(input), List.of(deltas), /* readTs= */ 500);
 
     assertThat(segments.read(compacted))
         .containsExactly(
@@ -264,21 +276,21 @@ class DataNodeTest {
 
   @Test
   void compactionOfDeletedRowsStoresNothing() {
-    SegmentMeta input = segments.write(11, rows(0, 3, 100));
+    SegmentMeta input = segments.write(11, rows(/* fromKey= */ 0, /* count= */ 3, /* ts= */ 100));
     DeltaLogMeta deltas = segments.deletes(1, new long[] {0, 1, 2}, new long[] {400, 400, 400});
 
-    assertThat(compactAll(List.of(input), List.of(deltas), 500)).isEmpty();
+    assertThat(compactAll(List.of(input), List.of(deltas), /* readTs= */ 500)).isEmpty();
     assertThat(store.list("segments/1/7/99")).isEmpty();
   }
 
   @Test
   void failedCompactionLeavesNothing() {
-    SegmentMeta input = segments.write(11, rows(0, 3, 100));
-    SegmentMeta lost = segments.write(12, rows(10, 3, 100));
+    SegmentMeta input = segments.write(11, rows(/* fromKey= */ 0, /* count= */ 3, /* ts= */ 100));
+    SegmentMeta lost = segments.write(12, rows(/* fromKey= */ 10, /* count= */ 3, /* ts= */ 100));
     store.deleteAll(lost.path());
     store.put("segments/1/7/99/f100.col", new byte[] {1});
 
-    assertThatThrownBy(() -> compact(List.of(input, lost), List.of(), 500))
+    assertThatThrownBy(() -> compact(List.of(input, lost), List.of(), /* readTs= */ 500))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.SEGMENT_LOAD_FAILED));
     assertThat(store.list("segments/1/7/99")).isEmpty();
@@ -341,10 +353,19 @@ class DataNodeTest {
 
   @Test
   void rejectsTasksWhenQueueIsFull() {
-    SegmentMeta segment = segments.write(11, rows(0, 3, 100));
+    SegmentMeta segment = segments.write(11, rows(/* fromKey= */ 0, /* count= */ 3, /* ts= */ 100));
     DataNode small =
         new DataNode(
-            threads, store, new DataConfig(1, 1, 1, 16, ""), NO_MODELS, MemoryBudget.unlimited());
+            threads,
+            store,
+            new DataConfig(
+                /* buildThreads= */ 1,
+                /* compactionThreads= */ 1,
+                /* queueLength= */ 1,
+                /* maxImportFileGb= */ 16,
+                /* importDirectory= */ ""),
+            NO_MODELS,
+            MemoryBudget.unlimited());
     Compact request =
         new Compact(
             SegmentFixture.collection(),
@@ -380,10 +401,11 @@ class DataNodeTest {
 
   @Test
   void restoresRowsVisibleInSnapshotWithNewTimestamp() {
-    List<Row> rows = rows(0, 50, 100);
+    List<Row> rows = rows(/* fromKey= */ 0, /* count= */ 50, /* ts= */ 100);
     DeltaLogMeta deletes = segments.deletes(1, new long[] {3, 4}, new long[] {120, 135});
 
-    SegmentMeta restored = restore(segments.write(11, rows), List.of(deletes), 130).getFirst();
+    SegmentMeta restored =
+        restore(segments.write(11, rows), List.of(deletes), /* readTs= */ 130).getFirst();
 
     List<Row> expected =
         rows.stream()
@@ -411,7 +433,12 @@ class DataNodeTest {
 
   @Test
   void restoreSkipsSegmentWithoutVisibleRows() {
-    assertThat(restore(segments.write(11, rows(0, 50, 100)), List.of(), 99)).isEmpty();
+    assertThat(
+            restore(
+                segments.write(11, rows(/* fromKey= */ 0, /* count= */ 50, /* ts= */ 100)),
+                List.of(),
+                /* readTs= */ 99))
+        .isEmpty();
     assertThat(store.list("segments/1/7/99/")).isEmpty();
   }
 }

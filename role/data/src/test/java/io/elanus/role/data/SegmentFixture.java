@@ -63,7 +63,8 @@ final class SegmentFixture {
             .withFlags(FieldSchema.Flags.NULLABLE);
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", COLLECTION),
-        new CollectionSchema("c", "", false, 1, List.of(key, vector, note)),
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, vector, note)),
         List.of(CHANNEL),
         List.of(new PartitionMeta(PARTITION, "_default", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),

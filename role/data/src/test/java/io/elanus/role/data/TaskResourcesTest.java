@@ -96,7 +96,12 @@ class TaskResourcesTest {
         new DataNode(
             threads,
             observedStore(),
-            new DataConfig(1, 1, 16, 16, ""),
+            new DataConfig(
+                /* buildThreads= */ 1,
+                /* compactionThreads= */ 1,
+                /* queueLength= */ 16,
+                /* maxImportFileGb= */ 16,
+                /* importDirectory= */ ""),
             (_, rows, _) -> CompletableFuture.completedFuture(rows),
             budget)) {
       if (task.equals("merge") || task.equals("clustering")) {
@@ -140,7 +145,7 @@ class TaskResourcesTest {
   @Test
   void tasksSpillWhenThePoolIsFull(@TempDir Path directory) {
     for (String task : TASKS) {
-      MemoryBudget budget = new MemoryBudget(8 << 20, 0);
+      MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 8 << 20, /* offHeapBytes= */ 0);
       budget.spillTo(directory.resolve(task));
       List<ByteBuffer> written = run(task, budget);
       if (IndexType.ofName(task) == null) {
@@ -156,7 +161,8 @@ class TaskResourcesTest {
   @Test
   void tasksThatCanNeverFitNameTheSetting() {
     for (String task : List.of("HNSW", "IVF_PQ", "merge", "clustering")) {
-      assertThatThrownBy(() -> run(task, new MemoryBudget(10_000, 1 << 20)))
+      assertThatThrownBy(() ->
+              run(task, new MemoryBudget(/* heapBytes= */ 10_000, /* offHeapBytes= */ 1 << 20)))
           .hasMessageContainingAll("memory limit exceeded", MemoryBudget.SETTING);
     }
   }
@@ -190,11 +196,12 @@ class TaskResourcesTest {
       VectorIndex index =
           VectorIndexFormat.open(OUTPUT, MemorySegment.ofArray(store.get(OUTPUT)), vectors);
       SearchParams params =
-          IndexParams.parseSearch(index.type(), MetricType.COSINE, 20, 8, Map.of());
+          IndexParams.parseSearch(
+              index.type(), MetricType.COSINE, /* k= */ 20, /* minEf= */ 8, Map.of());
       TopK top = new TopK();
       int found = 0;
       for (int row = 0; row < vectors.rows(); row++) {
-        index.search(vectors, row, 20, params, null, top);
+        index.search(vectors, row, /* k= */ 20, params, /* filter= */ null, top);
         found += top.rowAt(0) == row ? 1 : 0;
       }
       return found;

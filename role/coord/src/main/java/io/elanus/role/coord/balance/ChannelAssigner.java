@@ -56,6 +56,7 @@ import org.slf4j.LoggerFactory;
 /// `owners` and `ready`.
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
+  private static final int MAILBOX_CAPACITY = 65_536;
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
   private static final Duration NO_NODE_DELAY = Duration.ofMillis(50);
@@ -131,7 +132,7 @@ public final class ChannelAssigner implements AutoCloseable {
     this.nodes = deps.nodes().streaming();
     this.store = store;
     this.terms = terms;
-    this.loop = runtime.threads().loop("coord/balance", 65_536);
+    this.loop = runtime.threads().loop("coord/balance", MAILBOX_CAPACITY);
     this.pchannels = new ArrayList<>();
     for (int i = 0; i < deps.config().channels().count(); i++) {
       pchannels.add(PChannel.of(deps.config().channels().prefix(), i));

@@ -15,9 +15,12 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Records which copies of each broadcast are acknowledged (rules B-13, B-31).
+/// Records which copies of each broadcast are acknowledged (rules B-13, B-31). A *copy* is the
+/// broadcast's message on one of its target VChannels.
 ///
-/// A FastAck stays in memory, because recovery can repeat the idempotent appends. A consumer's
+/// Normally the broadcaster acknowledges the copies itself once they are appended (*FastAck*). This
+/// stays in memory, because recovery can repeat the idempotent appends. A replicated broadcast, or
+/// one with the *AckSyncUp* flag, instead waits for the WAL consumer of each copy. A consumer's
 /// acknowledgement is persisted before it counts, because the consumer may never send it again.
 ///
 /// Confined to the broadcaster's event loop.
@@ -111,8 +114,8 @@ final class AckTracker {
     return response;
   }
 
-  /// Responds to a redundant acknowledgement. The empty fenced transaction fails on a deposed
-  /// coordinator, which would otherwise swallow acknowledgements of its successor's tasks.
+  /// Responds to a redundant acknowledgement. The empty metadata store transaction fails on a
+  /// deposed coordinator, which would otherwise swallow acknowledgements of its successor's tasks.
   private CompletableFuture<Done> confirmTerm() {
     return store.commit(Txn.builder()).thenApply(_ -> Done.INSTANCE);
   }

@@ -115,7 +115,9 @@ final class AppendScheduler {
       CallContext context, BroadcastTask task, BroadcastTask.Copy copy) {
     try {
       return wal.append(
-          context, new AppendRequest(copy.vchannel, List.of(task.copyFor(copy.vchannel)), false));
+          context,
+          new AppendRequest(
+              copy.vchannel, List.of(task.copyFor(copy.vchannel)), /* atomic= */ false));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -48,7 +48,8 @@ public final class BroadcastHandle implements AutoCloseable {
   /// original's effect may make its retry look invalid.
   ///
   /// @return the original's result once it has finished, or null if there is no original. Fails
-  ///   with PARAMETER_INVALID if the key belongs to a different request, or with DEADLINE_EXCEEDED.
+  ///   with PARAMETER_INVALID if the key belongs to a different request, or with DEADLINE_EXCEEDED
+  ///   if the original does not finish in time.
   public @Nullable CompletableFuture<BroadcastResult> findOriginal(
       MessageType type, Map<String, String> properties) {
     CompletableFuture<BroadcastResult> original =

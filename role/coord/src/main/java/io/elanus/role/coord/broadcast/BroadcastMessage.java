@@ -15,8 +15,10 @@ import java.util.TreeMap;
 /// Immutable.
 ///
 /// @param targets must include the control channel (rule B-05)
-/// @param ackSyncUp whether the callback waits for every target's consumer instead of using FastAck
-/// @param properties added to the header of every copy, such as the trace context and `_ik`
+/// @param ackSyncUp whether the callback waits until every target's consumer has processed the
+///   message, rather than only until it is appended
+/// @param properties added to the header of every copy, such as the trace context and the
+///   idempotency key
 public record BroadcastMessage(
     Message.Broadcast body,
     List<VChannel> targets,

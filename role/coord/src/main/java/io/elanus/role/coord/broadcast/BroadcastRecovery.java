@@ -22,7 +22,8 @@ final class BroadcastRecovery {
   /// Tasks are read in pages because the encoded tombstones may not fit in memory.
   private static final int PAGE_SIZE = 4096;
 
-  /// The WAL evicts deduplication entries of older broadcasts without being notified.
+  /// The number of finished broadcasts that recovery tells the WAL to forget. The WAL evicts the
+  /// deduplication entries of older ones by itself.
   private static final int MAX_RECENT_TOMBSTONES = 8192;
 
   /// The work that the previous coordinator left behind.

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the broadcaster's event loop.
 final class BroadcastTask {
-  /// The numbers are persisted and must not change.
+  /// The state of a task. The numbers are persisted and must not change.
   enum State {
     /// Started by this cluster; holds its resource locks.
     PENDING(1),
@@ -144,9 +144,9 @@ final class BroadcastTask {
             message.controlChannel(),
             HybridTs.ZERO,
             MessageId.NONE,
-            0,
+            /* txnId= */ 0,
             broadcast,
-            null,
+            /* replicate= */ null,
             message.properties());
     BroadcastTask task = new BroadcastTask(State.PENDING, new WalMessage(header, message.body()));
     task.guard = guard;

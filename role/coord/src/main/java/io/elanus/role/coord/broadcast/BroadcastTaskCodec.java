@@ -115,10 +115,11 @@ final class BroadcastTaskCodec {
     }
     List<AckedBroadcast.Copy> positions = BroadcastTask.positions(copies);
     if (content.length == 0) {
-      return new Tombstone(id, kind, null, positions, null);
+      return new Tombstone(id, kind, /* key= */ null, positions, /* message= */ null);
     }
     if (version == VERSION) {
-      return new Tombstone(id, kind, new String(content, StandardCharsets.UTF_8), positions, null);
+      return new Tombstone(
+          id, kind, new String(content, StandardCharsets.UTF_8), positions, /* message= */ null);
     }
     WalMessage message = messageOf(id, content);
     return new Tombstone(id, kind, IdempotencyIndex.keyOf(message), positions, message);

@@ -51,6 +51,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: all phases run on one event loop.
 public final class Broadcaster implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Broadcaster.class);
+  private static final int MAILBOX_CAPACITY = 1 << 20;
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(5));
 
@@ -78,7 +79,7 @@ public final class Broadcaster implements AutoCloseable {
   /// Creates a broadcaster. Callbacks may be added to `registry` until [#recover] is called.
   public Broadcaster(BroadcasterDeps deps, CoordConfig.Broadcasts config, AckCallbacks registry) {
     this.deps = deps;
-    this.loop = deps.threads().loop("coord/broadcast", 1 << 20);
+    this.loop = deps.threads().loop("coord/broadcast", MAILBOX_CAPACITY);
     int cpus = Runtime.getRuntime().availableProcessors();
     int parallelAppends = Math.max(MIN_PARALLEL_APPENDS, cpus * config.concurrencyRatio());
     BroadcasterMetrics metrics = deps.telemetry().metrics();
@@ -101,8 +102,9 @@ public final class Broadcaster implements AutoCloseable {
   /// Waits until the cluster is ready for DDL, then locks `keys`.
   ///
   /// @param keys in any order; a shared cluster key is added unless one of them is a cluster key
-  /// @return a handle that the caller must use or close. Fails with DEADLINE_EXCEEDED, with
-  ///   TOO_MANY_REQUESTS under overload, or with UNEXPECTED if the cluster is not primary.
+  /// @return a handle that the caller must use or close. Fails with DEADLINE_EXCEEDED if the locks
+  ///   are not granted in time, with TOO_MANY_REQUESTS under overload, or with UNEXPECTED if the
+  ///   cluster is not primary.
   public CompletableFuture<BroadcastHandle> withResourceKeys(
       CallContext context, Collection<ResourceKey> keys) {
     return open(context, ResourceKeys.normalize(keys), ClusterRole.PRIMARY);
@@ -231,7 +233,7 @@ public final class Broadcaster implements AutoCloseable {
               .formatted(encoded.length, FencedStore.MAX_VALUE_BYTES));
     }
     tasks.add(task);
-    persist(task, encoded, 0);
+    persist(task, encoded, /* attempt= */ 0);
     return task.done;
   }
 
@@ -346,7 +348,7 @@ public final class Broadcaster implements AutoCloseable {
     if (key != null) {
       idempotency.addTombstone(key, task.id());
     }
-    task.done.complete(new BroadcastResult(task.id(), task.positions(), null));
+    task.done.complete(new BroadcastResult(task.id(), task.positions(), /* duplicated= */ null));
     task.releaseLocks();
     tombstones.add(task.id(), task.tombstoneKind(), key);
     appends.forget(task.id(), task.header().targets());
@@ -424,7 +426,8 @@ public final class Broadcaster implements AutoCloseable {
     loop.close();
   }
 
-  /// Only stops working: the process learns of the lost term through [FencedStore#lost].
+  /// Stops the broadcaster without notifying anyone: the process learns of the lost term through
+  /// [FencedStore#lost].
   private void onDeposed() {
     if (!stopped) {
       stop();

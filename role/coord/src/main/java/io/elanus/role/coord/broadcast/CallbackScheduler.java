@@ -84,6 +84,8 @@ final class CallbackScheduler {
     run(task);
   }
 
+  /// Starts the queued tasks that may run, in TimeTick order. A task that must wait also holds back
+  /// the later tasks that conflict with it.
   private void startReady() {
     if (stopped || queue.isEmpty()) {
       return;

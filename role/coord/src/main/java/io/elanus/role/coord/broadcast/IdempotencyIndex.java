@@ -65,8 +65,9 @@ final class IdempotencyIndex {
       return null;
     }
     if (!running.containsKey(key) && !tombstones.containsKey(key)) {
-      // Keys stored without an owner, by an older version or with authorization disabled, still
-      // protect their retries. Authenticated users cannot create such keys.
+      // Retry without the user. Keys that were stored without one, by an older version or with
+      // authorization disabled, still protect their retries. Authenticated users cannot create such
+      // keys.
       key = type.number() + key.substring(key.indexOf('/'));
     }
     BroadcastTask task = running.get(key);

@@ -34,7 +34,7 @@ public final class IdempotencyKey {
 
   /// Returns a cluster-scoped key, or [#NONE] if `clientKey` is empty.
   public static IdempotencyKey inCluster(String clientKey) {
-    return scoped(CLUSTER, 0, clientKey);
+    return scoped(CLUSTER, /* scopeId= */ 0, clientKey);
   }
 
   /// Returns a database-scoped key, or [#NONE] if `clientKey` is empty.

@@ -57,9 +57,9 @@ final class LockAcquirer {
 
   /// Acquires `keys`, which must be [normalized][ResourceKeys#normalize].
   ///
-  /// @return the held locks, which the caller must release. Fails with DEADLINE_EXCEEDED, with
-  ///   UNEXPECTED if the cluster does not have `requiredRole`, or with SERVICE_UNAVAILABLE after
-  ///   [#stop].
+  /// @return the held locks, which the caller must release. Fails with DEADLINE_EXCEEDED if they
+  ///   are not granted in time, with UNEXPECTED if the cluster does not have `requiredRole`, or
+  ///   with SERVICE_UNAVAILABLE after [#stop].
   CompletableFuture<ResourceLockTable.Request> acquire(
       CallContext context, List<ResourceKey> keys, ClusterRole requiredRole) {
     if (stopped) {

@@ -34,6 +34,7 @@ final class TombstoneKeeper {
 
   /// The retention class of a tombstone. The numbers are persisted and must not change.
   enum Kind {
+    /// A local broadcast without an idempotency key.
     PLAIN(0),
     /// A local broadcast with an idempotency key.
     KEYED(1),

@@ -37,7 +37,8 @@ public final class CatalogSize {
     entries.removeIf(matches);
   }
 
-  /// Recovery reads a copy of the schema for each shard.
+  /// Estimates the heap bytes of an entry. A schema counts once per shard, because recovery reads a
+  /// copy for each. Among requests, only CreateCollection is counted.
   private static long weight(Object entry) {
     return switch (entry) {
       case CollectionMeta meta when meta.shards() > 1 ->

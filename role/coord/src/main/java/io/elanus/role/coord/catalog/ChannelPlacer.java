@@ -9,7 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Places new VChannels on the PChannels that have the fewest, counting in-flight creations.
+/// Places new VChannels on the PChannels that carry the fewest VChannels, counting those of
+/// in-flight creations.
 ///
 /// Confined to the broadcaster's event loop.
 public final class ChannelPlacer {

@@ -75,7 +75,7 @@ final class PartitionCallbacks {
     }
     List<PartitionId> partitions = new ArrayList<>(load.partitions());
     partitions.add(added);
-    return load.withPartitions(true, partitions);
+    return load.withPartitions(/* whole= */ true, partitions);
   }
 
   private Effect dropPartition(CollectionId id, PartitionId partitionId) {

@@ -71,7 +71,7 @@ public final class ProxyInvalidator {
             ConcurrentHashMap.newKeySet(),
             new ConcurrentHashMap<>(),
             new CompletableFuture<>());
-    send(round, 0);
+    send(round, /* attempt= */ 0);
     return round.done();
   }
 

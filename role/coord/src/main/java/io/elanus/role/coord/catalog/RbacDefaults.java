@@ -104,7 +104,9 @@ public final class RbacDefaults {
         users,
         List.of(),
         new ChangeSet<>(
-            List.of(new RoleMeta(RoleMeta.ADMIN, ""), new RoleMeta(RoleMeta.PUBLIC, "")),
+            List.of(
+                new RoleMeta(RoleMeta.ADMIN, /* description= */ ""),
+                new RoleMeta(RoleMeta.PUBLIC, /* description= */ "")),
             List.of()),
         new ChangeSet<>(grants, List.of()),
         ChangeSet.none());
@@ -116,7 +118,7 @@ public final class RbacDefaults {
     List<RoleMeta> roles = new ArrayList<>();
     List<GrantMeta> grants = new ArrayList<>();
     builtInRoles.forEach((name, role) -> {
-      roles.add(new RoleMeta(name, ""));
+      roles.add(new RoleMeta(name, /* description= */ ""));
       if (role != null && role.privileges() != null) {
         role.privileges().forEach(entry -> grants.add(entry.grantTo(name)));
       }

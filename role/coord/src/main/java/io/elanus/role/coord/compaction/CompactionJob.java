@@ -33,7 +33,8 @@ record CompactionJob(
       List<SegmentId> target,
       State state,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String reason) {
-    static final Step UNPLANNED = new Step(List.of(), List.of(), State.EXECUTING, null);
+    static final Step UNPLANNED =
+        new Step(List.of(), List.of(), State.EXECUTING, /* reason= */ null);
 
     Step {
       inputs = List.copyOf(inputs);
@@ -47,12 +48,14 @@ record CompactionJob(
 
   CompactionJob with(List<CompactionPlan> plans) {
     List<Step> planned =
-        plans.stream().map(p -> new Step(p.inputs(), List.of(), State.EXECUTING, null)).toList();
+        plans.stream()
+            .map(p -> new Step(p.inputs(), List.of(), State.EXECUTING, /* reason= */ null))
+            .toList();
     return new CompactionJob(id, collectionId, planned, sortedBy);
   }
 
   CompactionJob with(int step, List<SegmentId> target, State state) {
-    return replace(step, new Step(steps.get(step).inputs(), target, state, null));
+    return replace(step, new Step(steps.get(step).inputs(), target, state, /* reason= */ null));
   }
 
   CompactionJob failed(int step, String reason) {

@@ -32,7 +32,10 @@ import java.util.concurrent.CompletableFuture;
 public final class CompactionJobs {
   private static final String KEY_PREFIX = "segments/compaction/";
   private static final int MAX_FINISHED = 1000;
-  private static final CompactionStarted NOTHING_TO_DO = new CompactionStarted(-1, 0);
+
+  /// The response when no job is created.
+  private static final CompactionStarted NOTHING_TO_DO =
+      new CompactionStarted(/* compactionId= */ -1, /* plans= */ 0);
 
   private final FencedStore store;
   private final DataLoop loop;
@@ -114,7 +117,7 @@ public final class CompactionJobs {
   /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
     CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
-    if (scheduler.manualPlans(collection, null).isEmpty()) {
+    if (scheduler.manualPlans(collection, /* sortedBy= */ null).isEmpty()) {
       response.complete(NOTHING_TO_DO);
       return response;
     }
@@ -124,12 +127,13 @@ public final class CompactionJobs {
 
   private void persistNew(
       long id, CollectionId collection, CompletableFuture<CompactionStarted> response) {
-    List<CompactionPlan> plans = scheduler.manualPlans(collection, null);
+    List<CompactionPlan> plans = scheduler.manualPlans(collection, /* sortedBy= */ null);
     if (plans.isEmpty()) {
       response.complete(NOTHING_TO_DO);
       return;
     }
-    CompactionJob job = new CompactionJob(id, collection, List.of(), null).with(plans);
+    CompactionJob job =
+        new CompactionJob(id, collection, List.of(), /* sortedBy= */ null).with(plans);
     persistNew(job, response, () -> submit(job, plans));
   }
 
@@ -139,7 +143,11 @@ public final class CompactionJobs {
     jobs.put(job.id(), job);
     loop.whenComplete(
         segments.change(
-            job.collectionId(), (_, change) -> change.put(keyOf(job), WireJson.write(job)) != null),
+            job.collectionId(),
+            (_, change) -> {
+              change.put(keyOf(job), WireJson.write(job));
+              return true;
+            }),
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
             jobs.remove(job.id());
@@ -224,7 +232,14 @@ public final class CompactionJobs {
   public CompactionStatus status(long id) {
     CompactionJob job = jobs.get(id);
     if (job == null) {
-      return new CompactionStatus(null, true, 0, 0, 0, List.of(), "");
+      return new CompactionStatus(
+          /* collectionId= */ null,
+          /* completed= */ true,
+          /* executing= */ 0,
+          /* failed= */ 0,
+          /* done= */ 0,
+          List.of(),
+          /* failReason= */ "");
     }
     int executing = job.count(CompactionJob.State.EXECUTING);
     List<MergedSegments> merges =

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class CompactionPlanner {
+  /// Inputs that fill this fraction of a segment are merged even if there are only two.
   private static final double FULL_RATIO = 0.8;
+
   private static final double NEGLIGIBLE_DELETE_RATIO = 0.02;
 
   /// The trigger of a compaction. Manual compactions use lower thresholds.
@@ -68,7 +71,8 @@ final class CompactionPlanner {
   private final @Nullable CollectionMeta collection;
   private final ToLongFunction<DeltaLogMeta> affectedRows;
 
-  /// Caches `affectedRows` by delta log id. Without it, planning is quadratic in the segments.
+  /// Caches `affectedRows` by delta log id. Without it, planning takes time quadratic in the number
+  /// of segments.
   private final Map<Long, Long> affectedRowsByDelta = new TreeMap<>();
 
   private boolean hasDeferredWork;
@@ -158,13 +162,13 @@ final class CompactionPlanner {
     }
     for (List<SegmentMeta> tier : tiers.values()) {
       for (List<SegmentMeta> bin : binPack(tier)) {
-        plans.add(planOf(bin, null));
+        plans.add(planOf(bin, /* sortedBy= */ null));
         unmerged.removeAll(bin);
       }
     }
     for (SegmentMeta segment : unmerged) {
       if (lacksFunctionOutput(segment) || needsRewrite(segment)) {
-        plans.add(planOf(List.of(segment), null));
+        plans.add(planOf(List.of(segment), /* sortedBy= */ null));
       }
     }
   }
@@ -197,9 +201,11 @@ final class CompactionPlanner {
       return 0;
     }
     int thousands = Math.max(1, segment.stats().rows() >> 10);
-    return (31 - Integer.numberOfLeadingZeros(thousands)) / 2;
+    return (31 - Integer.numberOfLeadingZeros(thousands)) / 2; // floor(log4(thousands))
   }
 
+  /// Packs the segments in order into bins of at most the target size, and returns the bins that
+  /// are worth merging.
   private List<List<SegmentMeta>> binPack(List<SegmentMeta> tier) {
     List<List<SegmentMeta>> bins = new ArrayList<>();
     List<SegmentMeta> bin = new ArrayList<>();
@@ -251,8 +257,9 @@ final class CompactionPlanner {
     return false;
   }
 
-  /// Returns whether expiry justifies a rewrite. With a collection TTL, automatic mode requires all
-  /// rows to have expired, and manual mode one. With a TTL field, manual mode always rewrites.
+  /// Returns whether expiry justifies a rewrite. With a collection TTL, an automatic compaction
+  /// requires all rows to have expired, and a manual one at least one row. With a TTL field, a
+  /// manual compaction always rewrites.
   private boolean hasExpired(SegmentMeta segment, HybridTs deleteHorizon) {
     long ttlMs = collection == null ? 0 : collection.ttlMs();
     boolean manual = mode == Mode.MANUAL;
@@ -274,7 +281,8 @@ final class CompactionPlanner {
       return false;
     }
     hasDeferredWork = true;
-    double ratio = expiryTimes.fractionAtOrBefore(deleteHorizon.physicalMs() * 1000);
+    double ratio =
+        expiryTimes.fractionAtOrBefore(TimeUnit.MILLISECONDS.toMicros(deleteHorizon.physicalMs()));
     return ratio > 0 && ratio >= config.deletedRatio();
   }
 

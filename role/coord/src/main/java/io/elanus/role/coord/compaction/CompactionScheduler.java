@@ -191,7 +191,8 @@ public final class CompactionScheduler {
               collection.options().properties().get("collection.autocompaction.enabled"))) {
         continue;
       }
-      HybridTs retained = HybridTs.of(loop.wallMs() - config.retention().toMillis(), 0);
+      HybridTs retained =
+          HybridTs.of(loop.wallMs() - config.retention().toMillis(), /* logical= */ 0);
       HybridTs horizon = HybridTs.min(retained, pins.oldest(id));
       CompactionPlanner planner =
           new CompactionPlanner(
@@ -212,7 +213,8 @@ public final class CompactionScheduler {
     }
   }
 
-  /// Logs suspended compactions, because an attempt that crashed the process could not do so.
+  /// Logs, once per segment, that its compaction is suspended after repeated failures. An attempt
+  /// that crashed the process could not log this itself.
   private void logAbandoned(CollectionId id) {
     for (SegmentRecord record : segments.of(id).live()) {
       String failure = record.attemptsOf(TaskAttempts.COMPACTION).assumingStopped().failure();
@@ -298,7 +300,9 @@ public final class CompactionScheduler {
     for (SegmentId input : plan.inputs()) {
       SegmentRecord record = segments.of(plan.collection()).record(input);
       String failure =
-          record == null ? null : attempts.failureOf(record, TaskAttempts.COMPACTION, false);
+          record == null
+              ? null
+              : attempts.failureOf(record, TaskAttempts.COMPACTION, /* isRunning= */ false);
       if (failure != null) {
         hook.onFailed(DbException.verbatim(ErrorCode.SERVICE_INTERNAL, failure));
         return;

@@ -49,6 +49,7 @@ public record CoordConfig(
               defaultValue = "16",
               doc = "Number of PChannels. It may be increased but must not be decreased.")
           int count) {
+    /// Returns the common prefix of all PChannel names.
     public String prefix() {
       return clusterPrefix + "-" + dmlPrefix;
     }

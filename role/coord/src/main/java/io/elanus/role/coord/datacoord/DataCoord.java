@@ -301,7 +301,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     compaction.requestCheck(id);
   }
 
-  /// Collects the delta logs that only the finished import needed.
+  /// Garbage collects the delta logs that only the finished import needed.
   public void onImportFinished(CollectionId id) {
     gc.collect(id);
   }
@@ -335,7 +335,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   /// Returns the position from which to replay a channel, and the data already flushed.
   ///
-  /// @throws DbException COLLECTION_NOT_FOUND or CHANNEL_NOT_FOUND
+  /// @throws DbException COLLECTION_NOT_FOUND if its collection does not exist, or
+  ///   CHANNEL_NOT_FOUND if it is not a shard of a collection
   public ChannelRecovery recovery(VChannel vchannel) {
     return queries.recovery(vchannel);
   }

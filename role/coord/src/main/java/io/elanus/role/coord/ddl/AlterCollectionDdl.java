@@ -31,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Alters collection and field properties, and adds fields.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class AlterCollectionDdl {
   private static final int MAX_FIELDS = 64;
@@ -120,7 +122,7 @@ final class AlterCollectionDdl {
     DdlPropertyRules.checkIndexModes(meta, properties, catalog.indexes(meta.id()));
     CollectionMeta after =
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
-    return after.equals(meta) ? DdlPlan.NO_OP : planAlter(meta, after, false);
+    return after.equals(meta) ? DdlPlan.NO_OP : planAlter(meta, after, /* schemaChanged= */ false);
   }
 
   private DdlPlan checkDynamicField(CollectionMeta meta, Map<String, String> set) {
@@ -140,8 +142,12 @@ final class AlterCollectionDdl {
       throw DbException.invalid("dynamic schema cannot supported to be disabled");
     }
     // Existing rows have no dynamic values, so the field must be nullable.
-    FieldSchema field = SchemaAssembler.dynamicField(meta.schema().nextFieldId(), true);
-    return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), field)), true);
+    FieldSchema field =
+        SchemaAssembler.dynamicField(meta.schema().nextFieldId(), /* nullable= */ true);
+    return planAlter(
+        meta,
+        meta.withSchema(SchemaAssembler.withField(meta.schema(), field)),
+        /* schemaChanged= */ true);
   }
 
   CompletableFuture<DdlResponse> alterField(CallContext context, AlterField request) {
@@ -182,7 +188,9 @@ final class AlterCollectionDdl {
     return fields.equals(schema.fields()) && structs.equals(schema.structs())
         ? DdlPlan.NO_OP
         : planAlter(
-            meta, meta.withSchema(schema.nextVersion(fields, structs, schema.functions())), true);
+            meta,
+            meta.withSchema(schema.nextVersion(fields, structs, schema.functions())),
+            /* schemaChanged= */ true);
   }
 
   private static Map<String, String> applyChanges(
@@ -248,7 +256,10 @@ final class AlterCollectionDdl {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     checkNewField(request.field(), meta.schema());
     FieldSchema added = files.bindResources(request.field().withId(meta.schema().nextFieldId()));
-    return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), added)), true);
+    return planAlter(
+        meta,
+        meta.withSchema(SchemaAssembler.withField(meta.schema(), added)),
+        /* schemaChanged= */ true);
   }
 
   CompletableFuture<DdlResponse> addStruct(CallContext context, AddStruct request) {
@@ -270,8 +281,8 @@ final class AlterCollectionDdl {
     }
     CollectionSchema after =
         SchemaAssembler.withStruct(schema, request.struct(), request.members());
-    checkFieldCount(after, 0);
-    return planAlter(meta, meta.withSchema(after), true);
+    checkFieldCount(after, /* added= */ 0);
+    return planAlter(meta, meta.withSchema(after), /* schemaChanged= */ true);
   }
 
   private static void checkFieldCount(CollectionSchema schema, int added) {
@@ -284,7 +295,7 @@ final class AlterCollectionDdl {
   /// unless a function computes it.
   static void checkNewField(FieldSchema field, CollectionSchema schema) {
     String name = field.name();
-    checkFieldCount(schema, 1);
+    checkFieldCount(schema, /* added= */ 1);
     if (SchemaAssembler.SYSTEM_NAMES.contains(name)) {
       throw DbException.invalid("not support to add system field, field name = " + name);
     }

@@ -39,9 +39,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates, drops, truncates and renames collections.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation and reservations are confined to the broadcaster's event loop.
 final class CollectionDdl {
   private static final String MAX_COLLECTIONS = "database.max.collections";
+
+  /// The default number of partitions of a collection with a partition key.
   private static final int DEFAULT_KEY_PARTITIONS = 16;
 
   private final Catalog catalog;
@@ -92,7 +96,12 @@ final class CollectionDdl {
       throw CatalogErrors.aliasConflict(database.name(), name);
     }
     Draft draft =
-        new Draft(database, schema, shards, partitionNames(hasPartitionKey, partitions), null);
+        new Draft(
+            database,
+            schema,
+            shards,
+            partitionNames(hasPartitionKey, partitions),
+            /* source= */ null);
     CollectionMeta.Options options =
         new CollectionMeta.Options(
             request.options().consistency(),
@@ -257,6 +266,7 @@ final class CollectionDdl {
         draft.idCount(), first -> build(draft, options, pchannels, first), releaseReservation);
   }
 
+  /// Builds the message, assigning consecutive ids in the order of [Draft#idCount].
   private BroadcastMessage build(
       Draft draft, CollectionMeta.Options options, List<PChannel> pchannels, long firstId) {
     CollectionId id = new CollectionId(firstId);
@@ -410,6 +420,7 @@ final class CollectionDdl {
     CollectionMeta.Owner owner = new CollectionMeta.Owner(target.id(), target.name(), meta.id());
     CollectionMeta after = meta.withSchema(meta.schema().withName(newName)).withOwner(owner);
     return DdlPlan.change(
-        runner.route(new Message.AlterCollection(after, meta.name(), false), meta));
+        runner.route(
+            new Message.AlterCollection(after, meta.name(), /* schemaChanged= */ false), meta));
   }
 }

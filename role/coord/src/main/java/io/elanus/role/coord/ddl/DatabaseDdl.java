@@ -21,6 +21,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Creates, alters and drops databases.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class DatabaseDdl {
   private final Catalog catalog;
@@ -56,7 +58,7 @@ final class DatabaseDdl {
     PropertyKeys.checkTimezone(request.properties());
     reserved++;
     return new DdlPlan.Change(
-        1,
+        /* idCount= */ 1,
         id ->
             runner.route(
                 new Message.CreateDatabase(

@@ -39,7 +39,8 @@ record DdlIdempotency(
     BiFunction<Catalog, String, IdempotencyKey> scope,
     @Nullable DdlRequest canonicalRequest) {
   static DdlIdempotency inCluster(MessageType type) {
-    return new DdlIdempotency(type, (_, key) -> IdempotencyKey.inCluster(key), null);
+    return new DdlIdempotency(
+        type, (_, key) -> IdempotencyKey.inCluster(key), /* canonicalRequest= */ null);
   }
 
   static DdlIdempotency inDatabase(MessageType type, String database) {
@@ -49,7 +50,7 @@ record DdlIdempotency(
           DatabaseMeta meta = catalog.database(database);
           return meta == null ? IdempotencyKey.NONE : IdempotencyKey.inDatabase(meta.id(), key);
         },
-        null);
+        /* canonicalRequest= */ null);
   }
 
   /// Scopes keys to the collection's id.

@@ -13,17 +13,17 @@ import java.util.stream.Stream;
 @FunctionalInterface
 interface DdlLocks {
   /// Locks the cluster exclusively.
-  DdlLocks CLUSTER = _ -> LockPattern.CLUSTER.of("", "");
+  DdlLocks CLUSTER = _ -> LockPattern.CLUSTER.of(/* database= */ "", /* collection= */ "");
 
   /// Locks all users, roles, grants and privilege groups.
-  DdlLocks RBAC = _ -> LockPattern.ACCESS.of("", "");
+  DdlLocks RBAC = _ -> LockPattern.ACCESS.of(/* database= */ "", /* collection= */ "");
 
   /// Returns the keys for the current state of `catalog`.
   List<ResourceKey> resolve(Catalog catalog);
 
   /// Locks a database exclusively.
   static DdlLocks database(String database) {
-    return _ -> LockPattern.DATABASE.of(database, "");
+    return _ -> LockPattern.DATABASE.of(database, /* collection= */ "");
   }
 
   /// Locks the collection that `nameOrAlias` refers to, and its database in shared mode.
@@ -39,8 +39,8 @@ interface DdlLocks {
 
   /// Locks both databases of a rename exclusively, and RBAC because grants follow the collection.
   static DdlLocks rename(String sourceDatabase, String targetDatabase) {
-    DdlLocks source = _ -> LockPattern.RENAME.of(sourceDatabase, "");
-    return source.and(_ -> LockPattern.RENAME.of(targetDatabase, ""));
+    DdlLocks source = _ -> LockPattern.RENAME.of(sourceDatabase, /* collection= */ "");
+    return source.and(_ -> LockPattern.RENAME.of(targetDatabase, /* collection= */ ""));
   }
 
   /// Returns the union of these locks and `other`.

@@ -20,10 +20,12 @@ sealed interface DdlPlan {
   record Change(int idCount, LongFunction<BroadcastMessage> message, Runnable onFinished)
       implements DdlPlan {}
 
+  /// Returns a change that needs no new ids.
   static Change change(BroadcastMessage message) {
-    return new Change(0, _ -> message, () -> {});
+    return new Change(/* idCount= */ 0, _ -> message, () -> {});
   }
 
+  /// Returns a change whose message is built from the first of `idCount` new ids.
   static Change change(int idCount, LongFunction<BroadcastMessage> message) {
     return new Change(idCount, message, () -> {});
   }

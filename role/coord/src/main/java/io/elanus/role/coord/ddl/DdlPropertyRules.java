@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates database, collection and index properties against the state of the catalog.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: stateless.
 final class DdlPropertyRules {
   static final String DESCRIPTION = "collection.description";
@@ -93,6 +95,7 @@ final class DdlPropertyRules {
     }
   }
 
+  /// Returns whether a property changes. Setting an absent property to false is not a change.
   private static boolean changes(CollectionMeta meta, Map<String, String> after, String key) {
     String old = meta.options().properties().get(key);
     String updated = after.get(key);

@@ -78,7 +78,7 @@ final class DdlRunner {
       Supplier<DdlPlan> check) {
     Ddl ddl = new Ddl(context, request, locks, idempotency, check);
     CompletableFuture<DdlResponse> response =
-        run(ddl, 0).exceptionallyCompose(DdlRunner::translateFailure);
+        run(ddl, /* relocks= */ 0).exceptionallyCompose(DdlRunner::translateFailure);
     return LoopTimeouts.withDeadline(
         context.deadline(), threads, LoopTimeouts.unlessClosed(broadcaster.executor()), response);
   }
@@ -197,7 +197,7 @@ final class DdlRunner {
 
   /// Returns the response to a request that changes nothing.
   CompletableFuture<DdlResponse> noOpResponse(CallContext context) {
-    return tso.allocTimestamp(context, new AllocTimestamp(1, null))
+    return tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null))
         .thenApply(range -> new DdlResponse(range.first()));
   }
 
@@ -233,6 +233,9 @@ final class DdlRunner {
     return responseOf(original, Objects.requireNonNull(original.duplicated()));
   }
 
+  /// Builds the response to a finished broadcast. Its `jobId` is the id of an import job, a restore
+  /// job or a snapshot pin. A change of one user also returns the stored password hash, against
+  /// which the proxy checks the password of a retry.
   private static DdlResponse responseOf(BroadcastResult result, Message sent) {
     Message message = result.duplicated() == null ? sent : result.duplicated();
     long jobId =

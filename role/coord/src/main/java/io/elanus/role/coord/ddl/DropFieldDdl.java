@@ -49,7 +49,8 @@ final class DropFieldDdl {
                   withoutFunction(before.schema(), drop.function());
             });
     return DdlPlan.change(
-        runner.route(new Message.AlterCollection(after, before.name(), true), before));
+        runner.route(
+            new Message.AlterCollection(after, before.name(), /* schemaChanged= */ true), before));
   }
 
   private static CollectionSchema withoutField(CollectionMeta meta, DdlRequest.DropField drop) {

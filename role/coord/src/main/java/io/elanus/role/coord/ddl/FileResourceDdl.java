@@ -37,9 +37,11 @@ import java.util.concurrent.Executor;
 /// Both operations lock the cluster exclusively. A removal therefore waits for all pending schema
 /// changes, including recovered ones, and needs no reference counts.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class FileResourceDdl {
-  /// The whole file is held in memory when it is copied and when it is used.
+  /// Maximum file size. The whole file is held in memory when it is copied and when it is used.
   private static final int MAX_BYTES = 64 << 20;
 
   /// Approximate ratio of a dictionary's heap usage to its file size.
@@ -157,7 +159,7 @@ final class FileResourceDdl {
   }
 
   private void requireNoReplication() {
-    catalog.requireNoReplication("file resources in replicating cluster are not supported yet");
+    catalog.requireNoReplication("file resources are not supported yet in a replicated cluster");
   }
 
   private DdlPlan checkRemove(String name) {
@@ -172,7 +174,8 @@ final class FileResourceDdl {
     return DdlPlan.change(runner.route(new Message.RemoveFileResource(name)));
   }
 
-  /// Includes snapshots, which may contain fields that have since been dropped.
+  /// Returns whether the collection or one of its snapshots uses the resource. A snapshot may
+  /// contain fields that have since been dropped.
   private boolean isUsed(FileResourceMeta resource, CollectionMeta collection) {
     List<CollectionMeta> versions = new ArrayList<>(List.of(collection));
     catalog.snapshots(collection.id()).forEach(snapshot -> versions.add(snapshot.collection()));

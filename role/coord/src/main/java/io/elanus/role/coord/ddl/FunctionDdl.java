@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// unchanged. Other functions can only be added together with their output field, which is also
 /// computed for existing rows.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class FunctionDdl {
   private final Catalog catalog;
@@ -50,7 +52,7 @@ final class FunctionDdl {
     return switch (request) {
       case DdlRequest.AddFunction add -> {
         requireFields(before.schema(), add.function().outputs());
-        yield planReplace(before, null, assignId(before.schema(), add.function()));
+        yield planReplace(before, /* old= */ null, assignId(before.schema(), add.function()));
       }
       case DdlRequest.AddFunctionField add ->
           addField(before, add, assignId(before.schema(), add.function()));
@@ -66,7 +68,7 @@ final class FunctionDdl {
       }
       case DdlRequest.DropFunction drop -> {
         FunctionSchema old = findByName(functions, drop.name());
-        yield old == null ? DdlPlan.NO_OP : planReplace(before, old, null);
+        yield old == null ? DdlPlan.NO_OP : planReplace(before, old, /* added= */ null);
       }
     };
   }
@@ -108,13 +110,13 @@ final class FunctionDdl {
     functions.add(function.since(schema.version() + 1));
     CollectionMeta after = before.withSchema(SchemaAssembler.withField(schema, field, functions));
     return DdlPlan.change(
-        1,
+        /* idCount= */ 1,
         id ->
             runner.route(
                 new Message.AlterCollection(
                     after,
                     before.name(),
-                    true,
+                    /* schemaChanged= */ true,
                     new IndexMeta(
                         new IndexId(id),
                         before.id(),
@@ -156,7 +158,8 @@ final class FunctionDdl {
     }
     CollectionMeta after = before.withSchema(withFunctions(before.schema(), functions));
     return DdlPlan.change(
-        runner.route(new Message.AlterCollection(after, before.name(), true), before));
+        runner.route(
+            new Message.AlterCollection(after, before.name(), /* schemaChanged= */ true), before));
   }
 
   private static CollectionSchema withFunctions(

@@ -23,6 +23,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Starts, commits and aborts imports. The collection name (rule B-23) and the job limit (rule
 /// B-24) are checked before deduplication, so both can reject a retry.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class ImportDdl {
   private final Catalog catalog;
@@ -121,7 +123,7 @@ final class ImportDdl {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     PartitionId partition = resolvePartition(meta, request.partition());
     return DdlPlan.change(
-        1,
+        /* idCount= */ 1,
         id -> {
           createdJobId.set(id);
           return runner.route(

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// Creates, alters and drops index definitions. A field has at most one index, except that a JSON
 /// field may have one per path.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class IndexDdl {
 
@@ -92,7 +94,7 @@ final class IndexDdl {
     String indexName = name;
     FieldId fieldId = field.id();
     return DdlPlan.change(
-        1,
+        /* idCount= */ 1,
         id ->
             runner.route(
                 new Message.CreateIndex(

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// Validates load and release requests and records the load configuration. QueryCoord loads the
 /// segments asynchronously.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class LoadDdl {
   private static final String COLLECTION_REPLICAS = "collection.replica.number";
@@ -224,7 +226,7 @@ final class LoadDdl {
     if (wholeCollection || remaining.isEmpty()) {
       return DdlPlan.change(runner.route(new Message.DropLoadConfig(meta.id())));
     }
-    LoadMeta after = current.withPartitions(false, inOrder(remaining));
+    LoadMeta after = current.withPartitions(/* whole= */ false, inOrder(remaining));
     return DdlPlan.change(runner.route(new Message.AlterLoadConfig(after)));
   }
 }

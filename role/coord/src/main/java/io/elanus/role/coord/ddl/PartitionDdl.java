@@ -18,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Creates and drops partitions.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class PartitionDdl {
   private final Catalog catalog;
@@ -65,7 +67,7 @@ final class PartitionDdl {
     }
     CollectionDdl.checkCapacity(catalog, config, meta.shards());
     return DdlPlan.change(
-        1,
+        /* idCount= */ 1,
         id ->
             runner.route(
                 new Message.CreatePartition(

@@ -63,11 +63,12 @@ final class RbacDdl {
     };
   }
 
-  /// Every attempt is hashed with a new salt, so the proxy compares the passwords of retries.
+  /// Returns the form in which a request is compared with its retries. The password hash is left
+  /// out because every attempt has a new salt; the proxy compares the passwords instead.
   private static DdlRequest withoutPasswordHash(DdlRequest.Access request) {
     return switch (request) {
       case DdlRequest.CreateCredential r ->
-          new DdlRequest.CreateCredential(r.username(), "", r.description());
+          new DdlRequest.CreateCredential(r.username(), /* passwordHash= */ "", r.description());
       case DdlRequest.UpdateCredential r when r.passwordHash() != null ->
           DdlRequest.UpdateCredential.replayOnly(r.username(), r.description());
       default -> request;

@@ -59,12 +59,15 @@ final class ReplicationDdl {
     ReplicateConfig before = catalog.replication();
     if (request.forcePromote()) {
       ReplicateConfig promoted = rules.promote(before, request.config());
-      return DdlPlan.change(runner.route(new Message.AlterReplicateConfig(promoted, true)));
+      return DdlPlan.change(
+          runner.route(new Message.AlterReplicateConfig(promoted, /* forcePromote= */ true)));
     }
     if (before.equals(request.config())) {
       return DdlPlan.NO_OP;
     }
     rules.check(before, request.config());
-    return DdlPlan.change(runner.route(new Message.AlterReplicateConfig(request.config(), false)));
+    return DdlPlan.change(
+        runner.route(
+            new Message.AlterReplicateConfig(request.config(), /* forcePromote= */ false)));
   }
 }

@@ -23,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Creates, updates and drops resource groups, and transfers nodes and replicas between them.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class ResourceGroupDdl {
   private final Catalog catalog;
@@ -167,7 +169,7 @@ final class ResourceGroupDdl {
     checkDistinct(transfer.source(), transfer.target());
     int count = transfer.nodes();
     if (count <= 0) {
-      throw DbException.invalid("", "NumNode > 0", "invalid NumNode " + count);
+      throw DbException.invalid(/* message= */ "", "NumNode > 0", "invalid NumNode " + count);
     }
     ResourceGroupMeta source = groups.require(transfer.source());
     ResourceGroupMeta target = groups.require(transfer.target());
@@ -213,7 +215,7 @@ final class ResourceGroupDdl {
     checkDistinct(request.source(), request.target());
     int count = request.replicas();
     if (count <= 0) {
-      throw DbException.invalid("", "NumReplica > 0", "invalid NumReplica " + count);
+      throw DbException.invalid(/* message= */ "", "NumReplica > 0", "invalid NumReplica " + count);
     }
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
     LoadMeta load = catalog.load(collection.id());
@@ -225,7 +227,7 @@ final class ResourceGroupDdl {
     for (int i = 0; i < count; i++) {
       if (!after.remove(request.source())) {
         throw DbException.invalid(
-            "",
+            /* message= */ "",
             "NumReplica not greater than the number of replica in source resource group",
             "only found [%d] replicas of collection [%s] in source resource group [%s], but %d require"
                 .formatted(i, collection.name(), request.source(), count));

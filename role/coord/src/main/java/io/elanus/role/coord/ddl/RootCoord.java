@@ -108,8 +108,8 @@ public final class RootCoord {
         .thenCompose(_ -> groups.load());
   }
 
-  /// The setting applies only to the first start, which creates root even if authorization is
-  /// disabled.
+  /// Warns if a root password is configured but root still has the default one. The setting applies
+  /// only to the first start, which creates root even if authorization is disabled.
   private void warnIfRootPasswordIsIgnored() {
     String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
     UserMeta root = catalog.rbac().current().users().get(UserMeta.ROOT);
@@ -122,13 +122,16 @@ public final class RootCoord {
     }
   }
 
-  /// The default password is public, so a costly hash of it would only slow the first start.
+  /// Creates the root user. The default password gets the lowest bcrypt cost: it is public, so a
+  /// costly hash would only slow the first start.
   private UserMeta newRootUser() {
     String password = deps.config().users().rootPassword();
     boolean isDefault =
         password.equals(ConfigBinder.defaults(CoordConfig.Users.class).rootPassword());
     return new UserMeta(
-        UserMeta.ROOT, Bcrypt.hash(password, isDefault ? Bcrypt.MIN_COST : Bcrypt.COST), "");
+        UserMeta.ROOT,
+        Bcrypt.hash(password, isDefault ? Bcrypt.MIN_COST : Bcrypt.COST),
+        /* description= */ "");
   }
 
   /// Creates the catalog service. It fails with SERVICE_NOT_READY before [#setServing] and after

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// ordinary fields, then to structs and their members, and last to the dynamic field. Repeats those
 /// of the proxy's checks on which the catalog's integrity depends.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: stateless.
 final class SchemaAssembler {
   static final Set<String> SYSTEM_NAMES = Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
@@ -42,13 +44,13 @@ final class SchemaAssembler {
     }
     check(fields);
     if (requested.dynamicFieldEnabled()) {
-      fields.add(dynamicField(new FieldId(id), false));
+      fields.add(dynamicField(new FieldId(id), /* nullable= */ false));
     }
     return new CollectionSchema(
         requested.name(),
         requested.description(),
         requested.dynamicFieldEnabled(),
-        0,
+        /* version= */ 0,
         fields,
         structs,
         assignIds(requested.functions()));
@@ -69,10 +71,10 @@ final class SchemaAssembler {
         CollectionSchema.DYNAMIC_FIELD,
         "dynamic schema",
         DataType.JSON,
-        null,
+        /* elementType= */ null,
         flags,
         Map.of(),
-        null);
+        /* defaultValue= */ null);
   }
 
   private static void check(List<FieldSchema> fields) {

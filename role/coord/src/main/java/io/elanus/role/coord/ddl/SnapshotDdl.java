@@ -134,7 +134,7 @@ final class SnapshotDdl {
     requireNoReplication();
     SnapshotMeta snapshot =
         new SnapshotMeta(
-            0,
+            /* id= */ 0,
             request.name(),
             request.description(),
             collection,
@@ -142,7 +142,8 @@ final class SnapshotDdl {
             contents,
             List.of());
     checkSize(snapshot, MAX_BYTES);
-    return DdlPlan.change(1, id -> runner.route(new Message.CreateSnapshot(snapshot.withId(id))));
+    return DdlPlan.change(
+        /* idCount= */ 1, id -> runner.route(new Message.CreateSnapshot(snapshot.withId(id))));
   }
 
   private static void checkSize(SnapshotMeta snapshot, int limit) {
@@ -163,7 +164,7 @@ final class SnapshotDdl {
   }
 
   private void requireNoReplication() {
-    catalog.requireNoReplication("snapshots in replicating cluster are not supported yet");
+    catalog.requireNoReplication("snapshots are not supported yet in a replicated cluster");
   }
 
   private void checkNameUnused(CollectionMeta collection, String name) {
@@ -218,7 +219,8 @@ final class SnapshotDdl {
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
     SnapshotMeta snapshot = require(catalog, collection, request.name());
     requireNoReplication();
-    return collections.restore(snapshot, false, request.targetDatabase(), request.target());
+    return collections.restore(
+        snapshot, /* exported= */ false, request.targetDatabase(), request.target());
   }
 
   private CompletableFuture<DdlResponse> restore(
@@ -239,7 +241,8 @@ final class SnapshotDdl {
         DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
         () -> {
           requireNoReplication();
-          return collections.restore(snapshot, true, request.targetDatabase(), request.target());
+          return collections.restore(
+              snapshot, /* exported= */ true, request.targetDatabase(), request.target());
         });
   }
 

@@ -67,7 +67,7 @@ final class SnapshotPinDdl {
           long ttlMs = request.ttlSeconds() * 1000;
           long untilMs = ttlMs == 0 ? 0 : clock.wallMs() + ttlMs;
           return DdlPlan.change(
-              1,
+              /* idCount= */ 1,
               id -> {
                 List<Pin> pins = new ArrayList<>(activePins(snapshot));
                 pins.add(new Pin(id, untilMs));

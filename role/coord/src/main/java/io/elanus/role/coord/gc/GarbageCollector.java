@@ -54,6 +54,12 @@ public final class GarbageCollector {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
   private static final int MAX_REMOVED_ORPHANS = 10_000;
 
+  /// The number of path components that identify a segment, index or delta log; see [ObjectPaths].
+  private static final int DATA_PATH_DEPTH = 4;
+
+  /// The number of path components in `file-resources/<id>`.
+  private static final int FILE_RESOURCE_PATH_DEPTH = 2;
+
   private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
@@ -317,7 +323,12 @@ public final class GarbageCollector {
         List.of(),
         () ->
             loop.whenComplete(
-                segments.change(id, (_, change) -> change.removeAll() != null),
+                segments.change(
+                    id,
+                    (_, change) -> {
+                      change.removeAll();
+                      return true;
+                    }),
                 outcome -> {
                   if (outcome instanceof CallOutcome.Success<Boolean>) {
                     LOG.atInfo().addKeyValue("collection", id).log("dropped collection removed");
@@ -338,16 +349,16 @@ public final class GarbageCollector {
         () -> {
           TreeSet<String> found = new TreeSet<>();
           for (ObjectStat stat : objects.list(ObjectPaths.SEGMENTS)) {
-            found.add(directoryOf(stat.key(), 4));
+            found.add(directoryOf(stat.key(), DATA_PATH_DEPTH));
           }
           for (ObjectStat stat : objects.list(ObjectPaths.INDEXES)) {
-            found.add(directoryOf(stat.key(), 4));
+            found.add(directoryOf(stat.key(), DATA_PATH_DEPTH));
           }
           for (ObjectStat stat : objects.list(ObjectPaths.DELTAS)) {
-            found.add(directoryOf(stat.key(), 4));
+            found.add(directoryOf(stat.key(), DATA_PATH_DEPTH));
           }
           for (ObjectStat stat : objects.list(FileResourceMeta.DIRECTORY)) {
-            found.add(directoryOf(stat.key(), 2));
+            found.add(directoryOf(stat.key(), FILE_RESOURCE_PATH_DEPTH));
           }
           return found;
         },
@@ -403,17 +414,17 @@ public final class GarbageCollector {
     TreeSet<String> referenced = new TreeSet<>();
     holds.get().writtenPaths().forEach(path -> referenced.add(ObjectPaths.asDirectory(path)));
     for (FileResourceMeta resource : catalog.fileResources()) {
-      referenced.add(directoryOf(resource.contentPath(), 2));
+      referenced.add(directoryOf(resource.contentPath(), FILE_RESOURCE_PATH_DEPTH));
     }
     for (CollectionSegments state : segments.all()) {
       for (SegmentRecord record : state.records()) {
         referenced.add(ObjectPaths.asDirectory(record.meta().path()));
         for (SegmentIndexMeta index : record.meta().indexes()) {
-          referenced.add(directoryOf(index.path(), 4));
+          referenced.add(directoryOf(index.path(), DATA_PATH_DEPTH));
         }
       }
       for (DeltaLogMeta delta : state.deltas()) {
-        referenced.add(directoryOf(delta.path(), 4));
+        referenced.add(directoryOf(delta.path(), DATA_PATH_DEPTH));
       }
     }
     return referenced;

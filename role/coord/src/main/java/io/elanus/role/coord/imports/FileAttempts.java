@@ -13,7 +13,7 @@ final class FileAttempts {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
-  /// The limit per file for errors that its content did not cause.
+  /// The maximum number of attempts per file, for errors that its content did not cause.
   private static final int MAX_ATTEMPTS = 10;
 
   /// A timeout counts as this many attempts, because a retry is unlikely to be faster.

@@ -33,8 +33,9 @@ public record ImportConfig(
 
   private static final Duration MARGIN = Duration.ofHours(1);
 
-  /// Returns a retention with which a finished job outlives every tombstone that returns its id to
-  /// a retry (rule B-25). A restart resets both ages, the tombstone's first.
+  /// Returns the retention time, extended if necessary so that a finished job outlives every
+  /// tombstone that can return its id to a retry (rule B-25). This holds across a restart, which
+  /// resets the tombstone's age before the job's.
   Duration effectiveRetention(CoordConfig.Broadcasts broadcasts) {
     Duration tombstones =
         broadcasts.tombstoneMaxLifetime().plus(broadcasts.tombstoneCheckInterval()).plus(MARGIN);

@@ -67,7 +67,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// The ids of persisted jobs, which a repeated ack callback must not reset.
   private final Set<Long> persistedJobs = new ConcurrentSkipListSet<>();
 
-  /// The snapshot id of each unfinished restore from the catalog, by job id.
+  /// Maps the id of each unfinished restore job to that of its snapshot. Restores of exported
+  /// snapshots are omitted.
   private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
 
   private final AtomicInteger unfinished = new AtomicInteger();
@@ -186,7 +187,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Persists the job, and assigns its timestamp before the client receives the job id. Runs on the
   /// broadcaster's loop.
   Effect onImportAcked(Message.Import message, AckedBroadcast acked) {
-    ImportJob job = ImportJob.pending(requestOf(message), null);
+    ImportJob job = ImportJob.pending(requestOf(message), /* source= */ null);
     Txn.Builder txn = Txn.builder();
     putIfNew(job, txn);
     return new Effect(txn, () -> onJobPersisted(job));
@@ -219,7 +220,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 segmentPaths,
                 Map.of(),
                 deps.loop().wallMs(),
-                0),
+                /* deadlineMs= */ 0),
             new ImportJob.SnapshotSource(
                 restore.source(), restore.snapshotId(), restore.snapshotName(), exported));
     putIfNew(job, txn);
@@ -441,7 +442,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .submit(() ->
             CompletableFuture.completedFuture(
                 new ImportList(
-                    findRuns(request, false, "import job does not exist, jobID=").stream()
+                    findRuns(request, /* restoreJobs= */ false, "import job does not exist, jobID=")
+                        .stream()
                         .map(ImportRun::status)
                         .toList())));
   }
@@ -452,7 +454,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .submit(() ->
             CompletableFuture.completedFuture(
                 new RestoreList(
-                    findRuns(request, true, "restore job not found: jobID=").stream()
+                    findRuns(request, /* restoreJobs= */ true, "restore job not found: jobID=")
+                        .stream()
                         .map(this::restoreStatus)
                         .toList())));
   }

@@ -297,7 +297,7 @@ final class ImportFileScheduler {
   }
 
   private void onFailure(int index, DbException error) {
-    onFailure(index, error, 1);
+    onFailure(index, error, /* weight= */ 1);
   }
 
   private void onFailure(int index, DbException error, int weight) {

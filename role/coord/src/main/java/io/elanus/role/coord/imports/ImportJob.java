@@ -61,7 +61,14 @@ record ImportJob(
   }
 
   static ImportJob pending(Request request, @Nullable SnapshotSource source) {
-    return new ImportJob(request, ImportPhase.PENDING, HybridTs.ZERO, 0, "", 0, source);
+    return new ImportJob(
+        request,
+        ImportPhase.PENDING,
+        HybridTs.ZERO,
+        /* registered= */ 0,
+        /* reason= */ "",
+        /* finishedMs= */ 0,
+        source);
   }
 
   long id() {

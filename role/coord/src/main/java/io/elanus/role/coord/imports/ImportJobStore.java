@@ -109,6 +109,7 @@ final class ImportJobStore {
     return key(prefix, jobId) + String.format(Locale.ROOT, "/%05d", index);
   }
 
+  /// Parses the job id from a key that starts with `import/<kind>/<job>`.
   private static long jobIdOf(String key) {
     return Long.parseLong(key.split("/", 4)[2]);
   }

@@ -54,7 +54,8 @@ final class ImportProgress {
       String name = job.unit(index).name();
       statuses.add(
           file == null
-              ? new ImportStatus.File(name, 0, 0, 0)
+              ? new ImportStatus.File(
+                  name, /* sizeBytes= */ 0, /* totalRows= */ 0, /* importedRows= */ 0)
               : new ImportStatus.File(
                   name, file.sizeBytes(), file.rows(), file.written() ? file.rows() : 0));
     }

@@ -12,6 +12,8 @@ import java.util.regex.Pattern;
 
 /// Validates the file list and the options of an import request, without reading the files.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe.
 public final class ImportRequestValidator {
   private static final Pattern DURATION_PART =

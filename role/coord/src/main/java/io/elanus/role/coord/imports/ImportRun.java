@@ -118,7 +118,9 @@ final class ImportRun {
   }
 
   private CompletableFuture<TimestampRange> allocateTimestamp() {
-    return deps.tso().allocTimestamp(CallContext.background("import"), new AllocTimestamp(1, null));
+    return deps.tso()
+        .allocTimestamp(
+            CallContext.background("import"), new AllocTimestamp(1, /* tickFor= */ null));
   }
 
   private CompletableFuture<Void> persistTimestamp(ImportJob next) {
@@ -381,7 +383,7 @@ final class ImportRun {
       deps.dataCoord().onImportReady(collection());
     }
     if (allSegmentsReady && segments().stream().allMatch(this::isServed)) {
-      finish(ImportPhase.COMPLETED, "");
+      finish(ImportPhase.COMPLETED, /* reason= */ "");
     } else {
       scheduleStep(SERVED_POLL_INTERVAL);
     }

@@ -16,10 +16,10 @@ record ImportedFile(
   }
 
   static ImportedFile checked(int index, long sizeBytes, long rows) {
-    return new ImportedFile(index, sizeBytes, rows, false, List.of());
+    return new ImportedFile(index, sizeBytes, rows, /* written= */ false, List.of());
   }
 
   ImportedFile withSegments(List<SegmentMeta> newSegments) {
-    return new ImportedFile(index, sizeBytes, rows, true, newSegments);
+    return new ImportedFile(index, sizeBytes, rows, /* written= */ true, newSegments);
   }
 }

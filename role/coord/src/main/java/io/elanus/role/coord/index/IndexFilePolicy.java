@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class IndexFilePolicy {
   private IndexFilePolicy() {}
 
+  /// Returns whether the index is of a type that is stored in a file, and its field still exists.
   static boolean hasFile(IndexMeta index, CollectionMeta collection) {
     if (collection.schema().field(index.fieldId()) == null) {
       return false;
@@ -56,7 +57,12 @@ public final class IndexFilePolicy {
         finished.add(built);
       } else if (!isMissing(segment, index, collection, minRows)) {
         finished.add(
-            new SegmentIndexMeta(index.id(), index.fieldId(), "", 0, segment.stats().rows()));
+            new SegmentIndexMeta(
+                index.id(),
+                index.fieldId(),
+                /* path= */ "",
+                /* sizeBytes= */ 0,
+                segment.stats().rows()));
       }
     }
     return segment.withIndexes(finished);

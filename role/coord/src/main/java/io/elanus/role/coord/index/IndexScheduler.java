@@ -59,6 +59,7 @@ public final class IndexScheduler {
   /// The age after which a build no longer blocks other collections.
   private static final Duration LONG_BUILD = Duration.ofSeconds(5);
 
+  /// The number of builds per node that may exceed `tasksPerNode` while long builds fill its slots.
   private static final int EXTRA_SLOTS = 6;
 
   /// Builds with this many failures start [#SUSPECT_GAP] apart, so that one that crashes the
@@ -303,7 +304,7 @@ public final class IndexScheduler {
     for (IndexMeta index : catalog.indexes(task.collection())) {
       if (index.id().equals(task.index())
           && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
-        return new BuildIndex(record.meta(), collection, index, "");
+        return new BuildIndex(record.meta(), collection, index, /* path= */ "");
       }
     }
     return null;

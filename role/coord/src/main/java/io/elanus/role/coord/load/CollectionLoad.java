@@ -130,7 +130,7 @@ final class CollectionLoad {
 
   void release() {
     releasing = true;
-    completeWaiters(true);
+    completeWaiters(/* evenIfLoading= */ true);
     context.loop.post(this::step);
   }
 
@@ -141,7 +141,7 @@ final class CollectionLoad {
   }
 
   void close() {
-    completeWaiters(true);
+    completeWaiters(/* evenIfLoading= */ true);
     shards.values().forEach(ShardLoad::close);
   }
 
@@ -161,7 +161,7 @@ final class CollectionLoad {
           .addKeyValue("shards", shards.size())
           .log("collection loaded");
     }
-    completeWaiters(false);
+    completeWaiters(/* evenIfLoading= */ false);
   }
 
   /// Like [#status], but waits briefly for a new load to finish. A small collection loads in much
@@ -226,11 +226,11 @@ final class CollectionLoad {
     if (!filter.isEmpty()) {
       selected.retainAll(filter);
       if (selected.size() < new TreeSet<>(filter).size()) {
-        return new LoadStatus(LoadState.NOT_LOADED, 0, List.copyOf(requested));
+        return new LoadStatus(LoadState.NOT_LOADED, /* progress= */ 0, List.copyOf(requested));
       }
     }
     if (isLoaded(selected)) {
-      return new LoadStatus(LoadState.LOADED, 100, List.copyOf(requested));
+      return new LoadStatus(LoadState.LOADED, /* progress= */ 100, List.copyOf(requested));
     }
     long done = 0;
     long target = 0;

@@ -17,7 +17,8 @@ final class LoadSlots {
     this.perNode = perNode;
   }
 
-  /// Acquires a slot, or returns false and steps `shard` when the next slot is released.
+  /// Acquires a slot on `node`. If none is free, returns false and calls [ShardLoad#step] when the
+  /// next slot is released.
   boolean tryAcquire(NodeId node, ShardLoad shard) {
     int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {

@@ -15,7 +15,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The coordinator's description of the data that a delegator serves.
+/// A query view as the coordinator plans it: the data that one shard's delegator serves.
+/// [#toQueryView] converts it to the form that is sent.
 ///
 /// Immutable.
 ///
@@ -38,7 +39,7 @@ record PlannedView(
           new TreeMap<>(),
           new TreeSet<>(),
           new TreeSet<>(),
-          false,
+          /* wholeCollection= */ false,
           List.of(),
           HybridTs.ZERO,
           HybridTs.ZERO);
@@ -64,7 +65,7 @@ record PlannedView(
         && truncatedTo.equals(other.truncatedTo);
   }
 
-  /// Returns whether the view includes this copy.
+  /// Returns whether the view includes the copy of `segment` on `node`.
   boolean contains(SegmentId segment, NodeId node) {
     SortedSet<NodeId> nodes = segments.get(segment);
     return nodes != null && nodes.contains(node);

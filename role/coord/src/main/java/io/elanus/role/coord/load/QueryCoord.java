@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe unless a method states otherwise. Its state is confined to the data loop.
 public final class QueryCoord implements QueryCoordService, SubCoordinator {
-  /// The number of node checks per inventory of the segments that QueryNodes hold.
+  /// Once in this many node checks, the segments on all QueryNodes are listed to find stray copies.
   private static final int CHECKS_PER_INVENTORY = 10;
 
   private final DataLoop loop;
@@ -97,7 +97,8 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   @Override
   public CompletableFuture<Void> start() {
-    return tso.allocTimestamp(CallContext.background("view versions"), new AllocTimestamp(1, null))
+    return tso.allocTimestamp(
+            CallContext.background("view versions"), new AllocTimestamp(1, /* tickFor= */ null))
         .thenCompose(range ->
             loop.submit(() -> {
               startedTs = range.first();
@@ -164,7 +165,16 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     CollectionLoad load = loads.get(id);
     if (load == null && collection != null && catalog.load(id) == null) {
       // Finish a release that a previous coordinator began.
-      load = begin(collection, new LoadMeta(id, false, List.of(), List.of(), 1, HybridTs.ZERO));
+      load =
+          begin(
+              collection,
+              new LoadMeta(
+                  id,
+                  /* wholeCollection= */ false,
+                  List.of(),
+                  List.of(),
+                  /* replicas= */ 1,
+                  HybridTs.ZERO));
       load.release();
     }
     ShardLoad shard = load == null ? null : load.shard(vchannel);
@@ -351,7 +361,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       }
       LoadState state =
           catalog.load(request.collectionId()) == null ? LoadState.NOT_LOADED : LoadState.LOADING;
-      return CompletableFuture.completedFuture(new LoadStatus(state, 0, List.of()));
+      return CompletableFuture.completedFuture(new LoadStatus(state, /* progress= */ 0, List.of()));
     });
   }
 

@@ -49,7 +49,7 @@ final class SegmentDistribution {
   /// The loaded state of a copy, or null if it is not loaded, and the call in flight for it.
   private record Copy(@Nullable LoadedCopy loaded, Call call) {}
 
-  private static final Copy ABSENT = new Copy(null, Call.NONE);
+  private static final Copy ABSENT = new Copy(/* loaded= */ null, Call.NONE);
 
   private final TreeMap<SegmentId, TreeMap<NodeId, Copy>> copies = new TreeMap<>();
   final TreeMap<CopyId, LoadFailure> failures = new TreeMap<>();
@@ -139,6 +139,7 @@ final class SegmentDistribution {
       }
     });
     lost.forEach((segment, nodes) ->
-        nodes.forEach(node -> put(segment, node, new Copy(null, copy(segment, node).call()))));
+        nodes.forEach(
+            node -> put(segment, node, new Copy(/* loaded= */ null, copy(segment, node).call()))));
   }
 }

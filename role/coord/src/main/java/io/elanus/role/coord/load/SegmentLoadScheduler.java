@@ -105,7 +105,9 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
     return nodes.isEmpty()
         ? SegmentPlacement.of(
             segment,
-            List.of(new ReplicaNodes.GroupAssignment("", 1, loadContext.queryNodes.nodes())))
+            List.of(
+                new ReplicaNodes.GroupAssignment(
+                    /* resourceGroup= */ "", /* replicas= */ 1, loadContext.queryNodes.nodes())))
         : nodes;
   }
 
@@ -193,7 +195,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
             case CallOutcome.Success<SegmentLoaded>(var response) ->
                 onLoaded(request, copy, response);
             case CallOutcome.Failure<SegmentLoaded>(var error) -> {
-              distribution.onLoadFinished(id, node, null);
+              distribution.onLoadFinished(id, node, /* loaded= */ null);
               onLoadFailed(request, copy, error);
             }
           }
@@ -236,7 +238,10 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
       distribution.failures.put(
           copy,
           new LoadFailure(
-              0, failure.error(), loadContext.loop.nanoTime(), failure.skippedIndexes()));
+              /* count= */ 0,
+              failure.error(),
+              loadContext.loop.nanoTime(),
+              failure.skippedIndexes()));
     }
   }
 
@@ -326,7 +331,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
   void release(Map<NodeId, List<SegmentId>> copies, Runnable callback) {
     copies.forEach((node, segments) ->
         segments.forEach(segment -> distribution.onReleaseStarted(segment, node)));
-    copies.forEach((node, segments) -> release(node, segments, 1, callback));
+    copies.forEach((node, segments) -> release(node, segments, /* attempt= */ 1, callback));
   }
 
   private void release(NodeId node, List<SegmentId> segments, int attempt, Runnable callback) {

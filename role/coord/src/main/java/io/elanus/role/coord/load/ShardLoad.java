@@ -91,7 +91,7 @@ final class ShardLoad {
     return session.views().acked();
   }
 
-  /// Returns why the delegator cannot be watched or updated, or null.
+  /// Returns why the shard cannot be watched or its view cannot be updated, or null.
   @Nullable String failureReason() {
     return session.failureReason();
   }
@@ -320,8 +320,9 @@ final class ShardLoad {
                 || loader.targetNodes(segment).contains(node)));
   }
 
-  /// Releases the segments among `held` that this coordinator neither loaded on `node` nor wants
-  /// there. While the delegator's view is uncertain, they are left to a later inventory.
+  /// Releases the segments among `held` that this coordinator has neither loaded on nor assigned to
+  /// `node`. Does nothing while the delegator's view is uncertain; [QueryCoord] lists the node's
+  /// segments again later.
   void releaseStrays(NodeId node, List<SegmentId> held) {
     if (!load.isReleasing()
         && (session.state() != DelegatorSession.State.IN_SYNC || session.isCallInFlight())) {

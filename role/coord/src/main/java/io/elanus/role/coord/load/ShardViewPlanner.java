@@ -18,8 +18,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Computes the segments to load for a shard and the next view for its delegator, such that every
-/// row is served exactly once. It has no side effects; create one for each decision.
+/// Computes the segments to load for a shard and the next query view for its delegator, such that
+/// every row is served exactly once. It has no side effects; create one for each decision.
+///
+/// A flushed segment's *growing copy* is the growing segment with the same rows, which the
+/// delegator serves from memory until a view replaces it.
 ///
 /// Not thread-safe.
 final class ShardViewPlanner {
@@ -222,6 +225,7 @@ final class ShardViewPlanner {
     } while (changed);
   }
 
+  /// Returns whether a segment of the current view must stay because nothing replaces its rows yet.
   private boolean staysInView(
       SegmentRecord record, Set<SegmentId> next, Set<PartitionId> requested) {
     if (record.isDropped() || !requested.contains(partitionOf(record))) {
@@ -286,7 +290,7 @@ final class ShardViewPlanner {
     return from;
   }
 
-  /// Returns the service time that the delegator must reach before it receives `next`. A compacted
+  /// Returns the ServiceTime that the delegator must reach before it receives `next`. A compacted
   /// segment lacks the rows deleted up to some tick. A delegator that reads below that tick would
   /// miss the old version of an upserted row without seeing the new one.
   HybridTs requiredServiceTime(PlannedView next) {

@@ -8,7 +8,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The coordinator's knowledge of the view that a delegator serves.
+/// The coordinator's knowledge of the query view that a delegator serves.
 ///
 /// An unacknowledged view may or may not be installed. It counts as installed wherever the opposite
 /// could lose a row, because the delegator may have dropped growing segments for it. It counts as
@@ -22,7 +22,7 @@ record ShardViewState(PlannedView acked, @Nullable PlannedView unacked) {
   static final ShardViewState EMPTY = of(PlannedView.EMPTY);
 
   static ShardViewState of(PlannedView acked) {
-    return new ShardViewState(acked, null);
+    return new ShardViewState(acked, /* unacked= */ null);
   }
 
   ShardViewState afterSending(PlannedView next) {

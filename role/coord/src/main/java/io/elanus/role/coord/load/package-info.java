@@ -5,8 +5,10 @@
 /// target with its current state. Crashes, lost responses and duplicate events therefore need no
 /// special handling.
 ///
-/// The views of a shard satisfy these invariants:
+/// As in Milvus, a delegator *watches* a shard by consuming its VChannel, and its node is then the
+/// shard's *leader*. A *copy* is a sealed segment loaded on one QueryNode.
 ///
+/// The query views of a shard satisfy these invariants:
 /// - Versions increase, even across restarts.
 /// - A view never contains both a segment and its compaction outputs. A segment stays until its
 ///   outputs replace it, it is dropped, or its partition is released.

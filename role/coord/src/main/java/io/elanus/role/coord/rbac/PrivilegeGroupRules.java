@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Validates privilege group requests and computes their changes. Invalid requests throw
 /// PARAMETER_INVALID.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Thread-safe: stateless.
 public final class PrivilegeGroupRules {
   private PrivilegeGroupRules() {}

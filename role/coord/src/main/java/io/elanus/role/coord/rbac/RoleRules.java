@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates role and grant requests and computes their changes.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Immutable.
 ///
 /// @param builtInRoles roles defined by the settings; changing one fails with
@@ -30,7 +32,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     if (current.roles().containsKey(request.role())) {
       throw DbException.invalid("role [%s] already exists".formatted(formatRole(request)));
     }
-    checkLimit(current, 1);
+    checkLimit(current, /* added= */ 1);
     return AlterAccess.ofRoles(ChangeSet.of(new RoleMeta(request.role(), request.description())));
   }
 
@@ -74,7 +76,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     List<UserMeta> users = new ArrayList<>();
     for (UserMeta user : current.users().values()) {
       if (user.roles().contains(role)) {
-        users.add(UserRules.withMembership(user, role, false));
+        users.add(UserRules.withMembership(user, role, /* isMember= */ false));
       }
     }
     return new AlterAccess(

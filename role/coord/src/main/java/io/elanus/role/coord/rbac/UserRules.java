@@ -21,7 +21,7 @@ public record UserRules(int maxUsers) {
     if (current.users().containsKey(request.username())) {
       throw DbException.invalid("user already exists: " + request.username());
     }
-    checkLimit(current, 1);
+    checkLimit(current, /* added= */ 1);
     return put(
         new UserMeta(request.username(), request.passwordHash(), request.description(), List.of()));
   }
@@ -39,8 +39,9 @@ public record UserRules(int maxUsers) {
     }
   }
 
-  /// Returns the change of a user's password or description, or null for a replay-only request.
-  /// Throws PARAMETER_INVALID for an unknown user.
+  /// Returns the change of a user's password or description. Returns null for a
+  /// [replay-only][DdlRequest.UpdateCredential#replayOnly] request, which only looks up an earlier
+  /// response. Throws PARAMETER_INVALID for an unknown user.
   public @Nullable AlterAccess update(RbacMeta current, DdlRequest.UpdateCredential request) {
     if (request.equals(
         DdlRequest.UpdateCredential.replayOnly(request.username(), request.description()))) {

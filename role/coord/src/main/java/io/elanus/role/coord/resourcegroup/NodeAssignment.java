@@ -115,18 +115,22 @@ public final class NodeAssignment {
     return group.isDefault() || group.config().nodeLabels().isEmpty();
   }
 
+  /// Returns how many nodes the group lacks to meet its `requests`.
   private int deficit(ResourceGroupMeta group) {
     return acceptsNodes(group) ? Math.max(0, group.config().requests() - nodesOf(group).size()) : 0;
   }
 
+  /// Returns how many more nodes the group's `limits` allow.
   private int headroom(ResourceGroupMeta group) {
     return acceptsNodes(group) ? Math.max(0, group.config().limits() - nodesOf(group).size()) : 0;
   }
 
+  /// Returns how many nodes the group has beyond its `requests`.
   private int spare(ResourceGroupMeta group) {
     return Math.max(0, nodesOf(group).size() - group.config().requests());
   }
 
+  /// Returns how many nodes the group has beyond its `limits`.
   private int excess(ResourceGroupMeta group) {
     return Math.max(0, nodesOf(group).size() - group.config().limits());
   }

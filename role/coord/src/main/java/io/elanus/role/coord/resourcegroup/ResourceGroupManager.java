@@ -124,8 +124,9 @@ public final class ResourceGroupManager implements ReplicaNodes {
   /// @param groupNames empty for the default group, one group for all replicas, or one per replica
   /// @param checkCapacity whether to reject more replicas than a group has nodes. Skipped while no
   ///   QueryNode is alive, so that a load can wait for the first one.
-  /// @throws DbException PARAMETER_INVALID, RESOURCE_GROUP_NOT_FOUND or
-  ///   RESOURCE_GROUP_NODE_NOT_ENOUGH
+  /// @throws DbException PARAMETER_INVALID for too many replicas or a wrong number of groups,
+  ///   RESOURCE_GROUP_NOT_FOUND for an unknown group, or RESOURCE_GROUP_NODE_NOT_ENOUGH if the
+  ///   capacity check fails
   public List<String> placeReplicas(int replicas, List<String> groupNames, boolean checkCapacity) {
     if (replicas > MAX_REPLICAS) {
       throw DbException.invalid("replica number", "at most " + MAX_REPLICAS, replicas);

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 public record ResourceGroupViews(
     Catalog catalog, ResourceGroupManager manager, QueryCoord queryCoord) {
   /// Describes the named group, or all groups if `name` is empty. Fails with
-  /// RESOURCE_GROUP_NOT_FOUND.
+  /// RESOURCE_GROUP_NOT_FOUND if the named group does not exist.
   public CompletableFuture<ResourceGroupList> find(String name) {
     return queryCoord
         .servingNodes()
@@ -69,6 +69,7 @@ public record ResourceGroupViews(
     return misplacedNodes;
   }
 
+  /// Counts, by collection, the nodes outside the group that still serve its replicas.
   private Map<String, Integer> outgoing(
       ResourceGroupMeta group, Map<LoadMeta, TreeSet<NodeId>> misplacedNodes) {
     Map<String, Integer> outgoing = new TreeMap<>();
@@ -80,6 +81,7 @@ public record ResourceGroupViews(
     return outgoing;
   }
 
+  /// Counts, by collection, the nodes of the group that still serve other groups' replicas.
   private Map<String, Integer> incoming(
       List<NodeId> groupNodes, Map<LoadMeta, TreeSet<NodeId>> misplacedNodes) {
     Map<String, Integer> incoming = new TreeMap<>();

@@ -44,7 +44,8 @@ public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageC
                   "Initial delay before a failed index build is retried. Doubles up to one minute.")
           Duration retryDelay) {
     public static final Indexing DEFAULT =
-        new Indexing(1024, 2, Duration.ofHours(3), Duration.ofSeconds(1));
+        new Indexing(
+            /* minRows= */ 1024, /* tasksPerNode= */ 2, Duration.ofHours(3), Duration.ofSeconds(1));
   }
 
   /// Settings of compaction.
@@ -109,12 +110,12 @@ public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageC
           Duration iteratorIdleTimeout) {
     public static final Compaction DEFAULT =
         new Compaction(
-            true,
-            1_000_000,
-            1024,
-            4,
-            0.2,
-            16,
+            /* auto= */ true,
+            /* targetRows= */ 1_000_000,
+            /* targetMb= */ 1024,
+            /* minInputs= */ 4,
+            /* deletedRatio= */ 0.2,
+            /* maxDeltas= */ 16,
             Duration.ofSeconds(5),
             Duration.ofMinutes(10),
             Duration.ofMinutes(10));

@@ -145,7 +145,7 @@ public final class SegmentCatalog {
     }
     commit(
         change,
-        0,
+        /* failures= */ 0,
         outcome -> {
           if (outcome instanceof CallOutcome.Failure<?>(var error)) {
             runNext(collection);

@@ -5,7 +5,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.wire.meta.CollectionMeta;
 import org.jspecify.annotations.Nullable;
 
-/// Is notified of durable changes to a shard's segments, indexes, delta logs or checkpoint.
+/// Listens for durable changes to a shard's segments, indexes, delta logs or checkpoint.
 ///
 /// Called on the coordinator's data loop.
 @FunctionalInterface

@@ -40,7 +40,8 @@ public final class SegmentSealer {
     for (VChannel vchannel : collection.vchannels()) {
       WalMessage message =
           WalMessage.of(vchannel, new Message.ManualFlush(collection.id(), List.of()));
-      responses.add(wal.append(context, new AppendRequest(vchannel, List.of(message), false)));
+      responses.add(
+          wal.append(context, new AppendRequest(vchannel, List.of(message), /* atomic= */ false)));
     }
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
         .thenApply(_ -> {

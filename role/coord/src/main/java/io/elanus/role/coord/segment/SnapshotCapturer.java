@@ -67,8 +67,9 @@ public final class SnapshotCapturer {
 
   /// Captures all writes acknowledged before this call.
   ///
-  /// @return the contents. Fails with COLLECTION_NOT_FOUND, DEADLINE_EXCEEDED, or
-  ///   RESOURCE_INSUFFICIENT if there are too many segments and delta logs.
+  /// @return the contents. Fails with COLLECTION_NOT_FOUND if the collection was dropped, with
+  ///   DEADLINE_EXCEEDED if the flush does not finish in time, or with RESOURCE_INSUFFICIENT if
+  ///   there are too many segments and delta logs.
   public CompletableFuture<SnapshotMeta.Contents> capture(
       CallContext context, CollectionMeta collection) {
     return sealer

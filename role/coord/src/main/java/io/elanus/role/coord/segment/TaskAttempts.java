@@ -5,11 +5,12 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The persisted history of one unfinished task on one segment.
+/// The persisted history of one unfinished index build or compaction on one segment.
 ///
 /// An attempt is persisted as `running` before it is sent, so one that crashes the process counts
-/// as a failure at the next start. An external kill is indistinguishable from that. A failed task
-/// is therefore quarantined, and gets two late attempts before it is abandoned.
+/// as a failure at the next start. A process that was killed externally looks the same, so the task
+/// may not be at fault. After [#MAX_FAILURES] failures it is therefore quarantined: it gets two
+/// more attempts, after long delays, before it is abandoned.
 ///
 /// Immutable.
 ///
@@ -19,16 +20,19 @@ import org.jspecify.annotations.Nullable;
 /// @param rejected whether a DataNode reported that the task cannot succeed with its settings
 public record TaskAttempts(
     long task, int failures, String reason, boolean running, boolean rejected) {
+  /// The `task` value of a compaction. No index has this id.
   public static final long COMPACTION = 0;
+
   static final int MAX_FAILURES = 5;
 
-  /// The uptime before each late attempt.
+  /// The delays before the attempts of a quarantined task. A restart starts the delay again.
   private static final List<Duration> QUARANTINE =
       List.of(Duration.ofMinutes(10), Duration.ofHours(6));
 
   /// Returns the empty history of a task.
   public static TaskAttempts none(long task) {
-    return new TaskAttempts(task, 0, "", false, false);
+    return new TaskAttempts(
+        task, /* failures= */ 0, /* reason= */ "", /* running= */ false, /* rejected= */ false);
   }
 
   /// Returns the history of a task that is not running. An attempt still marked as running was
@@ -46,11 +50,11 @@ public record TaskAttempts(
   }
 
   TaskAttempts failed(String cause) {
-    return new TaskAttempts(task, failures + 1, cause, false, false);
+    return new TaskAttempts(task, failures + 1, cause, /* running= */ false, /* rejected= */ false);
   }
 
   TaskAttempts rejectedFor(String cause) {
-    return new TaskAttempts(task, failures, cause, false, true);
+    return new TaskAttempts(task, failures, cause, /* running= */ false, /* rejected= */ true);
   }
 
   /// Returns the reason to report, or null while the task has not failed.

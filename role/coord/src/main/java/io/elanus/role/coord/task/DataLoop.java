@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// The event loop of `DataCoord`, `QueryCoord` and `ImportCoord`. Remote calls, blocking work and
-/// timers run off the loop, and each ends in exactly one callback on it.
+/// The coordinator's *data loop*: the event loop of `DataCoord`, `QueryCoord` and `ImportCoord`.
+/// Remote calls, blocking work and timers run off the loop, and each ends in exactly one callback
+/// on it.
 ///
 /// Thread-safe.
 public final class DataLoop {

@@ -38,7 +38,12 @@ import org.jspecify.annotations.Nullable;
 public final class Tso implements TsoService, AutoCloseable {
   private static final String TIMESTAMP_KEY = "tso/timestamp";
   private static final String ID_KEY = "tso/id";
+
+  /// The distance by which the persisted bound is moved ahead: three seconds, in hybrid timestamp
+  /// units.
   private static final long WINDOW = 3_000L << HybridTs.LOGICAL_BITS;
+
+  private static final int MAILBOX_CAPACITY = 65_536;
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
   private static final long ID_RANGE = 1 << 20;
   private static final int MAX_COUNT = 1 << HybridTs.LOGICAL_BITS;
@@ -71,7 +76,7 @@ public final class Tso implements TsoService, AutoCloseable {
     this.clock = threads.clock();
     this.store = store;
     this.terms = terms;
-    this.loop = threads.loop("coord/tso", 65_536);
+    this.loop = threads.loop("coord/tso", MAILBOX_CAPACITY);
     this.window =
         new PersistedBound(
             TIMESTAMP_KEY, store, threads, loop, needed -> Math.max(needed, now()) + WINDOW);
@@ -84,6 +89,7 @@ public final class Tso implements TsoService, AutoCloseable {
         .register(metrics);
   }
 
+  /// Returns the wall clock as a hybrid timestamp with a logical counter of zero.
   private long now() {
     return clock.wallMs() << HybridTs.LOGICAL_BITS;
   }

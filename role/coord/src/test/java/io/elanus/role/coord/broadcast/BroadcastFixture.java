@@ -74,6 +74,8 @@ final class BroadcastFixture {
     final Broadcaster broadcaster;
     CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
     ClusterRole role = ClusterRole.PRIMARY;
+
+    /// The name of the message whose callback throws; empty for none.
     String failingCallback = "";
 
     Instance() {
@@ -138,7 +140,7 @@ final class BroadcastFixture {
     CompletableFuture<BroadcastResult> send(Span span, String collection, String name) {
       return broadcaster
           .withResourceKeys(CONTEXT.withSpan(span), LockPattern.COLLECTION.of("d", collection))
-          .thenCompose(handle -> handle.broadcast(message(name, false)));
+          .thenCompose(handle -> handle.broadcast(message(name)));
     }
 
     CompletableFuture<BroadcastHandle> lock(String collection) {
@@ -147,7 +149,7 @@ final class BroadcastFixture {
 
     /// Locks `collection` and broadcasts the message `name`.
     CompletableFuture<BroadcastResult> send(String collection, String name) {
-      return send(collection, message(name, false));
+      return send(collection, message(name));
     }
 
     CompletableFuture<BroadcastResult> send(String collection, BroadcastMessage message) {
@@ -159,6 +161,10 @@ final class BroadcastFixture {
     return config.sourceOf(CONTROL.pchannel()) == null
         ? ClusterRole.PRIMARY
         : ClusterRole.SECONDARY;
+  }
+
+  static BroadcastMessage message(String name) {
+    return message(name, /* ackSyncUp= */ false);
   }
 
   static BroadcastMessage message(String name, boolean ackSyncUp) {
@@ -194,11 +200,12 @@ final class BroadcastFixture {
     for (KeyValue task : stored(BroadcastTaskCodec.PREFIX)) {
       byte[] current = task.value();
       ByteReader in = new ByteReader(current);
-      int content = in.skip(3) + 3;
+      int headerBytes = 3; // Version, state and kind.
+      in.skip(headerBytes);
       byte[] message = in.blob();
       String messageKey = task.key().replace("/task/", "/message/");
       Optional<KeyValue> separateMessage = backingStore.get(messageKey).join();
-      ByteWriter out = new ByteWriter(1024).u8(1).raw(current, 1, content - 1);
+      ByteWriter out = new ByteWriter(1024).u8(1).raw(current, 1, headerBytes - 1);
       out.blob(separateMessage.map(KeyValue::value).orElse(message));
       out.raw(current, in.position(), in.remaining());
       backingStore

@@ -91,7 +91,7 @@ class BroadcastSimulationTest {
       String name = Integer.toString(++lastName);
       String collection = "c" + rng.nextInt(COLLECTIONS);
       collectionOf.put(name, collection);
-      sent.put(name, instance.send(collection, message(name, false)));
+      sent.put(name, instance.send(collection, message(name)));
     }
 
     private void crash() {

@@ -24,7 +24,12 @@ class BroadcastTaskCodecTest {
   void decodesAPendingTaskOfVersion2() {
     byte[] stored = Base64.getMimeDecoder().decode(PENDING);
     KeyValue entry =
-        new KeyValue("broadcast/task/00455529733215490242", stored, 1, 1, LeaseId.NONE);
+        new KeyValue(
+            "broadcast/task/00455529733215490242",
+            stored,
+            /* createRevision= */ 1,
+            /* modRevision= */ 1,
+            LeaseId.NONE);
 
     BroadcastTask task = ((BroadcastTaskCodec.Unfinished) BroadcastTaskCodec.decode(entry)).task();
 

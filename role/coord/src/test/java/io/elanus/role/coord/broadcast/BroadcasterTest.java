@@ -24,6 +24,7 @@ import io.elanus.testkit.RecordedTraces.RecordedSpan;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.MessageHeader;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
@@ -127,7 +128,7 @@ class BroadcasterTest {
   @Test
   void rejectsMessageWithoutControlChannel() {
     BroadcastFixture.Instance instance = start();
-    BroadcastMessage whole = message("7", false);
+    BroadcastMessage whole = message("7");
     BroadcastMessage partial = BroadcastMessage.of(whole.body(), whole.targets().subList(1, 3));
 
     assertThatThrownBy(() -> instance.threads.await(instance.send("a", partial)))
@@ -146,7 +147,7 @@ class BroadcasterTest {
             instance.broadcaster.withResourceKeys(
                 BroadcastFixture.CONTEXT, LockPattern.DATABASE.of("d", "")));
 
-    assertThatThrownBy(() -> instance.threads.await(handle.broadcast(message("7", false))))
+    assertThatThrownBy(() -> instance.threads.await(handle.broadcast(message("7"))))
         .hasMessageContaining("SharedDBName + ExclusiveCollectionName");
 
     assertThat(fixture.tasks()).isEmpty();
@@ -225,8 +226,8 @@ class BroadcasterTest {
   @Test
   void retriesAppendsUntilEveryTargetHasOneCopy() {
     BroadcastFixture.Instance instance = start();
-    VChannel second = message("7", false).targets().get(1);
-    VChannel third = message("7", false).targets().get(2);
+    VChannel second = message("7").targets().get(1);
+    VChannel third = message("7").targets().get(2);
     fixture.wal.failBefore(m -> m.vchannel().equals(second));
     fixture.wal.failAfter(m -> m.vchannel().equals(third));
 
@@ -285,7 +286,12 @@ class BroadcasterTest {
     assertThat(stuck.progress().lastError()).isEqualTo("injected failure");
     assertThat(stuck.age()).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
     assertThat(instance.threads.await(instance.broadcaster.heldLocks()))
-        .contains(new LockView("COLLECTION_NAME:d/a", true, List.of("test"), List.of("test")));
+        .contains(
+            new LockView(
+                "COLLECTION_NAME:d/a",
+                /* heldExclusively= */ true,
+                List.of("test"),
+                List.of("test")));
     assertThat(instance.threads.await(instance.broadcaster.lockWaits()))
         .containsExactly(
             new LockWaitView(
@@ -325,13 +331,13 @@ class BroadcasterTest {
     unused.close();
     BroadcastHandle handle = instance.threads.await(next);
     instance.failingCallback = "1";
-    handle.broadcast(message("1", false));
+    handle.broadcast(message("1"));
     handle.close();
     CompletableFuture<BroadcastHandle> third = instance.lock("a");
     instance.threads.advance(Duration.ofMillis(50));
 
     assertThat(third).isNotDone();
-    assertThat(handle.broadcast(message("2", false))).isCompletedExceptionally();
+    assertThat(handle.broadcast(message("2"))).isCompletedExceptionally();
     instance.failingCallback = "";
     instance.threads.await(third, Duration.ofSeconds(5));
   }
@@ -395,7 +401,7 @@ class BroadcasterTest {
   @Test
   void ackSyncUpWaitsForAllConsumersAcrossRestart() {
     BroadcastFixture.Instance first = start();
-    CompletableFuture<BroadcastResult> sent = first.send("a", message("7", true));
+    CompletableFuture<BroadcastResult> sent = first.send("a", message("7", /* ackSyncUp= */ true));
     first.threads.pump();
     List<WalMessage> copies = List.copyOf(fixture.wal.log());
     first.threads.await(first.broadcaster.ack(CONTEXT, copies.get(0), new MessageId(1)));
@@ -421,7 +427,7 @@ class BroadcasterTest {
     BroadcastFixture.Instance old = start();
     BroadcastFixture.Instance unrecovered = fixture.new Instance();
     BroadcastFixture.Instance active = start();
-    active.send("a", message("7", true));
+    active.send("a", message("7", /* ackSyncUp= */ true));
     active.threads.pump();
     WalMessage copy = fixture.wal.log().getFirst();
 
@@ -523,12 +529,20 @@ class BroadcasterTest {
 
   @Test
   void evictsUnkeyedTombstonesFirst() {
-    fixture.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 10, Duration.ofHours(1));
+    fixture.config =
+        new CoordConfig.Broadcasts(
+            /* concurrencyRatio= */ 4,
+            Duration.ofMinutes(5),
+            /* tombstoneMaxCount= */ 10,
+            Duration.ofHours(1));
     BroadcastFixture.Instance instance = start();
-    BroadcastMessage plain = message("1", false);
+    BroadcastMessage plain = message("1");
     BroadcastMessage keyed =
         new BroadcastMessage(
-            plain.body(), plain.targets(), false, Map.of(MessageHeader.IDEMPOTENCY_KEY, "1:0:k"));
+            plain.body(),
+            plain.targets(),
+            /* ackSyncUp= */ false,
+            Map.of(MessageHeader.IDEMPOTENCY_KEY, "1:0:k"));
     instance.threads.await(instance.send("a", keyed));
 
     for (int i = 0; i < 30; i++) {
@@ -546,7 +560,11 @@ class BroadcasterTest {
   @Test
   void restartResetsTombstoneAge() {
     fixture.config =
-        new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
+        new CoordConfig.Broadcasts(
+            /* concurrencyRatio= */ 4,
+            Duration.ofMinutes(5),
+            /* tombstoneMaxCount= */ 8192,
+            Duration.ofHours(1));
     BroadcastFixture.Instance first = start();
     first.threads.await(first.send("a", "1"));
     first.threads.advance(Duration.ofMinutes(50));
@@ -599,7 +617,7 @@ class BroadcasterTest {
   void closeFailsBroadcastThatJustStarted() {
     BroadcastFixture.Instance instance = start();
     BroadcastHandle handle = instance.threads.await(instance.lock("a"));
-    CompletableFuture<BroadcastResult> begun = handle.broadcast(message("7", false));
+    CompletableFuture<BroadcastResult> begun = handle.broadcast(message("7"));
 
     instance.broadcaster.close();
 
@@ -625,7 +643,7 @@ class BroadcasterTest {
   // Idempotency keys.
 
   private static BroadcastMessage keyed(String name, String clientKey) {
-    return message(name, false).withIdempotencyKey(IdempotencyKey.inCluster(clientKey));
+    return message(name).withIdempotencyKey(IdempotencyKey.inCluster(clientKey));
   }
 
   @Test
@@ -637,7 +655,7 @@ class BroadcasterTest {
 
     assertThat(retry.id()).isEqualTo(original.id());
     assertThat(retry.copies()).isEqualTo(original.copies());
-    assertThat(retry.duplicated()).isEqualTo(message("7", false).body());
+    assertThat(retry.duplicated()).isEqualTo(message("7").body());
     assertThat(instance.applied).containsExactly("7");
     instance.threads.await(instance.send("renamed", keyed("9", "other")));
     assertThat(instance.applied).containsExactly("7", "9");
@@ -699,14 +717,15 @@ class BroadcasterTest {
     fixture.wal.failBefore(_ -> false);
     BroadcastResult resumed =
         second.threads.await(second.send("c", keyed("9", "open")), Duration.ofSeconds(20));
-    assertThat(resumed.duplicated()).isEqualTo(message("8", false).body());
+    assertThat(resumed.duplicated()).isEqualTo(message("8").body());
     assertThat(second.applied).containsExactly("8");
   }
 
   @Test
   void recoversIdempotencyKeysAcrossPages() {
     BroadcastFixture.Instance first = start();
-    int count = 4100;
+    int count = 4100; // More than one page of BroadcastRecovery.
+
     List<CompletableFuture<BroadcastResult>> sent = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
       sent.add(first.send("c" + i, keyed(Integer.toString(i), "k" + i)));
@@ -718,7 +737,7 @@ class BroadcasterTest {
     for (int i : new int[] {1, count / 2, count}) {
       BroadcastResult retry = second.threads.await(second.send("a", keyed("9", "k" + i)));
       assertThat(retry.id()).isEqualTo(sent.get(i - 1).join().id());
-      assertThat(retry.duplicated()).isEqualTo(message(Integer.toString(i), false).body());
+      assertThat(retry.duplicated()).isEqualTo(message(Integer.toString(i)).body());
     }
     assertThat(second.applied).isEmpty();
   }
@@ -740,13 +759,17 @@ class BroadcasterTest {
     BroadcastResult retry = second.threads.await(second.send("a", keyed("9", "done")));
     assertThat(retry.id()).isEqualTo(finished.id());
     assertThat(retry.copies()).isEqualTo(finished.copies());
-    assertThat(retry.duplicated()).isEqualTo(message("7", false).body());
+    assertThat(retry.duplicated()).isEqualTo(message("7").body());
   }
 
   @Test
   void storesKeyedMessageSeparatelyFromTombstone() {
     fixture.config =
-        new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
+        new CoordConfig.Broadcasts(
+            /* concurrencyRatio= */ 4,
+            Duration.ofMinutes(5),
+            /* tombstoneMaxCount= */ 8192,
+            Duration.ofHours(1));
     BroadcastFixture.Instance instance = start();
     instance.threads.await(instance.send("a", "7"));
     assertThat(fixture.keys("broadcast/message/")).isEmpty();
@@ -755,7 +778,8 @@ class BroadcasterTest {
     assertThat(fixture.keys("broadcast/message/")).hasSize(1);
     int unkeyed = fixture.stored(BroadcastTaskCodec.PREFIX).getFirst().value().length;
     int keyed = fixture.stored(BroadcastTaskCodec.PREFIX).getLast().value().length;
-    assertThat(keyed - unkeyed).isEqualTo("34/1:0:k".length());
+    assertThat(keyed - unkeyed)
+        .isEqualTo((MessageType.DROP_PARTITION.number() + "/1:0:k").length());
 
     instance.threads.advance(Duration.ofMinutes(70));
     assertThat(fixture.keys("broadcast/")).isEmpty();
@@ -764,7 +788,11 @@ class BroadcasterTest {
   @Test
   void idempotencyKeyExpiresWithTombstone() {
     fixture.config =
-        new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
+        new CoordConfig.Broadcasts(
+            /* concurrencyRatio= */ 4,
+            Duration.ofMinutes(5),
+            /* tombstoneMaxCount= */ 8192,
+            Duration.ofHours(1));
     BroadcastFixture.Instance instance = start();
     BroadcastResult first = instance.threads.await(instance.send("a", keyed("7", "k")));
 

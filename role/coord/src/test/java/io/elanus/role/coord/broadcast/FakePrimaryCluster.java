@@ -78,7 +78,13 @@ final class FakePrimaryCluster {
             "p", target, new MessageId(++lastTick), MessageId.NONE, new HybridTs(lastTick));
     return new WalMessage(
         new MessageHeader(
-            target, HybridTs.ZERO, MessageId.NONE, 0, header, origin, message.properties()),
+            target,
+            HybridTs.ZERO,
+            MessageId.NONE,
+            /* txnId= */ 0,
+            header,
+            origin,
+            message.properties()),
         message.body());
   }
 
@@ -92,7 +98,10 @@ final class FakePrimaryCluster {
 
   /// Appends a copy to the secondary's WAL; throws if it is rejected.
   void append(WalMessage copy) {
-    fixture.wal.append(CONTEXT, new AppendRequest(copy.vchannel(), List.of(copy), false)).join();
+    fixture
+        .wal
+        .append(CONTEXT, new AppendRequest(copy.vchannel(), List.of(copy), /* atomic= */ false))
+        .join();
   }
 
   /// Finds `copy` in the WAL and acknowledges it with its position there.

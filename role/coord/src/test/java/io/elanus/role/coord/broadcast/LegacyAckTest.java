@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /// Tests acknowledgement by broadcast id (rule B-01).
 class LegacyAckTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
-  private final BroadcastMessage message = message("7", true);
+  private final BroadcastMessage message = message("7", /* ackSyncUp= */ true);
   private final List<VChannel> targets = message.targets();
   private BroadcastFixture.Instance instance = fixture.new Instance().recover();
 
@@ -94,7 +94,7 @@ class LegacyAckTest {
   void rejectsVChannelThatIsNotATarget() {
     broadcast();
 
-    assertThatThrownBy(() -> legacyAck(message("8", true).targets().getLast()))
+    assertThatThrownBy(() -> legacyAck(message("8", /* ackSyncUp= */ true).targets().getLast()))
         .extracting("code")
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
   }

@@ -35,9 +35,9 @@ class LockAcquirerTest {
 
   @Test
   void deadlineAppliesOnlyWhileWaiting() {
-    ResourceLockTable.Request holder = acquire("holder", 1).resultNow();
-    var expired = acquire("expired", 1);
-    var next = acquire("next", 5);
+    ResourceLockTable.Request holder = acquire("holder", /* timeoutSeconds= */ 1).resultNow();
+    var expired = acquire("expired", /* timeoutSeconds= */ 1);
+    var next = acquire("next", /* timeoutSeconds= */ 5);
 
     threads.advance(Duration.ofSeconds(2));
     assertThat(expired.exceptionNow()).extracting("code").isEqualTo(ErrorCode.DEADLINE_EXCEEDED);
@@ -50,8 +50,8 @@ class LockAcquirerTest {
 
   @Test
   void checksRoleWhenLocksAreGranted() {
-    ResourceLockTable.Request holder = acquire("holder", 1).resultNow();
-    var waiter = acquire("waiter", 1);
+    ResourceLockTable.Request holder = acquire("holder", /* timeoutSeconds= */ 1).resultNow();
+    var waiter = acquire("waiter", /* timeoutSeconds= */ 1);
 
     role = ClusterRole.SECONDARY;
     holder.release();
@@ -63,11 +63,12 @@ class LockAcquirerTest {
   @Test
   void stopFailsWaitingAndLaterRequests() {
     locks.reacquire(new BroadcastId(1), KEYS);
-    var waiter = acquire("waiter", 1);
+    var waiter = acquire("waiter", /* timeoutSeconds= */ 1);
 
     locks.stop();
 
-    assertThat(List.of(waiter.exceptionNow(), acquire("late", 1).exceptionNow()))
+    assertThat(
+            List.of(waiter.exceptionNow(), acquire("late", /* timeoutSeconds= */ 1).exceptionNow()))
         .extracting("code")
         .containsOnly(ErrorCode.SERVICE_UNAVAILABLE);
   }

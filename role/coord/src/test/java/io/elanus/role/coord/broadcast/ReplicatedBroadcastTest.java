@@ -31,7 +31,9 @@ class ReplicatedBroadcastTest {
             .broadcaster
             .withResourceKeys(CONTEXT, LockPattern.CLUSTER.of("", ""))
             .thenCompose(handle ->
-                handle.broadcast(FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, false)));
+                handle.broadcast(
+                    FakePrimaryCluster.alter(
+                        FakePrimaryCluster.SECONDARY, /* forcePromote= */ false)));
     instance.threads.pump();
     primary.acknowledgeAll(instance);
     instance.threads.await(demoted);
@@ -44,17 +46,18 @@ class ReplicatedBroadcastTest {
         .broadcaster
         .withSecondaryClusterResourceKey(CONTEXT)
         .thenCompose(handle ->
-            handle.broadcast(FakePrimaryCluster.alter(FakePrimaryCluster.PROMOTED, true)));
+            handle.broadcast(
+                FakePrimaryCluster.alter(FakePrimaryCluster.PROMOTED, /* forcePromote= */ true)));
   }
 
   private static BroadcastMessage keyed(String name, String key) {
-    return message(name, false).withIdempotencyKey(IdempotencyKey.inCluster(key));
+    return message(name).withIdempotencyKey(IdempotencyKey.inCluster(key));
   }
 
   @Test
   void callbackWaitsForAllCopiesInAnyOrder() {
     BroadcastFixture.Instance instance = secondary();
-    List<WalMessage> copies = primary.broadcast(5, "a", message("7", false));
+    List<WalMessage> copies = primary.broadcast(5, "a", message("7"));
 
     primary.deliver(instance, copies.get(2), copies.get(2), copies.get(0));
     instance.threads.pump();
@@ -72,9 +75,9 @@ class ReplicatedBroadcastTest {
   @Test
   void ordersConflictingReplicatedCallbacks() {
     BroadcastFixture.Instance instance = secondary();
-    List<WalMessage> first = primary.broadcast(5, "a", message("1", false));
-    List<WalMessage> second = primary.broadcast(6, "a", message("2", false));
-    List<WalMessage> other = primary.broadcast(7, "b", message("3", false));
+    List<WalMessage> first = primary.broadcast(5, "a", message("1"));
+    List<WalMessage> second = primary.broadcast(6, "a", message("2"));
+    List<WalMessage> other = primary.broadcast(7, "b", message("3"));
 
     primary.deliver(instance, first.get(0), first.get(1));
     primary.deliver(instance, second.toArray(WalMessage[]::new));
@@ -93,8 +96,8 @@ class ReplicatedBroadcastTest {
   @ValueSource(booleans = {false, true})
   void callbacksFollowControlChannelTicksNotIdsOrCompletion(boolean restart) {
     BroadcastFixture.Instance before = secondary();
-    List<WalMessage> first = primary.broadcast(9, "a", message("1", false));
-    List<WalMessage> second = primary.broadcast(5, "a", message("2", false));
+    List<WalMessage> first = primary.broadcast(9, "a", message("1"));
+    List<WalMessage> second = primary.broadcast(5, "a", message("2"));
     primary.deliver(before, second.get(1), second.get(2), first.get(0), second.get(0));
     BroadcastFixture.Instance instance = restart ? fixture.new Instance().recover() : before;
     instance.threads.pump();
@@ -110,12 +113,9 @@ class ReplicatedBroadcastTest {
   void failingCallbackBlocksOnlyConflictingTasksWithoutLocks() {
     BroadcastFixture.Instance instance = secondary();
     instance.failingCallback = "1";
-    primary.deliver(
-        instance, primary.broadcast(5, "a", message("1", false)).toArray(WalMessage[]::new));
-    primary.deliver(
-        instance, primary.broadcast(6, "a", message("2", false)).toArray(WalMessage[]::new));
-    primary.deliver(
-        instance, primary.broadcast(7, "b", message("3", false)).toArray(WalMessage[]::new));
+    primary.deliver(instance, primary.broadcast(5, "a", message("1")).toArray(WalMessage[]::new));
+    primary.deliver(instance, primary.broadcast(6, "a", message("2")).toArray(WalMessage[]::new));
+    primary.deliver(instance, primary.broadcast(7, "b", message("3")).toArray(WalMessage[]::new));
     instance.threads.advance(Duration.ofSeconds(1));
     assertThat(instance.applied).containsExactly("3");
 
@@ -128,8 +128,8 @@ class ReplicatedBroadcastTest {
   @Test
   void recoversAcksReceivedBeforeRestart() {
     BroadcastFixture.Instance first = secondary();
-    List<WalMessage> early = primary.broadcast(5, "a", message("1", false));
-    List<WalMessage> late = primary.broadcast(6, "a", message("2", false));
+    List<WalMessage> early = primary.broadcast(5, "a", message("1"));
+    List<WalMessage> late = primary.broadcast(6, "a", message("2"));
     primary.deliver(first, early.get(0), early.get(2));
     primary.deliver(first, late.toArray(WalMessage[]::new));
 
@@ -144,13 +144,18 @@ class ReplicatedBroadcastTest {
 
   @Test
   void ignoresReplayedCopyOfFinishedBroadcast() {
-    fixture.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 2, Duration.ofHours(1));
+    fixture.config =
+        new CoordConfig.Broadcasts(
+            /* concurrencyRatio= */ 4,
+            Duration.ofMinutes(5),
+            /* tombstoneMaxCount= */ 2,
+            Duration.ofHours(1));
     BroadcastFixture.Instance first = secondary();
-    List<WalMessage> old = primary.broadcast(5, "a", message("1", false));
+    List<WalMessage> old = primary.broadcast(5, "a", message("1"));
     primary.deliver(first, old.toArray(WalMessage[]::new));
     for (int i = 0; i < 20; i++) {
       primary.deliver(
-          first, primary.broadcast(6 + i, "a", message("2", false)).toArray(WalMessage[]::new));
+          first, primary.broadcast(6 + i, "a", message("2")).toArray(WalMessage[]::new));
     }
     primary.acknowledge(first, old.get(0));
     first.threads.pump();
@@ -168,7 +173,7 @@ class ReplicatedBroadcastTest {
   @Test
   void deposedCoordinatorRejectsAck() {
     BroadcastFixture.Instance old = secondary();
-    List<WalMessage> copies = primary.broadcast(5, "a", message("1", false));
+    List<WalMessage> copies = primary.broadcast(5, "a", message("1"));
     primary.deliver(old, copies.toArray(WalMessage[]::new));
     old.threads.pump();
     fixture.new Instance().recover();
@@ -185,10 +190,10 @@ class ReplicatedBroadcastTest {
   @Test
   void promotionCompletesPartialBroadcasts() {
     BroadcastFixture.Instance instance = secondary();
-    List<WalMessage> complete = primary.broadcast(5, "a", message("1", false));
-    List<WalMessage> partial = primary.broadcast(6, "a", message("2", false));
-    List<WalMessage> withoutControl = primary.broadcast(7, "b", message("3", false));
-    List<WalMessage> absent = primary.broadcast(8, "c", message("4", false));
+    List<WalMessage> complete = primary.broadcast(5, "a", message("1"));
+    List<WalMessage> partial = primary.broadcast(6, "a", message("2"));
+    List<WalMessage> withoutControl = primary.broadcast(7, "b", message("3"));
+    List<WalMessage> absent = primary.broadcast(8, "c", message("4"));
     primary.deliver(instance, complete.toArray(WalMessage[]::new));
     primary.deliver(instance, partial.get(0), withoutControl.get(2));
 
@@ -215,8 +220,11 @@ class ReplicatedBroadcastTest {
   void promotionIgnoresPartialReplicateConfigChange() {
     BroadcastFixture.Instance instance = secondary();
     List<WalMessage> change =
-        primary.broadcast(5, "", FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, false));
-    List<WalMessage> behind = primary.broadcast(6, "a", message("1", false));
+        primary.broadcast(
+            5,
+            "",
+            FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, /* forcePromote= */ false));
+    List<WalMessage> behind = primary.broadcast(6, "a", message("1"));
     primary.deliver(instance, change.get(0));
     primary.deliver(instance, behind.get(0), behind.get(1));
 
@@ -251,7 +259,7 @@ class ReplicatedBroadcastTest {
 
     assertThat(retried.id().value()).isEqualTo(5);
     assertThat(retried.copies()).hasSize(3).allMatch(copy -> copy.position().value() > 0);
-    assertThat(retried.duplicated()).isEqualTo(message("1", false).body());
+    assertThat(retried.duplicated()).isEqualTo(message("1").body());
     assertThat(completed.id().value()).isEqualTo(6);
     assertThat(third.applied).isEmpty();
   }
@@ -265,15 +273,20 @@ class ReplicatedBroadcastTest {
     assertThat(steps).isGreaterThan(20);
   }
 
+  /// Crashes a promotion after `steps` steps and checks that the next coordinator completes it.
+  /// Returns whether it had finished before the crash.
   private boolean crashDuringPromotion(int steps) {
     BroadcastFixture.Instance first = secondary();
     primary.deliver(
         first,
         primary
-            .broadcast(5, "", FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, false))
+            .broadcast(
+                5,
+                "",
+                FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, /* forcePromote= */ false))
             .get(1));
-    primary.deliver(first, primary.broadcast(6, "a", message("1", false)).get(0));
-    primary.deliver(first, primary.broadcast(7, "b", message("2", false)).get(2));
+    primary.deliver(first, primary.broadcast(6, "a", message("1")).get(0));
+    primary.deliver(first, primary.broadcast(7, "b", message("2")).get(2));
     promote(first);
     boolean acknowledged = false;
     boolean finished = false;

@@ -115,7 +115,7 @@ class CatalogSimulationTest {
         case 12 -> rng.nextInt(2) == 0 ? load(name()) : load(name(), partitionName());
         case 13 -> new AddFileResource(name(), "words");
         case 14 -> new RemoveFileResource(name());
-        case 15 -> newCollection(schema(name(), textField()), 1);
+        case 15 -> newCollection(schema(name(), textField()), /* shards= */ 1);
         default -> rng.nextInt(2) == 0 ? release(name()) : release(name(), partitionName());
       };
     }

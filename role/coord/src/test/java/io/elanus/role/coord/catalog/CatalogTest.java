@@ -22,8 +22,8 @@ class CatalogTest {
     Catalog catalog = new Catalog();
     catalog.putResourceGroups(
         List.of(
-            new ResourceGroupMeta("a", nodes(1, 1), HybridTs.ZERO),
-            new ResourceGroupMeta("b", nodes(0, 0), HybridTs.ZERO)));
+            new ResourceGroupMeta("a", nodes(/* requests= */ 1, /* limits= */ 1), HybridTs.ZERO),
+            new ResourceGroupMeta("b", nodes(/* requests= */ 0, /* limits= */ 0), HybridTs.ZERO)));
     TreeSet<Integer> requested = new TreeSet<>();
     List<ResourceGroupMeta> transfer =
         new AbstractList<>() {
@@ -44,7 +44,9 @@ class CatalogTest {
 
     requested.add(requested(catalog));
     assertThat(requested).containsExactly(1);
-    assertThat(catalog.resourceGroup("b")).extracting("config").isEqualTo(nodes(1, 1));
+    assertThat(catalog.resourceGroup("b"))
+        .extracting("config")
+        .isEqualTo(nodes(/* requests= */ 1, /* limits= */ 1));
   }
 
   private static int requested(Catalog catalog) {

@@ -37,7 +37,7 @@ class CompactionPlannerTest {
     }
     for (long id = 1; id <= 3; id++) {
       HybridTs ts = new HybridTs(1000 + id);
-      state.put(new DeltaLogMeta(id, COLLECTION_ID, SHARD_0, "delta", 10, ts, ts));
+      state.put(new DeltaLogMeta(id, COLLECTION_ID, SHARD_0, "delta", /* entries= */ 10, ts, ts));
     }
     state.put(new ChannelCheckpoint(SHARD_0, new MessageId(1), new HybridTs(2000)));
     List<Long> lookedUp = new ArrayList<>();
@@ -47,7 +47,7 @@ class CompactionPlannerTest {
             state.get(),
             CompactionPlanner.Mode.AUTO,
             new HybridTs(1002), // The last delta log is above the horizon.
-            null,
+            /* collection= */ null,
             delta -> {
               lookedUp.add(delta.id());
               return 20L * ROWS_PER_SEGMENT;

@@ -34,13 +34,13 @@ import org.junit.jupiter.api.Test;
 
 /// Tests automatic, manual and clustering compaction, including crash recovery.
 class CompactionTest {
-  private final DataCoordFixture fixture = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   @Test
   void smallSegmentsAreMergedAndTheirFilesRemoved() {
     fixture.flushFourSmallSegments();
-    fixture.flush(5, PARTITION_2, SHARD_0, 100);
-    fixture.checkpoint(SHARD_0, 1000);
+    fixture.flush(5, PARTITION_2, SHARD_0, /* rows= */ 100);
+    fixture.checkpoint(SHARD_0, /* tick= */ 1000);
 
     fixture.threads.advance(Duration.ofSeconds(10));
 
@@ -55,7 +55,7 @@ class CompactionTest {
   @Test
   void replacedSegmentsAreKnownUntilTheCheckpointPassesThem() {
     fixture.flushFourSmallSegments();
-    fixture.checkpoint(SHARD_0, 25);
+    fixture.checkpoint(SHARD_0, /* tick= */ 25);
 
     fixture.threads.advance(Duration.ofMinutes(5));
 
@@ -63,14 +63,14 @@ class CompactionTest {
     assertThat(fixture.knownIds(SHARD_0)).contains(2L, 3L, 4L).doesNotContain(1L);
     fixture.restart();
     assertThat(fixture.knownIds(SHARD_0)).contains(2L, 3L, 4L);
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     fixture.threads.advance(Duration.ofMinutes(5));
     assertThat(fixture.knownIds(SHARD_0)).hasSize(1);
 
     // A StreamingNode that replays from an older checkpoint reports the segment again.
-    fixture.flush(2, 100);
+    fixture.flush(2, /* rows= */ 100);
     assertThat(fixture.liveSegments()).hasSize(1);
-    assertThat(fixture.rows(null)).isEqualTo(400);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(400);
   }
 
   @Test
@@ -78,12 +78,12 @@ class CompactionTest {
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.remove(COLLECTION_ID);
     fixture.changing.add(COLLECTION_ID);
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.restart();
     fixture.threads.advance(Duration.ofMinutes(3));
 
     fixture.catalog.collections.put(COLLECTION_ID, collection);
-    fixture.flush(2, 100);
+    fixture.flush(2, /* rows= */ 100);
 
     assertThat(fixture.liveIds()).containsExactly(1L, 2L);
     assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
@@ -102,7 +102,7 @@ class CompactionTest {
     fixture.threads.pump();
 
     assertThat(fixture.liveIds()).containsExactly(1L, 2L, 3L, 4L);
-    assertThat(fixture.rows(null)).isEqualTo(400);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(400);
   }
 
   @Test
@@ -113,7 +113,7 @@ class CompactionTest {
     fixture.restart();
 
     assertThat(fixture.liveSegments()).hasSize(1);
-    assertThat(fixture.rows(null)).isEqualTo(400);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(400);
   }
 
   @Test
@@ -127,9 +127,9 @@ class CompactionTest {
     fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(fixture.rows(null)).isEqualTo(400);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(400);
     fixture.restart();
-    assertThat(fixture.rows(null)).isEqualTo(400);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(400);
   }
 
   @Test
@@ -163,19 +163,19 @@ class CompactionTest {
 
   @Test
   void rewritesHeavilyDeletedSegmentAndRemovesDeltaLog() {
-    fixture.flush(1, 5000);
-    fixture.flushDeltaLog(1, SHARD_0, 1500, 50, 90);
-    fixture.checkpoint(SHARD_0, 89);
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1500, /* minTs= */ 50, /* maxTs= */ 90);
+    fixture.checkpoint(SHARD_0, /* tick= */ 89);
     fixture.threads.advance(Duration.ofMinutes(1));
     assertThat(fixture.dataNode.tasksStarted)
         .isZero(); // The checkpoint is still below the last delete.
 
     fixture.dataNode.compactedRows = 3500;
-    fixture.checkpoint(SHARD_0, 100);
-    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 91);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 1, /* minTs= */ 91, /* maxTs= */ 91);
     fixture.threads.advance(Duration.ofMinutes(3));
 
-    assertThat(fixture.rows(null)).isEqualTo(3500);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(3500);
     assertThat(fixture.liveSegments().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(100));
     assertThat(fixture.recovery().deltas()).isEmpty();
     assertThat(fixture.objects.list("deltas/")).isEmpty();
@@ -186,8 +186,8 @@ class CompactionTest {
   void keepsDeletedRowsDuringRetention() {
     Duration retention = DataCoordConfig.Compaction.DEFAULT.retention();
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
-    fixture.flush(1, 5000);
-    fixture.flushDeltaLog(1, SHARD_0, 1500, now - 1, now);
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1500, now - 1, now);
     fixture.checkpoint(SHARD_0, now + 1);
     fixture.dataNode.compactedRows = 3500;
 
@@ -195,7 +195,7 @@ class CompactionTest {
     assertThat(fixture.dataNode.tasksStarted).isZero();
 
     fixture.threads.advance(Duration.ofMinutes(2));
-    assertThat(fixture.rows(null)).isEqualTo(3500);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(3500);
     assertThat(fixture.liveSegments().getFirst().deletesAppliedTs().isAtLeast(new HybridTs(now)))
         .isTrue();
   }
@@ -203,24 +203,26 @@ class CompactionTest {
   @Test
   void manualCompactionIgnoresRetention() {
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
-    fixture.flush(1, 5000);
-    fixture.flushDeltaLog(1, SHARD_0, 1500, now - 1, now);
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1500, now - 1, now);
     fixture.checkpoint(SHARD_0, now + 1);
     fixture.dataNode.compactedRows = 3500;
 
-    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
+    fixture.await(
+        fixture.dataCoord.compact(
+            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
     fixture.threads.advance(Duration.ofSeconds(10));
 
-    assertThat(fixture.rows(null)).isEqualTo(3500);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(3500);
   }
 
   @Test
   void removesFullyDeletedSegment() {
-    fixture.flush(1, 5000);
-    fixture.flushDeltaLog(1, SHARD_0, 5000, 50, 90);
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 5000, /* minTs= */ 50, /* maxTs= */ 90);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     fixture.dataNode.compactedRows = 0;
-    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 91);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 1, /* minTs= */ 91, /* maxTs= */ 91);
 
     fixture.threads.advance(Duration.ofMinutes(3));
 
@@ -230,25 +232,26 @@ class CompactionTest {
 
   @Test
   void keepsDeltaLogUntilCheckpointPassesIt() {
-    fixture.flush(9, 5000); // Its rows start at tick 90, after the deletes.
-    fixture.flushDeltaLog(1, SHARD_0, 3, 50, 60);
-    fixture.checkpoint(SHARD_0, 55);
+    fixture.flush(9, /* rows= */ 5000); // Its rows start at tick 90, after the deletes.
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 3, /* minTs= */ 50, /* maxTs= */ 60);
+    fixture.checkpoint(SHARD_0, /* tick= */ 55);
     assertThat(fixture.recovery().deltas()).hasSize(1);
 
-    fixture.checkpoint(SHARD_0, 60);
+    fixture.checkpoint(SHARD_0, /* tick= */ 60);
 
     assertThat(fixture.recovery().deltas()).isEmpty();
   }
 
   @Test
   void manualCompactionReportsStepsAndSurvivesRestart() {
-    fixture.flush(1, 100);
-    fixture.flush(2, 100);
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(2, /* rows= */ 100);
     fixture.dataNode.autoComplete = false;
 
     var started =
         fixture.await(
-            fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
+            fixture.dataCoord.compact(
+                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
     fixture.threads.pump();
 
     assertThat(started.plans()).isOne();
@@ -267,10 +270,10 @@ class CompactionTest {
 
   @Test
   void manualCompactionCompletesWhenOneStepFailsWhileAnotherCommits() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 100);
-    fixture.flush(2, PARTITION_1, SHARD_0, 100);
-    fixture.flush(3, PARTITION_2, SHARD_0, 100);
-    fixture.flush(4, PARTITION_2, SHARD_0, 100);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 100);
+    fixture.flush(2, PARTITION_1, SHARD_0, /* rows= */ 100);
+    fixture.flush(3, PARTITION_2, SHARD_0, /* rows= */ 100);
+    fixture.flush(4, PARTITION_2, SHARD_0, /* rows= */ 100);
     fixture.dataNode.autoComplete = false;
     FakeDataNode other = new FakeDataNode(fixture.objects);
     other.autoComplete = false;
@@ -278,7 +281,8 @@ class CompactionTest {
     fixture.dataNodes.add(new NodeId(4), other);
     var started =
         fixture.await(
-            fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
+            fixture.dataCoord.compact(
+                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
     fixture.threads.pump();
 
     fixture.meta.hold();
@@ -301,11 +305,12 @@ class CompactionTest {
 
   @Test
   void manualCompactionWithoutWorkReturnsNoJob() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
 
     var started =
         fixture.await(
-            fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
+            fixture.dataCoord.compact(
+                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
 
     assertThat(started.compactionId()).isEqualTo(-1);
     assertThat(started.plans()).isZero();
@@ -313,7 +318,7 @@ class CompactionTest {
 
   @Test
   void compactsIdleCollectionAfterTtlIsSet() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.checkpoint(SHARD_0, HybridTs.of(fixture.threads.clock().wallMs(), 0).value());
     fixture.dataNode.compactedRows = 0;
     fixture.threads.advance(Duration.ofHours(1));
@@ -333,8 +338,8 @@ class CompactionTest {
 
   @Test
   void segmentsThatAreOlderThanAFunctionAreRewrittenOnce() {
-    fixture.flush(1, 5000);
-    fixture.flush(2, 100);
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.flush(2, /* rows= */ 100);
     CollectionMeta before = fixture.collection();
     CollectionSchema schema = before.schema();
     int next = schema.version() + 1;
@@ -370,8 +375,9 @@ class CompactionTest {
     fixture.flush(
         1,
         location,
-        DataCoordFixture.stats(1, 5000, new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes)));
-    fixture.flush(2, location, DataCoordFixture.stats(2, 5000));
+        DataCoordFixture.stats(
+            1, /* rows= */ 5000, new SegmentStats.Quintiles(NUMBER_FIELD, expiryTimes)));
+    fixture.flush(2, location, DataCoordFixture.stats(2, /* rows= */ 5000));
     fixture.checkpoint(SHARD_0, HybridTs.of(start + 3 * day, 0).value());
     fixture.dataNode.compactedRows = 4000;
 
@@ -393,32 +399,35 @@ class CompactionTest {
         collection.withOptions(
             new CollectionMeta.Options(
                 collection.options().consistency(), Map.of("collection.ttl.seconds", "60"))));
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.checkpoint(SHARD_0, HybridTs.of(59_000, 0).value());
     assertThat(
             fixture.await(
-                fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false))))
+                fixture.dataCoord.compact(
+                    CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false))))
         .satisfies(started -> assertThat(started.plans()).isZero());
 
     fixture.checkpoint(SHARD_0, HybridTs.of(60_000, 0).value());
     assertThat(
             fixture.await(
-                fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false))))
+                fixture.dataCoord.compact(
+                    CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false))))
         .satisfies(started -> assertThat(started.plans()).isOne());
   }
 
   private CompactionStarted startClustering() {
     return fixture.await(
-        fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true)));
+        fixture.dataCoord.compact(
+            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true)));
   }
 
   @Test
   void clustersEachPartitionIntoSegmentsOfTargetSize() {
-    fixture.clusterBy(3000);
+    fixture.clusterBy(/* rows= */ 3000);
     for (int i = 1; i <= 3; i++) {
-      fixture.flush(i, PARTITION_1, SHARD_0, 2500);
+      fixture.flush(i, PARTITION_1, SHARD_0, /* rows= */ 2500);
     }
-    fixture.flush(4, PARTITION_2, SHARD_0, 100);
+    fixture.flush(4, PARTITION_2, SHARD_0, /* rows= */ 100);
 
     var started = startClustering();
     fixture.threads.advance(Duration.ofSeconds(1));
@@ -433,12 +442,12 @@ class CompactionTest {
     assertThat(fixture.liveSegments())
         .extracting(s -> s.stats().rows())
         .containsExactly(2500, 2500, 2500, 100);
-    assertThat(fixture.rows(null)).isEqualTo(7600);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(7600);
   }
 
   @Test
   void clusteringWaitsForRunningCompactionsAndIncludesTheirOutputs() {
-    fixture.clusterBy(3000);
+    fixture.clusterBy(/* rows= */ 3000);
     fixture.dataNode.autoComplete = false;
     fixture.flushFourSmallSegments();
     fixture.threads.advance(Duration.ofSeconds(10));
@@ -458,15 +467,15 @@ class CompactionTest {
     fixture.dataNode.finish(compaction);
     fixture.threads.pump();
     assertThat(status(job).completed()).isTrue();
-    assertThat(fixture.rows(null)).isEqualTo(400);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(400);
   }
 
   @Test
   void clusteringResumesAfterCrashAtAnyStep() {
-    fixture.clusterBy(3000);
+    fixture.clusterBy(/* rows= */ 3000);
     fixture.dataNode.autoComplete = false;
-    fixture.flush(1, PARTITION_1, SHARD_0, 5000);
-    fixture.flush(2, PARTITION_2, SHARD_0, 5000);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 5000);
+    fixture.flush(2, PARTITION_2, SHARD_0, /* rows= */ 5000);
     long job = startClustering().compactionId();
     fixture.threads.pump();
     FakeDataNode.Compaction lost = fixture.dataNode.compactions.getFirst();
@@ -486,14 +495,15 @@ class CompactionTest {
 
     assertThat(status(job).done()).isEqualTo(2);
     assertThat(fixture.liveSegments()).hasSize(4).allMatch(segment -> segment.id().value() > 2);
-    assertThat(fixture.rows(null)).isEqualTo(10_000);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(10_000);
   }
 
   @Test
   void clusteringCompactionNeedsAKey() {
     assertThatThrownBy(() ->
             fixture.await(
-                fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true))))
+                fixture.dataCoord.compact(
+                    CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true))))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.COMPACTION_CLUSTERING_UNSUPPORTED));

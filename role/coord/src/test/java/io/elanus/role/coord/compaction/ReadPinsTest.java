@@ -18,24 +18,26 @@ import org.junit.jupiter.api.Test;
 final class ReadPinsTest {
   private static final HybridTs SNAPSHOT = new HybridTs(500);
 
-  private final DataCoordFixture fixture = new DataCoordFixture(1);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
 
   private void fetchPage() {
     fixture.await(fixture.dataCoord.pinReads(CONTEXT, new PinReads(COLLECTION_ID, SNAPSHOT)));
   }
 
   private void compact() {
-    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)));
+    fixture.await(
+        fixture.dataCoord.compact(
+            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
     fixture.threads.advance(Duration.ofSeconds(1));
   }
 
   @Test
   void compactionsStopAtAPinUntilItExpires() {
     fetchPage();
-    fixture.flush(1, 100);
-    fixture.flush(2, 100);
-    fixture.flushDeltaLog(1, SHARD_0, 150, 600, 700);
-    fixture.checkpoint(SHARD_0, 1000);
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(2, /* rows= */ 100);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 150, /* minTs= */ 600, /* maxTs= */ 700);
+    fixture.checkpoint(SHARD_0, /* tick= */ 1000);
 
     compact();
     for (int i = 0; i < 4; i++) {
@@ -54,17 +56,17 @@ final class ReadPinsTest {
 
   @Test
   void rejectsOlderReadsAfterCompactionWithoutOutput() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.load();
-    fixture.flushDeltaLog(1, SHARD_0, 100, 600, 700);
-    fixture.checkpoint(SHARD_0, 1000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 100, /* minTs= */ 600, /* maxTs= */ 700);
+    fixture.checkpoint(SHARD_0, /* tick= */ 1000);
     fixture.dataNode.compactedRows = 0;
 
     compact();
     assertThat(fixture.servedView().segments()).isEmpty();
     assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));
 
-    fixture.checkpoint(SHARD_0, 2000);
+    fixture.checkpoint(SHARD_0, /* tick= */ 2000);
     fixture.threads.advance(Duration.ofMinutes(5));
     fixture.restart();
     assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));

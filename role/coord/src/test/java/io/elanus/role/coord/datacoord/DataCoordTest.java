@@ -42,7 +42,7 @@ class DataCoordTest {
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
-  private final DataCoordFixture fixture = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private static void assertCode(Runnable call, ErrorCode code) {
     assertThatThrownBy(call::run)
@@ -51,34 +51,34 @@ class DataCoordTest {
 
   @Test
   void reportsAreDurableAndIdempotent() {
-    SegmentMeta segment = fixture.flush(1, 500);
-    fixture.flush(1, 500);
-    fixture.flushDeltaLog(7, SHARD_0, 3, 20, 30);
+    SegmentMeta segment = fixture.flush(1, /* rows= */ 500);
+    fixture.flush(1, /* rows= */ 500);
+    fixture.flushDeltaLog(7, SHARD_0, /* entries= */ 3, /* minTs= */ 20, /* maxTs= */ 30);
 
     fixture.restart();
 
     fixture.await(fixture.dataCoord.reportFlushed(CONTEXT, segment));
     assertThat(fixture.liveSegments()).containsExactly(segment);
-    assertThat(fixture.rows(null)).isEqualTo(500);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(500);
     assertThat(fixture.recovery().deltas()).hasSize(1);
   }
 
   @Test
   void countsRowsByPartition() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 500);
-    fixture.flush(2, PARTITION_2, SHARD_1, 70);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 500);
+    fixture.flush(2, PARTITION_2, SHARD_1, /* rows= */ 70);
 
-    assertThat(fixture.rows(null)).isEqualTo(570);
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(570);
     assertThat(fixture.rows(PARTITION_2)).isEqualTo(70);
   }
 
   @Test
   void checkpointNeverMovesBackwards() {
-    fixture.checkpoint(SHARD_0, 50);
+    fixture.checkpoint(SHARD_0, /* tick= */ 50);
 
-    fixture.checkpoint(SHARD_0, 40);
+    fixture.checkpoint(SHARD_0, /* tick= */ 40);
     fixture.restart();
-    fixture.checkpoint(SHARD_0, 30);
+    fixture.checkpoint(SHARD_0, /* tick= */ 30);
 
     assertThat(fixture.recovery().checkpoint())
         .isEqualTo(new ChannelCheckpoint(SHARD_0, new MessageId(50), new HybridTs(50)));
@@ -86,13 +86,13 @@ class DataCoordTest {
 
   @Test
   void dropsTruncatedSegmentsEvenIfReportedLate() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 10);
-    fixture.flush(2, PARTITION_1, SHARD_1, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
+    fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 10);
 
-    fixture.truncate(SHARD_0, 50);
-    fixture.flush(3, PARTITION_1, SHARD_0, 10);
-    fixture.flush(6, PARTITION_1, SHARD_0, 10);
-    fixture.checkpoint(SHARD_0, 70);
+    fixture.truncate(SHARD_0, /* tick= */ 50);
+    fixture.flush(3, PARTITION_1, SHARD_0, /* rows= */ 10);
+    fixture.flush(6, PARTITION_1, SHARD_0, /* rows= */ 10);
+    fixture.checkpoint(SHARD_0, /* tick= */ 70);
 
     assertThat(fixture.liveIds()).containsExactly(2L, 6L);
     assertThat(fixture.recovery().checkpoint().truncatedTo()).isEqualTo(new HybridTs(50));
@@ -117,7 +117,7 @@ class DataCoordTest {
 
   @Test
   void flushReturnsSealedSegmentsAndCompletesWhenAllCheckpointsPass() {
-    fixture.flush(1, 10);
+    fixture.flush(1, /* rows= */ 10);
     fixture.wal.growing.put(SHARD_0, List.of(new SegmentId(5)));
     fixture.wal.growing.put(SHARD_1, List.of(new SegmentId(4)));
 
@@ -128,12 +128,12 @@ class DataCoordTest {
     assertThat(response.flushed()).containsExactly(new SegmentId(1));
     assertThat(response.flushTs()).isEqualTo(new HybridTs(1010));
     assertThat(isFlushed(response)).isFalse();
-    fixture.flush(4, PARTITION_1, SHARD_1, 10);
-    fixture.flush(5, PARTITION_1, SHARD_0, 10);
+    fixture.flush(4, PARTITION_1, SHARD_1, /* rows= */ 10);
+    fixture.flush(5, PARTITION_1, SHARD_0, /* rows= */ 10);
     assertThat(isFlushed(response)).isFalse();
-    fixture.checkpoint(SHARD_0, 1010);
+    fixture.checkpoint(SHARD_0, /* tick= */ 1010);
     assertThat(isFlushed(response)).isFalse();
-    fixture.checkpoint(SHARD_1, 1011);
+    fixture.checkpoint(SHARD_1, /* tick= */ 1011);
     assertThat(isFlushed(response)).isTrue();
   }
 
@@ -151,7 +151,7 @@ class DataCoordTest {
         new FindFlushState(COLLECTION_ID, List.of(new SegmentId(1)), HybridTs.ZERO);
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
 
-    fixture.flush(1, 10);
+    fixture.flush(1, /* rows= */ 10);
 
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isTrue();
   }
@@ -163,11 +163,11 @@ class DataCoordTest {
         new FindFlushState(unnamed, List.of(new SegmentId(1)), new HybridTs(1010));
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
 
-    fixture.flush(1, 10);
-    fixture.checkpoint(SHARD_0, 1010);
+    fixture.flush(1, /* rows= */ 10);
+    fixture.checkpoint(SHARD_0, /* tick= */ 1010);
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
 
-    fixture.checkpoint(SHARD_1, 1010);
+    fixture.checkpoint(SHARD_1, /* tick= */ 1010);
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isTrue();
     FindFlushState nothing = new FindFlushState(unnamed, List.of(), new HybridTs(9999));
     assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, nothing)).flushed()).isTrue();
@@ -177,20 +177,28 @@ class DataCoordTest {
   void indexOfAnEmptyCollectionIsFinished() {
     IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
 
-    assertThat(fixture.indexStatus()).isEqualTo(new IndexStatus(index, FINISHED, "", 0, 0, 0));
+    assertThat(fixture.indexStatus())
+        .isEqualTo(
+            new IndexStatus(
+                index,
+                FINISHED,
+                "",
+                /* totalRows= */ 0,
+                /* indexedRows= */ 0,
+                /* pendingRows= */ 0));
   }
 
   @Test
   void smallSegmentsAndExactIndexesNeedNoFile() {
     fixture.createIndex(1, VECTOR_FIELD, "FLAT");
-    fixture.flush(1, 5000);
+    fixture.flush(1, /* rows= */ 5000);
     assertThat(fixture.dataNode.tasksStarted).isZero();
     assertThat(fixture.liveSegments().getFirst().indexes())
         .singleElement()
         .satisfies(index -> assertThat(index.path()).isEmpty());
 
     fixture.createIndex(3, VECTOR_FIELD, "HNSW");
-    fixture.flush(2, 1023);
+    fixture.flush(2, /* rows= */ 1023);
 
     assertThat(fixture.dataNode.tasksStarted).isOne(); // Segment 1 only.
     assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
@@ -199,7 +207,7 @@ class DataCoordTest {
   @Test
   void buildsFilesForScalarIndexes() {
     fixture.createIndex(2, NUMBER_FIELD, "STL_SORT");
-    fixture.flush(1, 5000);
+    fixture.flush(1, /* rows= */ 5000);
 
     assertThat(fixture.liveSegments().getFirst().indexes())
         .singleElement()
@@ -209,17 +217,31 @@ class DataCoordTest {
   @Test
   void indexIsInProgressUntilEachSegmentIsBuilt() {
     fixture.dataNode.autoComplete = false;
-    fixture.flush(1, 2000);
-    fixture.flush(2, 100);
+    fixture.flush(1, /* rows= */ 2000);
+    fixture.flush(2, /* rows= */ 100);
 
     IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
 
     assertThat(fixture.indexStatus())
-        .isEqualTo(new IndexStatus(index, IN_PROGRESS, "", 2100, 100, 2000));
+        .isEqualTo(
+            new IndexStatus(
+                index,
+                IN_PROGRESS,
+                "",
+                /* totalRows= */ 2100,
+                /* indexedRows= */ 100,
+                /* pendingRows= */ 2000));
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
     fixture.threads.pump();
     assertThat(fixture.indexStatus())
-        .isEqualTo(new IndexStatus(index, FINISHED, "", 2100, 2100, 0));
+        .isEqualTo(
+            new IndexStatus(
+                index,
+                FINISHED,
+                "",
+                /* totalRows= */ 2100,
+                /* indexedRows= */ 2100,
+                /* pendingRows= */ 0));
     fixture.restart();
     assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
     assertThat(fixture.dataNode.tasksStarted).isOne();
@@ -229,8 +251,8 @@ class DataCoordTest {
   void progressAsOfTimestampExcludesLaterSegments() {
     fixture.dataNode.autoComplete = false;
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 100);
-    fixture.flush(50, 2000); // Its rows start at tick 500.
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(50, /* rows= */ 2000); // Its rows start at tick 500.
 
     IndexStatus before =
         fixture
@@ -249,7 +271,7 @@ class DataCoordTest {
   void restartResumesIndexBuilds() {
     fixture.dataNode.autoComplete = false;
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     fixture.dataNode.builds.clear(); // The node loses the task.
     fixture.dataNode.autoComplete = true;
 
@@ -263,7 +285,7 @@ class DataCoordTest {
     fixture.dataNode.autoComplete = false;
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     for (int i = 1; i <= 5; i++) {
-      fixture.flush(i, 2000);
+      fixture.flush(i, /* rows= */ 2000);
     }
 
     assertThat(fixture.dataNode.builds).hasSize(2);
@@ -276,7 +298,7 @@ class DataCoordTest {
   void failedBuildIsRetriedAndShownWithItsReason() {
     fixture.dataNode.failure = DbException.described(ErrorCode.IO_FAILED, "disk on fire");
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     assertThat(fixture.indexStatus().state()).isEqualTo(IN_PROGRESS);
 
     fixture.threads.advance(Duration.ofSeconds(10));
@@ -292,7 +314,7 @@ class DataCoordTest {
   void rejectedIndexFailsWithoutRetry() {
     fixture.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
 
     fixture.threads.advance(Duration.ofMinutes(10));
 
@@ -303,7 +325,7 @@ class DataCoordTest {
   @Test
   void removesFilesOfDroppedIndex() {
     IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     assertThat(fixture.objects.list("indexes/")).hasSize(1);
 
     fixture.catalog.indexes.clear();
@@ -316,7 +338,7 @@ class DataCoordTest {
 
   @Test
   void segmentRecordsOfOlderCatalogsAreRead() {
-    SegmentMeta meta = fixture.flush(1, 100);
+    SegmentMeta meta = fixture.flush(1, /* rows= */ 100);
     String before = new String(WireJson.write(SegmentRecord.live(meta)), StandardCharsets.UTF_8);
     assertThat(before).endsWith(",\"replacedBy\":[]}");
 
@@ -331,9 +353,9 @@ class DataCoordTest {
   @Test
   void droppedCollectionLeavesNothing() {
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
-    fixture.flushDeltaLog(1, SHARD_0, 3, 50, 60);
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.flush(1, /* rows= */ 2000);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 3, /* minTs= */ 50, /* maxTs= */ 60);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.remove(COLLECTION_ID);
 
@@ -349,9 +371,9 @@ class DataCoordTest {
 
   @Test
   void removesSegmentsOfDroppedPartition() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 100);
-    fixture.flush(2, PARTITION_2, SHARD_0, 100);
-    fixture.checkpoint(SHARD_0, 1000);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 100);
+    fixture.flush(2, PARTITION_2, SHARD_0, /* rows= */ 100);
+    fixture.checkpoint(SHARD_0, /* tick= */ 1000);
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.put(
         COLLECTION_ID, collection.withPartitions(List.of(collection.partitions().getFirst())));
@@ -361,13 +383,14 @@ class DataCoordTest {
 
     assertThat(fixture.liveIds()).containsExactly(1L);
     assertThat(fixture.objects.list("segments/1/12/")).isEmpty();
-    fixture.flush(3, PARTITION_2, SHARD_0, 100); // A flush that was in flight during the drop.
+    fixture.flush(
+        3, PARTITION_2, SHARD_0, /* rows= */ 100); // A flush that was in flight during the drop.
     assertThat(fixture.liveIds()).containsExactly(1L);
   }
 
   @Test
   void removesOrphansAfterMissingTolerance() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.objects.put("segments/1/11/77/manifest", new byte[] {1});
     fixture.objects.put("indexes/1/1/5-6", new byte[] {1});
     fixture.objects.put("file-resources/8/x", new byte[] {1});

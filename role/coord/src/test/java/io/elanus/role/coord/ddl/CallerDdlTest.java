@@ -43,6 +43,7 @@ final class CallerDdlTest {
         instance.coordinator.catalog().ddl(context, request), Duration.ofSeconds(10));
   }
 
+  /// Returns a context in which `name` is bound to its current id, as after authorization.
   private CallContext authorizedFor(String name) {
     CollectionMeta meta = instance.find(DB, name);
     CallContext context = context("ann", "");

@@ -17,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -54,9 +55,9 @@ class DdlValidationTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final CoordinatorFixture.Instance instance = fixture.start();
 
-  private void assertRejected(DdlRequest request, int code, String text) {
+  private void assertRejected(DdlRequest request, ErrorCode code, String text) {
     DbException rejected = instance.expectFailure(request);
-    assertThat(rejected.code().number()).as("%s", rejected).isEqualTo(code);
+    assertThat(rejected.code()).as("%s", rejected).isEqualTo(code);
     assertThat(rejected).hasMessageContaining(text);
   }
 
@@ -70,7 +71,7 @@ class DdlValidationTest {
     return new CreateCollection(
         DB,
         schema(name, key),
-        1,
+        /* shards= */ 1,
         partitions,
         new CreateCollection.Options(ConsistencyLevel.STRONG, Map.of()));
   }
@@ -83,10 +84,11 @@ class DdlValidationTest {
 
   @Test
   void createAssignsIdsPartitionsChannelsAndDefaults() {
-    CollectionSchema base = schema("c", field("title", DataType.VARCHAR, true));
-    CollectionSchema dynamic = new CollectionSchema("c", "", true, 0, base.fields());
+    CollectionSchema base = schema("c", field("title", DataType.VARCHAR, /* nullable= */ true));
+    CollectionSchema dynamic =
+        new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 0, base.fields());
 
-    var response = instance.ddl(newCollection(dynamic, 2));
+    var response = instance.ddl(newCollection(dynamic, /* shards= */ 2));
 
     CollectionMeta meta = instance.collection("c");
     assertThat(meta.schema().fields())
@@ -116,15 +118,15 @@ class DdlValidationTest {
 
     assertThat(fixture.wal.log()).hasSize(appended);
     assertRejected(
-        newCollection(schema("c"), 2),
-        1100,
+        newCollection(schema("c"), /* shards= */ 2),
+        ErrorCode.PARAMETER_INVALID,
         "create duplicate collection with different parameters, collection: c");
   }
 
   @Test
   void placesShardsOnLeastLoadedPChannels() {
     for (int i = 0; i < 8; i++) {
-      instance.ddl(newCollection(schema("c" + i), 2));
+      instance.ddl(newCollection(schema("c" + i), /* shards= */ 2));
     }
     List<String> used =
         instance.coordinator.catalogView().collections().stream()
@@ -134,7 +136,7 @@ class DdlValidationTest {
     assertThat(used).hasSize(16).doesNotHaveDuplicates();
 
     instance.ddl(drop("c3"));
-    instance.ddl(newCollection(schema("d"), 2));
+    instance.ddl(newCollection(schema("d"), /* shards= */ 2));
 
     assertThat(instance.collection("d").vchannels())
         .extracting(vchannel -> vchannel.pchannel().name())
@@ -143,22 +145,34 @@ class DdlValidationTest {
 
   @Test
   void rejectsInvalidSchemas() {
-    CollectionSchema twice = schema("c", field("vec", DataType.INT64, false));
-    assertRejected(newCollection(twice, 1), 1100, "duplicated field name vec found");
-    CollectionSchema system = schema("c", field("RowID", DataType.INT64, false));
-    assertRejected(newCollection(system, 1), 1100, "schema contains system field");
+    CollectionSchema twice = schema("c", field("vec", DataType.INT64, /* nullable= */ false));
+    assertRejected(
+        newCollection(twice, /* shards= */ 1),
+        ErrorCode.PARAMETER_INVALID,
+        "duplicated field name vec found");
+    CollectionSchema system = schema("c", field("RowID", DataType.INT64, /* nullable= */ false));
+    assertRejected(
+        newCollection(system, /* shards= */ 1),
+        ErrorCode.PARAMETER_INVALID,
+        "schema contains system field");
     FieldSchema pk = schema("c").fields().getFirst();
     assertRejected(
-        newCollection(new CollectionSchema("c", "", false, 0, List.of(pk)), 1),
-        1100,
+        newCollection(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 0, List.of(pk)),
+            /* shards= */ 1),
+        ErrorCode.PARAMETER_INVALID,
         "schema does not contain vector field");
     FieldSchema vector = schema("c").fields().getLast();
     assertRejected(
-        newCollection(new CollectionSchema("c", "", false, 0, List.of(vector)), 1),
-        1101,
+        newCollection(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 0, List.of(vector)),
+            /* shards= */ 1),
+        ErrorCode.PARAMETER_MISSING,
         "primary key is not specified");
     assertRejected(
-        newCollection(schema("c"), 17), 1100, "shard num (17) exceeds max configuration (16)");
+        newCollection(schema("c"), /* shards= */ 17),
+        ErrorCode.PARAMETER_INVALID,
+        "shard num (17) exceeds max configuration (16)");
   }
 
   @Test
@@ -167,10 +181,10 @@ class DdlValidationTest {
         new CreateCollection(
             "nope",
             schema("c"),
-            1,
-            0,
+            /* shards= */ 1,
+            /* partitions= */ 0,
             new CreateCollection.Options(ConsistencyLevel.STRONG, Map.of()));
-    assertRejected(elsewhere, 800, "database not found[database=nope]");
+    assertRejected(elsewhere, ErrorCode.DATABASE_NOT_FOUND, "database not found[database=nope]");
     instance.ddl(new DdlRequest.DropCollection("nope", "c"));
   }
 
@@ -206,7 +220,13 @@ class DdlValidationTest {
     small.config =
         new CoordConfig(
             defaults.channels(),
-            new CoordConfig.Limits(3, 2, 6, 4, 3, 1024),
+            new CoordConfig.Limits(
+                /* maxPartitions= */ 3,
+                /* maxDatabases= */ 2,
+                /* maxCapacity= */ 6,
+                /* maxCollections= */ 4,
+                /* maxCollectionsPerDatabase= */ 3,
+                /* maxResourceGroups= */ 1024),
             defaults.broadcasts(),
             defaults.users(),
             defaults.roles(),
@@ -214,20 +234,20 @@ class DdlValidationTest {
     CoordinatorFixture.Instance limited = small.start();
     limited.ddl(new CreateDatabase("other", Map.of()));
     DbException databases = limited.expectFailure(new CreateDatabase("third", Map.of()));
-    assertThat(databases.code().number()).isEqualTo(801);
+    assertThat(databases.code()).isEqualTo(ErrorCode.DATABASE_NUM_LIMIT);
     assertThat(databases).hasMessage("exceeded the limit number of database[limit=2]");
     limited.ddl(newCollection("a"));
     limited.ddl(partition("a", "p1"));
     limited.ddl(partition("a", "p2"));
     assertThat(limited.expectFailure(partition("a", "p3")))
         .hasMessageContaining("partition number (3) exceeds max configuration (3), collection: a");
-    assertThat(limited.expectFailure(newCollection(schema("b"), 4)))
+    assertThat(limited.expectFailure(newCollection(schema("b"), /* shards= */ 4)))
         .hasMessageContaining("exceeding the max general capacity")
         .hasMessageContaining("general capacity exceeded[newGeneralSize=7][generalCapacity=6]");
     limited.ddl(newCollection("b"));
     limited.ddl(newCollection("c"));
     DbException collections = limited.expectFailure(newCollection("d"));
-    assertThat(collections.code().number()).isEqualTo(102);
+    assertThat(collections.code()).isEqualTo(ErrorCode.COLLECTION_NUM_LIMIT);
     assertThat(collections)
         .hasMessage("exceeded the limit number of collections[dbName=default][limit=3]");
   }
@@ -239,7 +259,13 @@ class DdlValidationTest {
     small.config =
         new CoordConfig(
             defaults.channels(),
-            new CoordConfig.Limits(1024, 64, 65536, 2, 65536, 1024),
+            new CoordConfig.Limits(
+                /* maxPartitions= */ 1024,
+                /* maxDatabases= */ 64,
+                /* maxCapacity= */ 65536,
+                /* maxCollections= */ 2,
+                /* maxCollectionsPerDatabase= */ 65536,
+                /* maxResourceGroups= */ 1024),
             defaults.broadcasts(),
             defaults.users(),
             defaults.roles(),
@@ -281,20 +307,30 @@ class DdlValidationTest {
     instance.ddl(alias("c", "al"));
     instance.ddl(new CreateDatabase("other", Map.of()));
 
-    assertRejected(rename("c", "c"), 1100, "collection name or database name should be different");
-    assertRejected(rename("nope", "x"), 100, "collection not found");
     assertRejected(
-        rename("al", "x"), 1100, "unsupported use an alias to rename collection, alias:al");
-    assertRejected(rename("d", "al"), 1601, "[database=default][alias=al]");
+        rename("c", "c"),
+        ErrorCode.PARAMETER_INVALID,
+        "collection name or database name should be different");
+    assertRejected(rename("nope", "x"), ErrorCode.COLLECTION_NOT_FOUND, "collection not found");
+    assertRejected(
+        rename("al", "x"),
+        ErrorCode.PARAMETER_INVALID,
+        "unsupported use an alias to rename collection, alias:al");
+    assertRejected(
+        rename("d", "al"),
+        ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT,
+        "[database=default][alias=al]");
     assertRejected(
         rename("c", "d"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "duplicated new collection name default:d with other collection name or alias");
     assertRejected(
-        new RenameCollection(DB, "c", "nope", "c"), 800, "database not found[database=nope]");
+        new RenameCollection(DB, "c", "nope", "c"),
+        ErrorCode.DATABASE_NOT_FOUND,
+        "database not found[database=nope]");
     assertRejected(
         new RenameCollection(DB, "c", "other", "c"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "fail to rename db name, must drop all aliases of this collection before rename");
 
     instance.ddl(new RenameCollection(DB, "d", "other", "d"));
@@ -308,7 +344,7 @@ class DdlValidationTest {
     instance.ddl(newCollection("c"));
 
     var renamed = instance.send(rename("c", "d"));
-    var created = instance.send(newCollection(schema("d"), 2));
+    var created = instance.send(newCollection(schema("d"), /* shards= */ 2));
     instance.threads.pump();
 
     assertThat(renamed.isCompletedExceptionally()).isNotEqualTo(created.isCompletedExceptionally());
@@ -328,7 +364,8 @@ class DdlValidationTest {
 
     assertThat(instance.collection("al").name()).isEqualTo("c");
     assertThat(instance.view("c").aliases()).containsExactly("al");
-    assertRejected(alias("d", "al"), 1602, "al is alias to another collection: c");
+    assertRejected(
+        alias("d", "al"), ErrorCode.ALIAS_ALREADY_EXIST, "al is alias to another collection: c");
     instance.ddl(new AlterAlias(DB, "d", "al"));
     assertThat(instance.collection("al").name()).isEqualTo("d");
     assertThat(instance.view("c").aliases()).isEmpty();
@@ -343,16 +380,26 @@ class DdlValidationTest {
     instance.ddl(newCollection("d"));
     instance.ddl(alias("c", "al"));
 
-    assertRejected(alias("c", "d"), 1601, "alias and collection name conflict");
-    assertRejected(newCollection("al"), 1601, "[database=default][alias=al]");
-    assertRejected(alias("nope", "x"), 100, "collection not found");
     assertRejected(
-        new AlterAlias(DB, "c", "x"), 1600, "alias not found[database=default][alias=x]");
-    assertRejected(new AlterAlias(DB, "nope", "al"), 100, "collection not found");
-    assertRejected(drop("al"), 1100, "cannot drop the collection via alias = al");
+        alias("c", "d"),
+        ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT,
+        "alias and collection name conflict");
+    assertRejected(
+        newCollection("al"),
+        ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT,
+        "[database=default][alias=al]");
+    assertRejected(alias("nope", "x"), ErrorCode.COLLECTION_NOT_FOUND, "collection not found");
+    assertRejected(
+        new AlterAlias(DB, "c", "x"),
+        ErrorCode.ALIAS_NOT_FOUND,
+        "alias not found[database=default][alias=x]");
+    assertRejected(
+        new AlterAlias(DB, "nope", "al"), ErrorCode.COLLECTION_NOT_FOUND, "collection not found");
+    assertRejected(
+        drop("al"), ErrorCode.PARAMETER_INVALID, "cannot drop the collection via alias = al");
     assertRejected(
         drop("c"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "unable to drop the collection [c] because it has associated aliases [al], please remove"
             + " all aliases before dropping the collection");
   }
@@ -394,32 +441,40 @@ class DdlValidationTest {
     instance.ddl(dropPartition("c", "p"));
     instance.ddl(dropPartition("c", "p"));
     assertThat(instance.collection("c").partitions()).hasSize(1);
-    assertRejected(dropPartition("c", "_default"), 1100, "default partition cannot be deleted");
-    assertRejected(dropPartition("nope", "p"), 100, "collection not found");
-    assertRejected(partition("nope", "p"), 100, "collection not found");
+    assertRejected(
+        dropPartition("c", "_default"),
+        ErrorCode.PARAMETER_INVALID,
+        "default partition cannot be deleted");
+    assertRejected(
+        dropPartition("nope", "p"), ErrorCode.COLLECTION_NOT_FOUND, "collection not found");
+    assertRejected(partition("nope", "p"), ErrorCode.COLLECTION_NOT_FOUND, "collection not found");
   }
 
   @Test
   void partitionKeyModeRejectsManualPartitions() {
-    instance.ddl(withPartitionKey("k", 0));
-    instance.ddl(withPartitionKey("k3", 3));
+    instance.ddl(withPartitionKey("k", /* partitions= */ 0));
+    instance.ddl(withPartitionKey("k3", /* partitions= */ 3));
 
     assertThat(instance.collection("k").partitions()).hasSize(16);
     assertThat(instance.collection("k3").partitions())
         .extracting(PartitionMeta::name)
         .containsExactly("_default_0", "_default_1", "_default_2");
     assertRejected(
-        partition("k", "p"), 1100, "disable create partition if partition key mode is used");
+        partition("k", "p"),
+        ErrorCode.PARAMETER_INVALID,
+        "disable create partition if partition key mode is used");
     assertRejected(
         dropPartition("k", "_default_1"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "disable drop partition if partition key mode is used");
     instance.ddl(index("k", "vec", ""));
     assertRejected(
-        load("k", "_default_1"), 1100, "disable load partitions if partition key mode is used");
+        load("k", "_default_1"),
+        ErrorCode.PARAMETER_INVALID,
+        "disable load partitions if partition key mode is used");
     assertRejected(
         release("k", "_default_1"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "disable release partitions if partition key mode is used");
   }
 
@@ -432,7 +487,7 @@ class DdlValidationTest {
 
     assertRejected(
         dropPartition("c", "p"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "partition cannot be dropped, partition is loaded, please release it first");
     instance.ddl(release("c", "p"));
     instance.ddl(dropPartition("c", "p"));
@@ -443,19 +498,23 @@ class DdlValidationTest {
   @Test
   void rejectsInvalidDatabaseRequests() {
     instance.ddl(new CreateDatabase("other", Map.of()));
-    assertRejected(new CreateDatabase("other", Map.of()), 1100, "database already exist: other");
-    assertRejected(new DropDatabase(DB), 1100, "can not drop default database");
+    assertRejected(
+        new CreateDatabase("other", Map.of()),
+        ErrorCode.PARAMETER_INVALID,
+        "database already exist: other");
+    assertRejected(
+        new DropDatabase(DB), ErrorCode.PARAMETER_INVALID, "can not drop default database");
     CreateCollection inside =
         new CreateCollection(
             "other",
             schema("c"),
-            1,
-            0,
+            /* shards= */ 1,
+            /* partitions= */ 0,
             new CreateCollection.Options(ConsistencyLevel.STRONG, Map.of()));
     instance.ddl(inside);
     assertRejected(
         new DropDatabase("other"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "database:other not empty, must drop all collections before drop database");
     instance.ddl(new DdlRequest.DropCollection("other", "c"));
     instance.ddl(new DropDatabase("other"));
@@ -484,13 +543,15 @@ class DdlValidationTest {
         .doesNotContainKey("collection.ttl.seconds");
     assertRejected(
         setProperty("c", "collection.ttl.seconds", "x"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "TTL is not a valid positive integer");
     assertRejected(
-        setProperty("c", "timezone", "Mars/Base"), 1100, "invalid IANA Time Zone ID: Mars/Base");
+        setProperty("c", "timezone", "Mars/Base"),
+        ErrorCode.PARAMETER_INVALID,
+        "invalid IANA Time Zone ID: Mars/Base");
     assertRejected(
         new AlterCollection(DB, "c", Map.of("a", "b"), List.of("d")),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "cannot provide both DeleteKeys and ExtraParams");
   }
 
@@ -498,7 +559,10 @@ class DdlValidationTest {
   void rejectsOversizedChangeAndReleasesLocks() {
     instance.ddl(newCollection("c"));
 
-    assertRejected(setProperty("c", "notes", "x".repeat(2_000_000)), 1102, "the limit is 1048576");
+    assertRejected(
+        setProperty("c", "notes", "x".repeat(2_000_000)),
+        ErrorCode.PARAMETER_TOO_LARGE,
+        "the limit is 1048576");
 
     instance.ddl(setProperty("c", "notes", "x".repeat(1_000_000)));
     instance.ddl(partition("c", "p"));
@@ -514,11 +578,11 @@ class DdlValidationTest {
 
     assertRejected(
         setProperty("c", "mmap.enabled", "false"),
-        104,
+        ErrorCode.COLLECTION_LOADED,
         "can not alter mmap properties if collection loaded: collection already loaded");
     assertRejected(
         new DdlRequest.AlterIndex(DB, "c", "no", Map.of("mmap.enabled", "true"), List.of()),
-        104,
+        ErrorCode.COLLECTION_LOADED,
         "can't alter index on loaded collection, please release the collection first");
   }
 
@@ -534,7 +598,7 @@ class DdlValidationTest {
         .containsEntry("warmup", "async");
     assertRejected(
         new AlterField(DB, "c", "vec", Map.of("warmup", "Sync"), List.of()),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "invalid warmup policy: Sync");
     instance.ddl(new AlterField(DB, "c", "vec", Map.of(), List.of("mmap_enabled", "warmup")));
     assertThat(vectorParams()).doesNotContainKeys("mmap.enabled", "mmap_enabled", "warmup");
@@ -558,16 +622,19 @@ class DdlValidationTest {
     assertThat(meta.updateTs().isAfter(meta.createdTs())).isTrue();
     assertRejected(
         setProperty("c", "dynamicfield.enabled", "false"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "dynamic schema cannot supported to be disabled");
   }
 
   @Test
   void addFieldPrecedesDynamicFieldAndBumpsVersion() {
-    instance.ddl(newCollection(new CollectionSchema("c", "", true, 0, schema("c").fields()), 1));
+    instance.ddl(
+        newCollection(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 0, schema("c").fields()),
+            /* shards= */ 1));
     CollectionMeta before = instance.collection("c");
 
-    instance.ddl(new AddField(DB, "c", field("extra", DataType.INT32, true)));
+    instance.ddl(new AddField(DB, "c", field("extra", DataType.INT32, /* nullable= */ true)));
 
     CollectionMeta after = instance.collection("c");
     assertThat(after.schema().fields())
@@ -576,12 +643,12 @@ class DdlValidationTest {
     assertThat(after.schema().version()).isEqualTo(1);
     assertThat(after.updateTs().isAfter(before.updateTs())).isTrue();
     assertRejected(
-        new AddField(DB, "c", field("x", DataType.INT32, false)),
-        1100,
+        new AddField(DB, "c", field("x", DataType.INT32, /* nullable= */ false)),
+        ErrorCode.PARAMETER_INVALID,
         "added field must be nullable, please check it, field name = x");
     assertRejected(
-        new AddField(DB, "c", field("extra", DataType.INT32, true)),
-        1100,
+        new AddField(DB, "c", field("extra", DataType.INT32, /* nullable= */ true)),
+        ErrorCode.PARAMETER_INVALID,
         "duplicate field name: extra");
   }
 
@@ -589,24 +656,28 @@ class DdlValidationTest {
   void dynamicFieldDoesNotCountTowardFieldLimit() {
     FieldSchema[] many =
         IntStream.range(0, 61)
-            .mapToObj(i -> field("f" + i, DataType.INT32, true))
+            .mapToObj(i -> field("f" + i, DataType.INT32, /* nullable= */ true))
             .toArray(FieldSchema[]::new);
     instance.ddl(
-        newCollection(new CollectionSchema("c", "", true, 0, schema("c", many).fields()), 1));
+        newCollection(
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ true, 0, schema("c", many).fields()),
+            /* shards= */ 1));
 
-    instance.ddl(new AddField(DB, "c", field("last", DataType.INT32, true)));
+    instance.ddl(new AddField(DB, "c", field("last", DataType.INT32, /* nullable= */ true)));
 
     assertRejected(
-        new AddField(DB, "c", field("more", DataType.INT32, true)),
-        1100,
+        new AddField(DB, "c", field("more", DataType.INT32, /* nullable= */ true)),
+        ErrorCode.PARAMETER_INVALID,
         "The number of fields has reached the maximum value 64");
   }
 
   @Test
   void altersOnlyAllowedFieldParameters() {
     FieldSchema title =
-        field("title", DataType.VARCHAR, false).withTypeParams(Map.of("max_length", "10"));
-    instance.ddl(newCollection(schema("c", title), 1));
+        field("title", DataType.VARCHAR, /* nullable= */ false)
+            .withTypeParams(Map.of("max_length", "10"));
+    instance.ddl(newCollection(schema("c", title), /* shards= */ 1));
 
     instance.ddl(new AlterField(DB, "c", "title", Map.of("max_length", "99"), List.of()));
 
@@ -614,11 +685,11 @@ class DdlValidationTest {
     assertThat(after.maxLengthBytes()).isEqualTo(99);
     assertRejected(
         new AlterField(DB, "c", "title", Map.of("dim", "1"), List.of()),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "dim does not allow update in collection field param");
     assertRejected(
         new AlterField(DB, "c", "nope", Map.of("max_length", "1"), List.of()),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "field nope does not exist in collection c");
   }
 
@@ -638,17 +709,20 @@ class DdlValidationTest {
     Map<String, String> other = Map.of("index_type", "HNSW", "metric_type", "L2");
     assertRejected(
         new DdlRequest.CreateIndex(DB, "c", "vec", "", other, other),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "at most one distinct index is allowed per field");
     assertRejected(
         index("c", "vec", "another"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "CreateIndex failed: creating multiple indexes on same field is not supported");
-    assertRejected(index("c", "nope", ""), 1100, "cannot create index on non-exist field: nope");
+    assertRejected(
+        index("c", "nope", ""),
+        ErrorCode.PARAMETER_INVALID,
+        "cannot create index on non-exist field: nope");
     instance.ddl(load("c"));
     assertRejected(
         new DropIndex(DB, "c", "vec"),
-        1100,
+        ErrorCode.PARAMETER_INVALID,
         "vector index cannot be dropped on loaded collection: " + meta.id());
     instance.ddl(release("c"));
     instance.ddl(new DropIndex(DB, "c", "vec"));
@@ -671,18 +745,16 @@ class DdlValidationTest {
       assertThat(
               instance
                   .expectFailure(new DdlRequest.AlterIndex(DB, "c", "vec", set, List.of()))
-                  .code()
-                  .number())
+                  .code())
           .as(set.toString())
-          .isEqualTo(1100);
+          .isEqualTo(ErrorCode.PARAMETER_INVALID);
     }
     assertThat(
             instance
                 .expectFailure(
                     new DdlRequest.AlterIndex(DB, "c", "vec", Map.of(), List.of("nlist")))
-                .code()
-                .number())
-        .isEqualTo(1100);
+                .code())
+        .isEqualTo(ErrorCode.PARAMETER_INVALID);
     instance.ddl(
         new DdlRequest.AlterIndex(
             DB, "c", "vec", Map.of("mmap.enabled", "True", "warmup", "disable"), List.of()));
@@ -691,7 +763,10 @@ class DdlValidationTest {
   @Test
   void unnamedJsonIndexesAreNamedByFieldAndPath() {
     CollectionSchema base = schema("c", FieldSchema.of(0, "doc", DataType.JSON));
-    instance.ddl(newCollection(new CollectionSchema("c", "", true, 0, base.fields()), 1));
+    instance.ddl(
+        newCollection(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 0, base.fields()),
+            /* shards= */ 1));
     Map<String, String> user = Map.of("index_type", "INVERTED", "json_cast_type", "DOUBLE");
     for (String field : List.of("doc", "key")) {
       String key = field.equals("doc") ? "" : "/key";
@@ -709,12 +784,14 @@ class DdlValidationTest {
   void loadRequiresIndexOnEveryVectorField() {
     FieldSchema second =
         FieldSchema.of(0, "vec2", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "4"));
-    instance.ddl(newCollection(schema("c", second), 1));
-    assertRejected(load("c"), 700, "index not found[collection=c]");
+    instance.ddl(newCollection(schema("c", second), /* shards= */ 1));
+    assertRejected(load("c"), ErrorCode.INDEX_NOT_FOUND, "index not found[collection=c]");
 
     instance.ddl(index("c", "vec", ""));
     assertRejected(
-        load("c"), 1100, "there is no vector index on field: [vec2], please create index firstly");
+        load("c"),
+        ErrorCode.PARAMETER_INVALID,
+        "there is no vector index on field: [vec2], please create index firstly");
 
     instance.ddl(index("c", "vec2", ""));
     instance.ddl(load("c"));
@@ -729,22 +806,23 @@ class DdlValidationTest {
     PartitionMeta p = requireNonNull(meta.partition("p"));
 
     instance.ddl(load("c", "p"));
-    assertLoad(meta, false, List.of(p));
+    assertLoad(meta, /* wholeCollection= */ false, List.of(p));
     instance.ddl(load("c", "_default"));
-    assertLoad(meta, false, meta.partitions());
+    assertLoad(meta, /* wholeCollection= */ false, meta.partitions());
     instance.ddl(release("c", "_default"));
-    assertLoad(meta, false, List.of(p));
+    assertLoad(meta, /* wholeCollection= */ false, List.of(p));
     instance.ddl(release("c", "p"));
     assertThat(instance.coordinator.catalogView().load(meta.id())).isNull();
-    assertRejected(load("c", "x"), 200, "partition not found[partition=x]");
+    assertRejected(
+        load("c", "x"), ErrorCode.PARTITION_NOT_FOUND, "partition not found[partition=x]");
     instance.ddl(release("c"));
 
     instance.ddl(load("c"));
     instance.ddl(partition("c", "q"));
-    assertLoad(meta, true, instance.collection("c").partitions());
+    assertLoad(meta, /* wholeCollection= */ true, instance.collection("c").partitions());
     assertRejected(
-        new DdlRequest.Load(DB, "c", List.of("p"), 2, List.of()),
-        1100,
+        new DdlRequest.Load(DB, "c", List.of("p"), /* replicas= */ 2, List.of()),
+        ErrorCode.PARAMETER_INVALID,
         "can't change the replica number for loaded partitions");
   }
 
@@ -758,18 +836,20 @@ class DdlValidationTest {
 
   @Test
   void loadFieldsMustIncludePrimaryKeyAndVector() {
-    instance.ddl(newCollection(schema("c", field("title", DataType.VARCHAR, true)), 1));
+    instance.ddl(
+        newCollection(
+            schema("c", field("title", DataType.VARCHAR, /* nullable= */ true)), /* shards= */ 1));
     instance.ddl(index("c", "vec", ""));
 
     assertRejected(
-        new DdlRequest.Load(DB, "c", List.of(), 1, List.of("vec")),
-        1100,
+        new DdlRequest.Load(DB, "c", List.of(), /* replicas= */ 1, List.of("vec")),
+        ErrorCode.PARAMETER_INVALID,
         "load field list [vec] does not contain primary key field id");
     assertRejected(
-        new DdlRequest.Load(DB, "c", List.of(), 1, List.of("id")),
-        1100,
+        new DdlRequest.Load(DB, "c", List.of(), /* replicas= */ 1, List.of("id")),
+        ErrorCode.PARAMETER_INVALID,
         "load field list [id] does not contain vector field");
-    instance.ddl(new DdlRequest.Load(DB, "c", List.of(), 1, List.of("id", "vec")));
+    instance.ddl(new DdlRequest.Load(DB, "c", List.of(), /* replicas= */ 1, List.of("id", "vec")));
     LoadMeta load =
         requireNonNull(instance.coordinator.catalogView().load(instance.collection("c").id()));
     assertThat(load.fields()).hasSize(2);
@@ -796,7 +876,9 @@ class DdlValidationTest {
   @Test
   void fullCatalogRejectsGrowthUntilSpaceIsFreed() {
     CoordinatorFixture small = new CoordinatorFixture();
-    small.options = Coordinator.Options.DEFAULT.withMemoryBudget(new MemoryBudget(1 << 20, 0));
+    small.options =
+        Coordinator.Options.DEFAULT.withMemoryBudget(
+            new MemoryBudget(/* heapBytes= */ 1 << 20, /* offHeapBytes= */ 0));
     CoordinatorFixture.Instance limited = small.start();
     limited.ddl(newCollection("a"));
     limited.ddl(
@@ -809,7 +891,7 @@ class DdlValidationTest {
         .hasMessageContaining(MemoryBudget.SETTING);
     limited.ddl(new DdlRequest.DropCollection("default", "a"));
     for (int i = 0; i < 50; i++) {
-      limited.ddl(newCollection(schema("b"), 4));
+      limited.ddl(newCollection(schema("b"), /* shards= */ 4));
       limited.ddl(new DdlRequest.DropCollection("default", "b"));
     }
   }

@@ -45,15 +45,11 @@ class DropFieldDdlTest {
   }
 
   private static AddField add(String name, DataType type) {
-    return new AddField(DB, "c", field(name, type, false, false, true));
+    return new AddField(DB, "c", field(name, type, FieldSchema.Flags.NULLABLE));
   }
 
-  private static FieldSchema field(
-      String name, DataType type, boolean partitionKey, boolean clusteringKey, boolean nullable) {
-    return FieldSchema.of(0, name, type)
-        .withFlags(
-            new FieldSchema.Flags(
-                false, false, partitionKey, clusteringKey, false, nullable, false));
+  private static FieldSchema field(String name, DataType type, FieldSchema.Flags flags) {
+    return FieldSchema.of(0, name, type).withFlags(flags);
   }
 
   private static FieldSchema vector(String name) {
@@ -72,7 +68,8 @@ class DropFieldDdlTest {
 
   @Test
   void neverReusesFieldIds() {
-    instance.ddl(newCollection(schema("c", FieldSchema.of(0, "x", DataType.INT64)), 1));
+    instance.ddl(
+        newCollection(schema("c", FieldSchema.of(0, "x", DataType.INT64)), /* shards= */ 1));
     CollectionMeta before = instance.collection("c");
 
     instance.ddl(drop("x"));
@@ -99,9 +96,10 @@ class DropFieldDdlTest {
   @Test
   void addsAndDropsStructWithItsMembers() {
     StructSchema struct = new StructSchema(new FieldId(0), "s", "", Map.of());
-    FieldSchema member = field("s[n]", DataType.ARRAY, false, false, true);
-    CollectionSchema dynamic = new CollectionSchema("c", "", true, 0, schema("c").fields());
-    instance.ddl(newCollection(dynamic, 1));
+    FieldSchema member = field("s[n]", DataType.ARRAY, FieldSchema.Flags.NULLABLE);
+    CollectionSchema dynamic =
+        new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 0, schema("c").fields());
+    instance.ddl(newCollection(dynamic, /* shards= */ 1));
 
     instance.ddl(new DdlRequest.AddStruct(DB, "c", struct, List.of(member)));
 
@@ -118,7 +116,7 @@ class DropFieldDdlTest {
 
   @Test
   void dropsIndexesOfFieldEvenWhileLoaded() {
-    instance.ddl(newCollection(schema("c", vector("other")), 1));
+    instance.ddl(newCollection(schema("c", vector("other")), /* shards= */ 1));
     instance.ddl(index("c", "vec", "a"));
     instance.ddl(index("c", "other", "b"));
     instance.send(load("c"));
@@ -141,10 +139,13 @@ class DropFieldDdlTest {
     CollectionSchema base =
         schema(
             "c",
-            field("part", DataType.INT64, true, false, false),
-            field("order", DataType.INT64, false, true, false),
+            field("part", DataType.INT64, FieldSchema.Flags.PARTITION_KEY),
+            field("order", DataType.INT64, FieldSchema.Flags.CLUSTERING_KEY),
             FieldSchema.of(0, "end", DataType.TIMESTAMPTZ));
-    instance.ddl(newCollection(new CollectionSchema("c", "", true, 0, base.fields()), 1));
+    instance.ddl(
+        newCollection(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 0, base.fields()),
+            /* shards= */ 1));
     instance.ddl(new AlterCollection(DB, "c", Map.of("ttl_field", "end"), List.of()));
 
     assertRejected(drop("id"), "cannot drop primary key field: id");
@@ -177,7 +178,10 @@ class DropFieldDdlTest {
             Map.of("max_capacity", "9"),
             null));
     instance.ddl(
-        newCollection(new CollectionSchema("c", "", false, 0, fields, List.of(struct)), 1));
+        newCollection(
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ false, 0, fields, List.of(struct)),
+            /* shards= */ 1));
     assertThat(fields(instance.collection("c"))).containsExactly("100:id", "101:vec", "103:s[a]");
 
     instance.ddl(new AlterField(DB, "c", "s", Map.of("mmap_enabled", "false"), List.of()));
@@ -203,7 +207,15 @@ class DropFieldDdlTest {
             FieldSchema.of(0, "terms", DataType.SPARSE_FLOAT_VECTOR));
     instance.ddl(
         newCollection(
-            new CollectionSchema("c", "", false, 0, base.fields(), List.of(), List.of(bm25)), 1));
+            new CollectionSchema(
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ false,
+                0,
+                base.fields(),
+                List.of(),
+                List.of(bm25)),
+            /* shards= */ 1));
 
     assertRejected(drop("text"), "field is referenced by function f as input, drop function first");
     assertRejected(
@@ -229,7 +241,9 @@ class DropFieldDdlTest {
             FieldSchema.of(0, "terms", DataType.SPARSE_FLOAT_VECTOR));
     instance.ddl(
         newCollection(
-            new CollectionSchema("c", "", false, 0, fields, List.of(), List.of(bm25)), 1));
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ false, 0, fields, List.of(), List.of(bm25)),
+            /* shards= */ 1));
 
     assertRejected(
         new DropFunctionFields(DB, "c", "f"),

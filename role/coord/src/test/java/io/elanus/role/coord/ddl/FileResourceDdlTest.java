@@ -49,7 +49,7 @@ class FileResourceDdlTest {
     FieldSchema text =
         FieldSchema.of(0, "text", DataType.VARCHAR)
             .withFiles(Map.of(resource.name(), resource.contentPath()));
-    return newCollection(schema(collection, text), 1);
+    return newCollection(schema(collection, text), /* shards= */ 1);
   }
 
   @Test

@@ -47,7 +47,8 @@ class FunctionDdlTest {
 
   @Test
   void addsAltersAndDropsFunction() {
-    instance.ddl(newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), 1));
+    instance.ddl(
+        newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), /* shards= */ 1));
     instance.ddl(new AddFunction(DB, "c", function("f", "a")));
 
     CollectionSchema added = instance.collection("c").schema();
@@ -76,7 +77,8 @@ class FunctionDdlTest {
 
   @Test
   void addsFunctionWithOutputFieldAndIndex() {
-    instance.ddl(newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), 1));
+    instance.ddl(
+        newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), /* shards= */ 1));
 
     instance.ddl(withField("f", "terms", ""));
 
@@ -114,7 +116,8 @@ class FunctionDdlTest {
 
   @Test
   void rejectsInvalidFunctionRequests() {
-    instance.ddl(newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), 1));
+    instance.ddl(
+        newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), /* shards= */ 1));
     instance.ddl(new AddFunction(DB, "c", function("f", "a")));
 
     assertThat(instance.expectFailure(new AddFunction(DB, "c", function("f", "b"))))

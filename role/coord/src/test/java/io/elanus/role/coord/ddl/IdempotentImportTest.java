@@ -50,7 +50,9 @@ final class IdempotentImportTest {
             instance
                 .coordinator
                 .catalog()
-                .imports(CoordinatorFixture.CONTEXT, new FindImports(0, null)))
+                .imports(
+                    CoordinatorFixture.CONTEXT,
+                    new FindImports(/* jobId= */ 0, /* collectionId= */ null)))
         .imports();
   }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.FakeWalConsumers;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -25,8 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests topology validation, the secondary role and force promotion.
 class ReplicationDdlTest {
-  private static final Cluster LOCAL = cluster("by-dev", 16);
-  private static final Cluster OTHER = cluster("other", 16);
+  private static final Cluster LOCAL = cluster("by-dev", /* channels= */ 16);
+  private static final Cluster OTHER = cluster("other", /* channels= */ 16);
   private static final ReplicateConfig SECONDARY =
       new ReplicateConfig(List.of(OTHER, LOCAL), List.of(new Link("other", "by-dev")));
   private static final ReplicateConfig LOCAL_ONLY = new ReplicateConfig(List.of(LOCAL), List.of());
@@ -55,7 +56,7 @@ class ReplicationDdlTest {
   }
 
   private void assertRejected(ReplicateConfig config, ErrorCode code, String reason) {
-    CompletableFuture<DdlResponse> response = alter(config, false);
+    CompletableFuture<DdlResponse> response = alter(config, /* forcePromote= */ false);
     assertThat(response).isCompletedExceptionally();
     assertThat(response.exceptionNow())
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.code()).isEqualTo(code))
@@ -69,7 +70,7 @@ class ReplicationDdlTest {
 
   @Test
   void secondaryRejectsDdlAcrossRestart() {
-    assertThat(alter(SECONDARY, false)).isCompleted();
+    assertThat(alter(SECONDARY, /* forcePromote= */ false)).isCompleted();
 
     assertThat(instance.expectFailure(newCollection("a")).getMessage())
         .contains("cluster is not primary");
@@ -82,10 +83,10 @@ class ReplicationDdlTest {
 
   @Test
   void unchangedConfigSucceedsOnSecondary() {
-    assertThat(alter(SECONDARY, false)).isCompleted();
+    assertThat(alter(SECONDARY, /* forcePromote= */ false)).isCompleted();
     int before = fixture.wal.log().size();
 
-    assertThat(alter(SECONDARY, false)).isCompleted();
+    assertThat(alter(SECONDARY, /* forcePromote= */ false)).isCompleted();
 
     assertThat(fixture.wal.log()).hasSize(before);
     assertRejected(LOCAL_ONLY, ErrorCode.UNEXPECTED, "cluster is not primary");
@@ -93,15 +94,15 @@ class ReplicationDdlTest {
 
   @Test
   void forcePromoteIsIdempotent() {
-    CompletableFuture<DdlResponse> early = alter(LOCAL_ONLY, true);
+    CompletableFuture<DdlResponse> early = alter(LOCAL_ONLY, /* forcePromote= */ true);
     assertThat(early.exceptionNow()).hasMessageContaining("cluster is not secondary");
-    alter(SECONDARY, false);
-    CompletableFuture<DdlResponse> notAlone = alter(SECONDARY, true);
+    alter(SECONDARY, /* forcePromote= */ false);
+    CompletableFuture<DdlResponse> notAlone = alter(SECONDARY, /* forcePromote= */ true);
     assertThat(notAlone.exceptionNow()).hasMessageContaining("only the local cluster");
 
-    assertThat(alter(LOCAL_ONLY, true)).isCompleted();
+    assertThat(alter(LOCAL_ONLY, /* forcePromote= */ true)).isCompleted();
     int before = fixture.wal.log().size();
-    assertThat(alter(LOCAL_ONLY, true)).isCompleted();
+    assertThat(alter(LOCAL_ONLY, /* forcePromote= */ true)).isCompleted();
 
     assertThat(fixture.wal.log()).hasSize(before);
     assertThat(stored()).isEqualTo(LOCAL_ONLY.withoutTokens());
@@ -110,11 +111,11 @@ class ReplicationDdlTest {
 
   @Test
   void promotionAdvancesIdsPastFormerPrimary() {
-    alter(SECONDARY, false);
+    alter(SECONDARY, /* forcePromote= */ false);
     instance.threads.clock().advance(Duration.ofHours(1));
-    long now = instance.threads.clock().wallMs() << 18;
+    long now = instance.threads.clock().wallMs() << HybridTs.LOGICAL_BITS;
 
-    alter(LOCAL_ONLY, true);
+    alter(LOCAL_ONLY, /* forcePromote= */ true);
 
     assertThat(
             instance
@@ -130,7 +131,7 @@ class ReplicationDdlTest {
 
   @Test
   void rejectsInvalidTopologies() {
-    Cluster third = cluster("third", 16);
+    Cluster third = cluster("third", /* channels= */ 16);
     Link toOther = new Link("by-dev", "other");
     Cluster noUri = new Cluster("other", new Connection("", ""), OTHER.pchannels());
     Cluster sameUri = new Cluster("other", LOCAL.connection(), OTHER.pchannels());
@@ -138,16 +139,24 @@ class ReplicationDdlTest {
 
     ErrorCode invalid = ErrorCode.PARAMETER_INVALID;
     assertRejected(config(List.of(OTHER)), invalid, "does not include the local cluster");
-    assertRejected(config(List.of(cluster("by-dev", 8))), invalid, "pchannels of by-dev");
-    assertRejected(config(List.of(LOCAL, cluster("", 16))), invalid, "cluster id is empty");
-    assertRejected(config(List.of(LOCAL, cluster("a b", 16))), invalid, "whitespace");
+    assertRejected(
+        config(List.of(cluster("by-dev", /* channels= */ 8))), invalid, "pchannels of by-dev");
+    assertRejected(
+        config(List.of(LOCAL, cluster(/* id= */ "", /* channels= */ 16))),
+        invalid,
+        "cluster id is empty");
+    assertRejected(
+        config(List.of(LOCAL, cluster("a b", /* channels= */ 16))), invalid, "whitespace");
     assertRejected(config(List.of(LOCAL, LOCAL)), invalid, "duplicate cluster id");
     assertRejected(config(List.of(LOCAL, noUri)), invalid, "no valid URI");
     assertRejected(config(List.of(LOCAL, sameUri)), invalid, "duplicate URI");
     assertRejected(config(List.of(LOCAL, sameChannels)), invalid, "duplicate pchannel");
-    assertRejected(config(List.of(LOCAL, cluster("other", 0))), invalid, "no pchannels");
     assertRejected(
-        config(List.of(LOCAL, cluster("other", 8))), invalid, "same number of pchannels");
+        config(List.of(LOCAL, cluster("other", /* channels= */ 0))), invalid, "no pchannels");
+    assertRejected(
+        config(List.of(LOCAL, cluster("other", /* channels= */ 8))),
+        invalid,
+        "same number of pchannels");
     assertRejected(config(List.of(LOCAL), toOther), invalid, "unknown cluster");
     assertRejected(
         config(List.of(LOCAL, OTHER), toOther, toOther), invalid, "duplicate replication target");
@@ -160,7 +169,8 @@ class ReplicationDdlTest {
         invalid,
         "single source cluster");
 
-    assertThat(alter(config(List.of(LOCAL, OTHER), toOther), false)).isCompleted();
+    assertThat(alter(config(List.of(LOCAL, OTHER), toOther), /* forcePromote= */ false))
+        .isCompleted();
     assertRejected(config(List.of()), ErrorCode.PARAMETER_MISSING, "no clusters");
     Cluster moved = new Cluster("other", new Connection("http://new", ""), OTHER.pchannels());
     assertRejected(config(List.of(LOCAL, moved), toOther), invalid, "connection of a cluster");

@@ -53,8 +53,8 @@ class ResourceGroupDdlTest {
     Instance instance = fixture.start();
     Map<String, ResourceGroupMeta.Config> configs = new TreeMap<>();
     for (int i = 0; i < 130; i++) {
-      instance.ddl(new CreateResourceGroup("g" + i, nodes(0, 0)));
-      configs.put("g" + i, nodes(0, i));
+      instance.ddl(new CreateResourceGroup("g" + i, nodes(/* requests= */ 0, /* limits= */ 0)));
+      configs.put("g" + i, nodes(/* requests= */ 0, i));
     }
 
     instance.ddl(new UpdateResourceGroups(configs));
@@ -67,10 +67,10 @@ class ResourceGroupDdlTest {
   @Test
   void persistsGroupsAcrossRestart() {
     Instance instance = fixture.start();
-    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
-    instance.ddl(new CreateResourceGroup("b", nodes(1, 2)));
-    instance.ddl(new CreateResourceGroup("b", nodes(1, 2)));
-    instance.ddl(new UpdateResourceGroups(Map.of("b", nodes(2, 3))));
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 0, /* limits= */ 0)));
+    instance.ddl(new CreateResourceGroup("b", nodes(/* requests= */ 1, /* limits= */ 2)));
+    instance.ddl(new CreateResourceGroup("b", nodes(/* requests= */ 1, /* limits= */ 2)));
+    instance.ddl(new UpdateResourceGroups(Map.of("b", nodes(/* requests= */ 2, /* limits= */ 3))));
     instance.ddl(new DropResourceGroup("a"));
     instance.ddl(new DropResourceGroup("a"));
 
@@ -78,14 +78,15 @@ class ResourceGroupDdlTest {
       assertThat(groups(current, ""))
           .extracting(view -> view.meta().name())
           .containsExactly(DEFAULT, "b");
-      assertThat(group(current, "b").meta().config()).isEqualTo(nodes(2, 3));
+      assertThat(group(current, "b").meta().config())
+          .isEqualTo(nodes(/* requests= */ 2, /* limits= */ 3));
     }
   }
 
   @Test
   void persistsNodeMembershipAcrossRestart() {
     Instance instance = fixture.start();
-    instance.ddl(new CreateResourceGroup("a", nodes(1, 1)));
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 1, /* limits= */ 1)));
     fixture.queryNodes = List.of(NODE_2);
     assertThat(group(instance, "a").nodes()).containsExactly(NODE_2);
     fixture.queryNodes = List.of(NODE_1, NODE_2);
@@ -101,22 +102,23 @@ class ResourceGroupDdlTest {
   void transfersNodesBetweenGroups() {
     fixture.queryNodes = List.of(NODE_1, NODE_2);
     Instance instance = fixture.start();
-    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 0, /* limits= */ 0)));
     assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_1, NODE_2);
 
-    instance.ddl(new TransferNode(DEFAULT, "a", 1));
+    instance.ddl(new TransferNode(DEFAULT, "a", /* nodes= */ 1));
 
     assertThat(group(instance, "a").nodes()).containsExactly(NODE_1);
-    assertThat(group(instance, "a").meta().config()).isEqualTo(nodes(1, 1));
+    assertThat(group(instance, "a").meta().config())
+        .isEqualTo(nodes(/* requests= */ 1, /* limits= */ 1));
     assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_2);
     assertThat(instance.expectFailure(new DropResourceGroup("a")))
         .hasMessage(
             "resource group's limits node num is not 0: invalid parameter[expected=not empty"
                 + " resource group][actual=a]");
-    assertThat(instance.expectFailure(new TransferNode("a", DEFAULT, 2)).code())
+    assertThat(instance.expectFailure(new TransferNode("a", DEFAULT, /* nodes= */ 2)).code())
         .isEqualTo(ErrorCode.RESOURCE_GROUP_NODE_NOT_ENOUGH);
 
-    instance.ddl(new TransferNode("a", DEFAULT, 1));
+    instance.ddl(new TransferNode("a", DEFAULT, /* nodes= */ 1));
 
     assertThat(group(instance, DEFAULT).nodes()).containsExactly(NODE_1, NODE_2);
     instance.ddl(new DropResourceGroup("a"));
@@ -128,20 +130,21 @@ class ResourceGroupDdlTest {
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
-    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
-    DdlRequest toA = new DdlRequest.Load(DB, "c", List.of(), 1, List.of("a"), List.of());
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 0, /* limits= */ 0)));
+    DdlRequest toA =
+        new DdlRequest.Load(DB, "c", List.of(), /* replicas= */ 1, List.of("a"), List.of());
     assertThat(instance.expectFailure(toA))
         .hasMessage(
             "call query coordinator LoadCollection: resource group node not enough[rg=a]"
                 + "[currentNodeNum=0][expectedNodeNum=1]");
-    instance.ddl(new TransferNode(DEFAULT, "a", 1));
+    instance.ddl(new TransferNode(DEFAULT, "a", /* nodes= */ 1));
 
     instance.ddl(toA);
 
     assertThat(group(instance, "a").replicas()).isEqualTo(Map.of("c", 1));
     assertThat(instance.expectFailure(new DropResourceGroup("a")))
         .hasMessageStartingWith("some replicas still loaded in resource group[a]");
-    instance.ddl(new TransferReplica(DB, "c", "a", DEFAULT, 1));
+    instance.ddl(new TransferReplica(DB, "c", "a", DEFAULT, /* replicas= */ 1));
     assertThat(group(instance, "a").replicas()).isEmpty();
     assertThat(group(instance, DEFAULT).replicas()).isEqualTo(Map.of("c", 1));
     instance.ddl(release("c"));
@@ -154,7 +157,7 @@ class ResourceGroupDdlTest {
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
-    instance.ddl(new CreateResourceGroup("a", nodes(2, 2)));
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 2, /* limits= */ 2)));
     instance.ddl(
         new DdlRequest.AlterDatabase(
             DB,
@@ -169,22 +172,33 @@ class ResourceGroupDdlTest {
   @Test
   void rejectsInvalidResourceGroupRequests() {
     Instance instance = fixture.start();
-    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 0, /* limits= */ 0)));
 
-    assertThat(instance.expectFailure(new CreateResourceGroup("a", nodes(0, 1))))
+    assertThat(
+            instance.expectFailure(
+                new CreateResourceGroup("a", nodes(/* requests= */ 0, /* limits= */ 1))))
         .hasMessage("resource group already exist, but create with different config[rg=a]");
-    instance.ddl(new UpdateResourceGroups(Map.of(DEFAULT, nodes(0, 0))));
-    assertThat(instance.expectFailure(new CreateResourceGroup(DEFAULT, nodes(0, 0))).code())
+    instance.ddl(
+        new UpdateResourceGroups(Map.of(DEFAULT, nodes(/* requests= */ 0, /* limits= */ 0))));
+    assertThat(
+            instance
+                .expectFailure(
+                    new CreateResourceGroup(DEFAULT, nodes(/* requests= */ 0, /* limits= */ 0)))
+                .code())
         .isEqualTo(ErrorCode.RESOURCE_GROUP_ALREADY_EXIST);
-    assertThat(instance.expectFailure(new UpdateResourceGroups(Map.of("x", nodes(0, 0)))))
+    assertThat(
+            instance.expectFailure(
+                new UpdateResourceGroups(Map.of("x", nodes(/* requests= */ 0, /* limits= */ 0)))))
         .hasMessage("resource group not found[rg=x]");
-    assertThat(instance.expectFailure(new CreateResourceGroup("b", nodes(2, 1))))
+    assertThat(
+            instance.expectFailure(
+                new CreateResourceGroup("b", nodes(/* requests= */ 2, /* limits= */ 1))))
         .hasMessageStartingWith("limits node num should not less than requests node num")
         .extracting("code")
         .isEqualTo(ErrorCode.RESOURCE_GROUP_ILLEGAL_CONFIG);
     assertThat(instance.expectFailure(new DropResourceGroup(DEFAULT)))
         .hasMessageContaining("default resource group is not deletable");
-    assertThat(instance.expectFailure(new TransferNode("a", "a", 1)))
+    assertThat(instance.expectFailure(new TransferNode("a", "a", /* nodes= */ 1)))
         .hasMessageContaining("should not be the same");
   }
 }

@@ -58,12 +58,12 @@ class RoleDdlTest {
             new GrantMeta.Scope(database, Privileges.typeOf(privilege), object),
             privilege,
             UserMeta.ROOT),
-        false,
-        false);
+        /* typed= */ false,
+        /* revoke= */ false);
   }
 
   private static OperatePrivilege revoke(OperatePrivilege grant) {
-    return new OperatePrivilege(grant.grant(), grant.typed(), true);
+    return new OperatePrivilege(grant.grant(), grant.typed(), /* revoke= */ true);
   }
 
   private static List<String> grants(Instance instance) {
@@ -88,7 +88,7 @@ class RoleDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
     instance.ddl(new CreateRole("reader", "reads"));
-    instance.ddl(new OperateUserRole("ann", "reader", true));
+    instance.ddl(new OperateUserRole("ann", "reader", /* add= */ true));
     instance.ddl(grant("Load", "default", "c"));
     instance.ddl(grant("Search", "default", "c"));
     instance.ddl(revoke(grant("Search", "default", "c")));
@@ -107,12 +107,12 @@ class RoleDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
     instance.ddl(new CreateRole("reader", ""));
-    instance.ddl(new OperateUserRole("ann", "reader", true));
+    instance.ddl(new OperateUserRole("ann", "reader", /* add= */ true));
     instance.ddl(grant("Search", "default", "c"));
 
-    assertThat(instance.expectFailure(new DropRole("reader", false)))
+    assertThat(instance.expectFailure(new DropRole("reader", /* force= */ false)))
         .hasMessageContaining("fail to drop the role that it has privileges");
-    instance.ddl(new DropRole("reader", true));
+    instance.ddl(new DropRole("reader", /* force= */ true));
 
     for (Instance current : new Instance[] {instance, fixture.start()}) {
       assertThat(rbac(current).roles()).doesNotContainKey("reader");
@@ -170,7 +170,9 @@ class RoleDdlTest {
       GrantMeta.Scope everywhere = new GrantMeta.Scope("*", Privileges.COLLECTION, "*");
       OperatePrivilege grant =
           new OperatePrivilege(
-              new GrantMeta(role, everywhere, "Search", UserMeta.ROOT), false, false);
+              new GrantMeta(role, everywhere, "Search", UserMeta.ROOT),
+              /* typed= */ false,
+              /* revoke= */ false);
       if (role.equals(RoleMeta.PUBLIC)) {
         instance.ddl(grant);
       } else {
@@ -188,12 +190,14 @@ class RoleDdlTest {
     for (String name : List.of("outer", "inner", "cluster")) {
       instance.ddl(new CreatePrivilegeGroup(name));
     }
-    instance.ddl(new OperatePrivilegeGroup("cluster", List.of("CreateDatabase"), true));
-    instance.ddl(new OperatePrivilegeGroup("inner", List.of("Search"), true));
-    instance.ddl(new OperatePrivilegeGroup("outer", List.of("inner", "Query"), true));
-    instance.ddl(new OperatePrivilegeGroup("inner", List.of("outer"), true));
+    instance.ddl(new OperatePrivilegeGroup("cluster", List.of("CreateDatabase"), /* add= */ true));
+    instance.ddl(new OperatePrivilegeGroup("inner", List.of("Search"), /* add= */ true));
+    instance.ddl(new OperatePrivilegeGroup("outer", List.of("inner", "Query"), /* add= */ true));
+    instance.ddl(new OperatePrivilegeGroup("inner", List.of("outer"), /* add= */ true));
 
-    assertThat(instance.expectFailure(new OperatePrivilegeGroup("outer", List.of("cluster"), true)))
+    assertThat(
+            instance.expectFailure(
+                new OperatePrivilegeGroup("outer", List.of("cluster"), /* add= */ true)))
         .hasMessageContaining("privileges are not the same privilege level");
     instance.ddl(grant("outer", "default", "c"));
     assertThat(grants(instance)).containsExactly("c:outer");
@@ -206,17 +210,17 @@ class RoleDdlTest {
 
     assertThat(instance.expectFailure(new CreateRole("reader", "")))
         .hasMessageContaining("role [name:\"reader\"] already exists");
-    assertThat(instance.expectFailure(new DropRole(RoleMeta.ADMIN, true)))
+    assertThat(instance.expectFailure(new DropRole(RoleMeta.ADMIN, /* force= */ true)))
         .hasMessageContaining("is a default role, which can't be dropped")
         .extracting("code")
         .isEqualTo(ErrorCode.PRIVILEGE_NOT_PERMITTED);
-    assertThat(instance.expectFailure(new DropRole("writer", true)))
+    assertThat(instance.expectFailure(new DropRole("writer", /* force= */ true)))
         .hasMessageContaining("not found the role");
     assertThat(instance.expectFailure(new AlterRole("writer", "writes")))
         .hasMessage("role not exists");
-    assertThat(instance.expectFailure(new OperateUserRole("ann", "reader", true)))
+    assertThat(instance.expectFailure(new OperateUserRole("ann", "reader", /* add= */ true)))
         .hasMessageContaining("not found the user");
-    instance.ddl(new OperateUserRole("ann", "reader", false));
+    instance.ddl(new OperateUserRole("ann", "reader", /* add= */ false));
     assertThat(instance.expectFailure(grant("Guess", "default", "*")))
         .hasMessageContaining("not found the privilege name[Guess]");
     assertThat(instance.expectFailure(grant("ClusterAdmin", "default", "*")))
@@ -235,15 +239,15 @@ class RoleDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new CreateRole("reader", ""));
     instance.ddl(new CreatePrivilegeGroup("mine"));
-    instance.ddl(new OperatePrivilegeGroup("mine", List.of("Search", "Query"), true));
-    instance.ddl(new OperatePrivilegeGroup("mine", List.of("Query"), false));
+    instance.ddl(new OperatePrivilegeGroup("mine", List.of("Search", "Query"), /* add= */ true));
+    instance.ddl(new OperatePrivilegeGroup("mine", List.of("Query"), /* add= */ false));
     instance.ddl(grant("mine", "default", "c"));
 
     assertThat(rbac(instance).groups())
         .containsEntry("mine", new PrivilegeGroupMeta("mine", List.of("Search")));
     assertThat(
             instance.expectFailure(
-                new OperatePrivilegeGroup("mine", List.of("CreateDatabase"), true)))
+                new OperatePrivilegeGroup("mine", List.of("CreateDatabase"), /* add= */ true)))
         .hasMessageContaining("privileges are not the same privilege level");
     assertThat(instance.expectFailure(new CreatePrivilegeGroup("Search")))
         .hasMessageContaining("defined by built in privileges");
@@ -266,7 +270,7 @@ class RoleDdlTest {
 
     instance.ddl(backup);
     assertThat(grants(instance)).containsExactly("c:mine");
-    instance.ddl(new DropRole("reader", true));
+    instance.ddl(new DropRole("reader", /* force= */ true));
     assertThat(instance.expectFailure(backup)).hasMessageContaining("already exists");
     assertThat(rbac(instance).roles()).doesNotContainKey("reader");
   }
@@ -291,7 +295,7 @@ class RoleDdlTest {
     Instance instance = fixture.start();
 
     assertThat(grants(instance)).containsExactly("*:Search");
-    assertThat(instance.expectFailure(new DropRole("reader", true)))
+    assertThat(instance.expectFailure(new DropRole("reader", /* force= */ true)))
         .hasMessageContaining("is a builtin role, which can't be dropped");
     assertThat(instance.expectFailure(grant("Query", "default", "*")))
         .hasMessageContaining("is a builtin role, which can't be altered");
@@ -376,7 +380,8 @@ class RoleDdlTest {
 
     instance.proxies.unresponsive = true; // Keeps the rename in flight.
     CompletableFuture<DdlResponse> renamed = instance.send(rename("c", "d"));
-    CompletableFuture<DdlResponse> dropped = instance.send(new DropRole("reader", true));
+    CompletableFuture<DdlResponse> dropped =
+        instance.send(new DropRole("reader", /* force= */ true));
     instance.threads.pump();
     assertThat(renamed).isNotDone();
     assertThat(rbac(instance).roles()).containsKey("reader");

@@ -163,9 +163,9 @@ class SnapshotDdlTest {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     snapshot(instance, "a", "s");
-    long first = pin(instance, "s", 0);
-    long second = pin(instance, "s", 60);
-    pin(instance, "s", 60);
+    long first = pin(instance, "s", /* ttlSeconds= */ 0);
+    long second = pin(instance, "s", /* ttlSeconds= */ 60);
+    pin(instance, "s", /* ttlSeconds= */ 60);
     assertThat(first).isPositive().isNotEqualTo(second);
     instance.ddl(new DdlRequest.UnpinSnapshotData(second));
     instance.ddl(new DdlRequest.UnpinSnapshotData(second)); // No-op.
@@ -181,7 +181,9 @@ class SnapshotDdlTest {
     next.ddl(dropSnapshot("b", "s"));
 
     assertThat(names(next, "b")).isEmpty();
-    assertThat(next.expectFailure(new DdlRequest.PinSnapshotData(DB, "b", "s", 0)).code())
+    assertThat(
+            next.expectFailure(new DdlRequest.PinSnapshotData(DB, "b", "s", /* ttlSeconds= */ 0))
+                .code())
         .isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
   }
 
@@ -192,7 +194,7 @@ class SnapshotDdlTest {
   @Test
   void restoresPartitionsAndIndexes() {
     Instance instance = fixture.start();
-    instance.ddl(newCollection(schema("a"), 2));
+    instance.ddl(newCollection(schema("a"), /* shards= */ 2));
     instance.ddl(partition("a", "p"));
     instance.ddl(index("a", "vec", "i"));
     snapshot(instance, "a", "s");
@@ -213,7 +215,10 @@ class SnapshotDdlTest {
         .containsExactly("i");
     RestoreStatus status =
         next.threads
-            .await(next.coordinator.catalog().restores(CONTEXT, new FindImports(job, null)))
+            .await(
+                next.coordinator
+                    .catalog()
+                    .restores(CONTEXT, new FindImports(job, /* collectionId= */ null)))
             .restores()
             .getFirst();
     assertThat(status.job().target().name()).isEqualTo("b");
@@ -254,7 +259,11 @@ class SnapshotDdlTest {
     HybridTs before =
         instance
             .threads
-            .await(instance.coordinator.tso().allocTimestamp(CONTEXT, new AllocTimestamp(1, null)))
+            .await(
+                instance
+                    .coordinator
+                    .tso()
+                    .allocTimestamp(CONTEXT, new AllocTimestamp(1, /* tickFor= */ null)))
             .first();
 
     instance.ddl(new DdlRequest.RestoreExternalSnapshot(uri, DB, "b"));

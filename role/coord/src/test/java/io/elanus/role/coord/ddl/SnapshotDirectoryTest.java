@@ -24,15 +24,21 @@ import org.junit.jupiter.api.Test;
 
 /// Tests writing and reading exported snapshots.
 class SnapshotDirectoryTest {
-  private final DataCoordFixture fixture = new DataCoordFixture(1);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
   private final MemoryObjectStore objects = fixture.objects;
 
   private SnapshotMeta snapshot() {
-    SegmentMeta segment = fixture.flush(1, PARTITION_1, SHARD_0, 10);
+    SegmentMeta segment = fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
     objects.put(segment.path() + "/f100.col", new byte[] {1, 2, 3});
     DeltaLogMeta delta =
         new DeltaLogMeta(
-            5, COLLECTION_ID, SHARD_0, "deltas/1/v/5", 1, new HybridTs(20), new HybridTs(20));
+            /* id= */ 5,
+            COLLECTION_ID,
+            SHARD_0,
+            "deltas/1/v/5",
+            /* entries= */ 1,
+            new HybridTs(20),
+            new HybridTs(20));
     objects.put(delta.path(), new byte[] {4});
     return new SnapshotMeta(
         7,

@@ -48,8 +48,8 @@ class UserDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash 1", "first"));
     instance.ddl(new CreateCredential("bob", "hash 2", ""));
-    instance.ddl(new UpdateCredential("ann", "hash 3", null));
-    instance.ddl(new UpdateCredential("bob", null, "second"));
+    instance.ddl(new UpdateCredential("ann", "hash 3", /* description= */ null));
+    instance.ddl(new UpdateCredential("bob", /* passwordHash= */ null, "second"));
     instance.ddl(new CreateCredential("cid", "hash 4", ""));
     instance.ddl(new DeleteCredential("cid"));
 
@@ -67,7 +67,7 @@ class UserDdlTest {
     instance.proxies.unresponsive = true;
 
     CompletableFuture<DdlResponse> response =
-        instance.send(new UpdateCredential("root", "hash", null));
+        instance.send(new UpdateCredential("root", "hash", /* description= */ null));
     instance.threads.pump();
 
     assertThat(instance.proxies.invalidated).containsExactly(InvalidateCache.ACCESS);
@@ -85,7 +85,7 @@ class UserDdlTest {
             defaults.channels(),
             defaults.limits(),
             defaults.broadcasts(),
-            new CoordConfig.Users(2, "Milvus"),
+            new CoordConfig.Users(/* maxUsers= */ 2, "Milvus"),
             defaults.roles(),
             defaults.groups());
     Instance instance = fixture.start();
@@ -97,7 +97,7 @@ class UserDdlTest {
         .hasMessageContaining("the number of users has reached the limit")
         .extracting("code")
         .isEqualTo(ErrorCode.QUOTA_EXCEEDED);
-    assertThat(instance.expectFailure(new UpdateCredential("bob", "hash", "")))
+    assertThat(instance.expectFailure(new UpdateCredential("bob", "hash", /* description= */ "")))
         .hasMessageContaining("user not found");
     assertThat(instance.expectFailure(new DeleteCredential("root")))
         .hasMessageContaining("root user cannot be deleted")

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 class ImportCoordTest {
   private static final long JOB = 77;
 
-  private DataCoordFixture fixture = new DataCoordFixture(2);
+  private DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private Effect runAckCallback(
       PartitionId partition, Map<String, String> options, String... files) {
@@ -72,7 +72,10 @@ class ImportCoordTest {
   }
 
   private ImportStatus status() {
-    return fixture.await(fixture.importCoord.list(new FindImports(JOB, null))).imports().getFirst();
+    return fixture
+        .await(fixture.importCoord.list(new FindImports(JOB, /* collectionId= */ null)))
+        .imports()
+        .getFirst();
   }
 
   private long liveRows() {
@@ -113,7 +116,7 @@ class ImportCoordTest {
   @Test
   void resumesAfterRestartAtAnyStepAndImportsEachRowOnce() {
     for (int steps = 0; steps <= 4; steps++) {
-      fixture = new DataCoordFixture(2);
+      fixture = new DataCoordFixture(/* shards= */ 2);
       fixture.dataNode.autoComplete = false;
       start("import/a.json", "import/b.json");
       for (int i = 0; i < steps; i++) {
@@ -187,19 +190,19 @@ class ImportCoordTest {
   @Test
   void commitAndAbortSurviveCrashRightAfterBroadcast() {
     startManual();
-    persistEnd(true);
+    persistEnd(/* commit= */ true);
     fixture.restart();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
 
-    fixture = new DataCoordFixture(2);
+    fixture = new DataCoordFixture(/* shards= */ 2);
     startManual();
-    persistEnd(false);
+    persistEnd(/* commit= */ false);
     fixture.restart();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
-    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, false))).isEmpty();
+    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, /* commit= */ false))).isEmpty();
     assertThat(liveRows()).isZero();
   }
 
@@ -219,17 +222,18 @@ class ImportCoordTest {
         fixture
             .await(
                 fixture.tso.allocTimestamp(
-                    CallContext.background("test"), new AllocTimestamp(1, null)))
+                    CallContext.background("test"), new AllocTimestamp(1, /* tickFor= */ null)))
             .first();
 
-    end(true);
-    end(true);
+    end(/* commit= */ true);
+    end(/* commit= */ true);
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
     assertThat(fixture.liveSegments()).allMatch(segment -> segment.stats().minTs().isAfter(before));
-    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, true))).isEmpty();
-    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, false)))
+    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, /* commit= */ true))).isEmpty();
+    assertThatThrownBy(
+            () -> fixture.await(fixture.importCoord.validateEnd(JOB, /* commit= */ false)))
         .hasMessageContaining("terminal/committed state Completed, abort not allowed");
   }
 
@@ -237,13 +241,14 @@ class ImportCoordTest {
   void abortedJobImportsNothing() {
     startManual();
 
-    end(false);
-    end(true);
+    end(/* commit= */ false);
+    end(/* commit= */ true);
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(liveRows()).isZero();
-    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, false))).isEmpty();
-    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, true)))
+    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, /* commit= */ false))).isEmpty();
+    assertThatThrownBy(
+            () -> fixture.await(fixture.importCoord.validateEnd(JOB, /* commit= */ true)))
         .hasMessageContaining("expected Uncommitted");
   }
 
@@ -252,9 +257,11 @@ class ImportCoordTest {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
 
-    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, false)))
+    assertThatThrownBy(
+            () -> fixture.await(fixture.importCoord.validateEnd(JOB, /* commit= */ false)))
         .hasMessageContaining("is auto-commit");
-    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB + 1, true)))
+    assertThatThrownBy(
+            () -> fixture.await(fixture.importCoord.validateEnd(JOB + 1, /* commit= */ true)))
         .hasMessageContaining("job 78 not found");
   }
 
@@ -315,8 +322,8 @@ class ImportCoordTest {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
     long later = 10_000_000_000L;
-    fixture.flushDeltaLog(1, SHARD_0, 3, 10, 20);
-    fixture.flushDeltaLog(2, SHARD_0, 3, later, later + 5);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 3, /* minTs= */ 10, /* maxTs= */ 20);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 3, later, later + 5);
     fixture.checkpoint(SHARD_0, later + 10);
     assertThat(deltaLogCount())
         .as("only the later delta log can affect imported rows")
@@ -333,8 +340,9 @@ class ImportCoordTest {
   @Test
   void uncommittedJobRetainsNoDeltaLogs() {
     startManual();
-    fixture.flushDeltaLog(2, SHARD_0, 3, 10_000_000_000L, 10_000_000_005L);
-    fixture.checkpoint(SHARD_0, 10_000_000_010L);
+    fixture.flushDeltaLog(
+        2, SHARD_0, /* entries= */ 3, /* minTs= */ 10_000_000_000L, /* maxTs= */ 10_000_000_005L);
+    fixture.checkpoint(SHARD_0, /* tick= */ 10_000_000_010L);
 
     assertThat(deltaLogCount()).isZero();
   }
@@ -343,8 +351,9 @@ class ImportCoordTest {
   void failedJobReleasesDeltaLogs() {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
-    fixture.flushDeltaLog(2, SHARD_0, 3, 10_000_000_000L, 10_000_000_005L);
-    fixture.checkpoint(SHARD_0, 10_000_000_010L);
+    fixture.flushDeltaLog(
+        2, SHARD_0, /* entries= */ 3, /* minTs= */ 10_000_000_000L, /* maxTs= */ 10_000_000_005L);
+    fixture.checkpoint(SHARD_0, /* tick= */ 10_000_000_010L);
     fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "odd");
 
     finishNextFileTask();
@@ -487,10 +496,16 @@ class ImportCoordTest {
     assertThat(status().phase()).as("a restart resets the age").isEqualTo(ImportPhase.COMPLETED);
 
     fixture.threads.advance(Duration.ofMinutes(2));
-    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, COLLECTION_ID))).imports())
+    assertThat(
+            fixture
+                .await(fixture.importCoord.list(new FindImports(/* jobId= */ 0, COLLECTION_ID)))
+                .imports())
         .isEmpty();
     fixture.restart();
-    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, COLLECTION_ID))).imports())
+    assertThat(
+            fixture
+                .await(fixture.importCoord.list(new FindImports(/* jobId= */ 0, COLLECTION_ID)))
+                .imports())
         .isEmpty();
   }
 
@@ -509,7 +524,8 @@ class ImportCoordTest {
   }
 
   private static void assertRejected(Map<String, String> options, String reason, String... files) {
-    assertThatThrownBy(() -> ImportRequestValidator.validate(units(files), options, 2))
+    assertThatThrownBy(
+            () -> ImportRequestValidator.validate(units(files), options, /* maxFiles= */ 2))
         .isInstanceOf(DbException.class)
         .hasMessageContaining(reason);
   }

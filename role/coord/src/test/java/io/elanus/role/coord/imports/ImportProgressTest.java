@@ -19,16 +19,26 @@ class ImportProgressTest {
     List<List<String>> files = List.of(List.of("a.json"), List.of("b.json"));
     ImportJob job =
         ImportJob.pending(
-            new ImportJob.Request(1, TARGET, PARTITION_1, files, options, 0, 0), null);
+            new ImportJob.Request(
+                /* jobId= */ 1,
+                TARGET,
+                PARTITION_1,
+                files,
+                options,
+                /* createdMs= */ 0,
+                /* deadlineMs= */ 0),
+            null);
     return progress.status(job.withPhase(phase), TARGET, _ -> false);
   }
 
   @Test
   void measuresValidationByFilesAndWritingByRows() {
-    progress.put(ImportedFile.checked(0, 900, 90));
+    progress.put(ImportedFile.checked(/* index= */ 0, /* sizeBytes= */ 900, /* rows= */ 90));
     assertThat(status(ImportPhase.PRE_IMPORTING, Map.of()).progress()).isEqualTo(25);
 
-    progress.put(ImportedFile.checked(1, 100, 10).withSegments(List.of()));
+    progress.put(
+        ImportedFile.checked(/* index= */ 1, /* sizeBytes= */ 100, /* rows= */ 10)
+            .withSegments(List.of()));
     assertThat(status(ImportPhase.IMPORTING, Map.of()).progress()).isEqualTo(43);
   }
 

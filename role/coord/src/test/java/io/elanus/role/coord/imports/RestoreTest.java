@@ -41,7 +41,7 @@ class RestoreTest {
   private static final VChannel TARGET_SHARD_0 = new VChannel("by-dev-rootcoord-dml_2_2v0");
   private static final VChannel TARGET_SHARD_1 = new VChannel("by-dev-rootcoord-dml_3_2v1");
 
-  private final DataCoordFixture fixture = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private void snapshot(SegmentMeta... segments) {
     fixture.catalog.snapshots.add(
@@ -79,7 +79,7 @@ class RestoreTest {
 
   private RestoreStatus status() {
     return fixture
-        .await(fixture.importCoord.restores(new FindImports(JOB, null)))
+        .await(fixture.importCoord.restores(new FindImports(JOB, /* collectionId= */ null)))
         .restores()
         .getFirst();
   }
@@ -93,9 +93,9 @@ class RestoreTest {
   @Test
   void mapsShardsByIndexAndPartitionsByName() {
     snapshot(
-        fixture.flush(1, PARTITION_1, SHARD_0, 10),
-        fixture.flush(2, PARTITION_1, SHARD_1, 20),
-        fixture.flush(3, PARTITION_2, SHARD_1, 40));
+        fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10),
+        fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 20),
+        fixture.flush(3, PARTITION_2, SHARD_1, /* rows= */ 40));
 
     restore();
 
@@ -109,9 +109,15 @@ class RestoreTest {
             new SegmentMeta.Location(TARGET_ID, TARGET_PARTITION, TARGET_SHARD_1));
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
     assertThat(fixture.importCoord.isRestoring(SNAPSHOT)).isFalse();
-    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, null))).imports())
+    assertThat(
+            fixture
+                .await(
+                    fixture.importCoord.list(
+                        new FindImports(/* jobId= */ 0, /* collectionId= */ null)))
+                .imports())
         .isEmpty();
-    assertThatThrownBy(() -> fixture.await(fixture.importCoord.list(new FindImports(JOB, null))))
+    assertThatThrownBy(() ->
+            fixture.await(fixture.importCoord.list(new FindImports(JOB, /* collectionId= */ null))))
         .isInstanceOf(DbException.class)
         .extracting("code")
         .isEqualTo(ErrorCode.IMPORT_SYSTEM_FAILED);
@@ -120,7 +126,8 @@ class RestoreTest {
   @Test
   void resumesAfterRestartAndRestoresEachRowOnce() {
     snapshot(
-        fixture.flush(1, PARTITION_1, SHARD_0, 10), fixture.flush(2, PARTITION_1, SHARD_1, 20));
+        fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10),
+        fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 20));
     fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     restore();
     assertThat(status().job().phase()).isEqualTo(ImportPhase.IMPORTING);
@@ -136,7 +143,7 @@ class RestoreTest {
 
   @Test
   void failsJobWhenSnapshotIsDropped() {
-    snapshot(fixture.flush(1, PARTITION_1, SHARD_0, 10));
+    snapshot(fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10));
     fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     restore();
     fixture.catalog.snapshots.clear();

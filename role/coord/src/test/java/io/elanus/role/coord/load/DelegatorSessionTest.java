@@ -21,16 +21,22 @@ import org.junit.jupiter.api.Test;
 /// Tests the state transitions of [DelegatorSession] against a fake delegator.
 class DelegatorSessionTest {
   private static final LoadMeta LOAD =
-      new LoadMeta(COLLECTION_ID, true, List.of(), List.of(), 1, HybridTs.ZERO);
+      new LoadMeta(
+          COLLECTION_ID,
+          /* wholeCollection= */ true,
+          List.of(),
+          List.of(),
+          /* replicas= */ 1,
+          HybridTs.ZERO);
 
-  private final DataCoordFixture fixture = new DataCoordFixture(1);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
   private final DelegatorSession session =
       new DelegatorSession(
           fixture.dataCoord.loop(),
           fixture.delegators,
           LoadConfig.DEFAULT,
           SHARD_0,
-          false,
+          /* mayBeServing= */ false,
           () -> {});
   private long version;
 

@@ -58,6 +58,8 @@ import org.junit.jupiter.api.Test;
 /// converge to the load in the catalog.
 class LoadSimulationTest {
   private static final int STEPS = 250;
+  private static final NodeId SECOND_NODE = new NodeId(9);
+  private static final int INDEX_FINISHED = 3;
 
   /// The number of slices per segment, which compactions may move to different outputs.
   private static final int SLICES = 8;
@@ -105,14 +107,14 @@ class LoadSimulationTest {
 
     Run(Rng rng) {
       this.rng = rng;
-      this.fixture = new DataCoordFixture(2, new TestThreads(rng.split("threads")));
+      this.fixture = new DataCoordFixture(/* shards= */ 2, new TestThreads(rng.split("threads")));
       fixture.delegators.add(STREAMING_NODE, delegator);
       fixture.dataNode.autoComplete = false;
       fixture.queryNode.autoComplete = false;
-      secondNode = fixture.addQueryNode(9);
+      secondNode = fixture.addQueryNode(SECOND_NODE.value());
       secondNode.autoComplete = false;
       fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-      fixture.clusterBy(3000);
+      fixture.clusterBy(/* rows= */ 3000);
     }
 
     void run() {
@@ -151,7 +153,9 @@ class LoadSimulationTest {
           }
         }
         case 23 -> {
-          var _ = fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true));
+          var _ =
+              fixture.dataCoord.compact(
+                  CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true));
         }
         case 24 -> regroup();
         default -> throw new AssertionError();
@@ -161,13 +165,15 @@ class LoadSimulationTest {
     /// Reassigns the replicas to random nodes, which may be down.
     private void regroup() {
       List<NodeId> first = List.of(QUERY_NODE);
-      List<NodeId> both = List.of(QUERY_NODE, new NodeId(9));
+      List<NodeId> both = List.of(QUERY_NODE, SECOND_NODE);
       fixture.replicaNodes =
           switch (rng.nextInt(5)) {
-            case 0 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, first));
-            case 1 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, List.of(new NodeId(9))));
-            case 2 -> List.of(new ReplicaNodes.GroupAssignment("g", 2, both));
-            case 3 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, List.of()));
+            case 0 -> List.of(new ReplicaNodes.GroupAssignment("g", /* replicas= */ 1, first));
+            case 1 ->
+                List.of(
+                    new ReplicaNodes.GroupAssignment("g", /* replicas= */ 1, List.of(SECOND_NODE)));
+            case 2 -> List.of(new ReplicaNodes.GroupAssignment("g", /* replicas= */ 2, both));
+            case 3 -> List.of(new ReplicaNodes.GroupAssignment("g", /* replicas= */ 1, List.of()));
             default -> List.of();
           };
     }
@@ -218,7 +224,7 @@ class LoadSimulationTest {
     private void finishBuild() {
       List<FakeDataNode.Build> builds = fixture.dataNode.builds;
       if (!builds.isEmpty()) {
-        maybeInjectFailure(4);
+        maybeInjectFailure(/* oneIn= */ 4);
         fixture.dataNode.finish(builds.get(rng.nextInt(builds.size())));
         fixture.dataNode.failure = null;
       }
@@ -233,7 +239,7 @@ class LoadSimulationTest {
     private void finishCompaction() {
       List<FakeDataNode.Compaction> compactions = fixture.dataNode.compactions;
       if (!compactions.isEmpty()) {
-        maybeInjectFailure(4);
+        maybeInjectFailure(/* oneIn= */ 4);
         FakeDataNode.Compaction compaction = compactions.get(rng.nextInt(compactions.size()));
         List<RowSlice> rows =
             compaction.request().inputs().stream()
@@ -267,7 +273,7 @@ class LoadSimulationTest {
     private void delta(VChannel vchannel) {
       long id = 100_000 + nextDelta++;
       delegator.onDeltaPersisted(id);
-      fixture.flushDeltaLog(id, vchannel, 200, nextId * 10, nextId * 10 + 5);
+      fixture.flushDeltaLog(id, vchannel, /* entries= */ 200, nextId * 10, nextId * 10 + 5);
       nextId++;
     }
 
@@ -289,7 +295,12 @@ class LoadSimulationTest {
           };
       LoadMeta load =
           new LoadMeta(
-              COLLECTION_ID, partitions.isEmpty(), partitions, List.of(), 1, new HybridTs(1));
+              COLLECTION_ID,
+              partitions.isEmpty(),
+              partitions,
+              List.of(),
+              /* replicas= */ 1,
+              new HybridTs(1));
       fixture.catalog.loads.put(COLLECTION_ID, load);
       fixture.queryCoord.loadChanged(load);
     }
@@ -305,7 +316,7 @@ class LoadSimulationTest {
     }
 
     private void toggleSecondNode() {
-      NodeId id = new NodeId(9);
+      NodeId id = SECOND_NODE;
       if (fixture.queryNodes.nodes().contains(id)) {
         fixture.queryNodes.remove(id);
         secondNode.loaded.clear();
@@ -320,7 +331,7 @@ class LoadSimulationTest {
       fixture.queryNode.autoComplete = true;
       secondNode.autoComplete = true;
       if (fixture.queryNodes.nodes().size() == 1) {
-        fixture.queryNodes.add(new NodeId(9), secondNode);
+        fixture.queryNodes.add(SECOND_NODE, secondNode);
       }
       regroup();
       if (fixture.replicaNodes.stream().allMatch(assignment -> assignment.nodes().isEmpty())) {
@@ -370,9 +381,9 @@ class LoadSimulationTest {
       assertThat(viewed).as("views of %s", delegator.shards).isEqualTo(expected);
       delegator.shards.values().forEach(this::assertPlacement);
       assertThat(fixture.queryNode.loaded.keySet()).isEqualTo(viewedOn(QUERY_NODE));
-      assertThat(secondNode.loaded.keySet()).isEqualTo(viewedOn(new NodeId(9)));
+      assertThat(secondNode.loaded.keySet()).isEqualTo(viewedOn(SECOND_NODE));
       delegator.shards.values().forEach(shard -> assertThat(servedGrowing(shard)).isEmpty());
-      assertThat(fixture.indexStatus().state()).isEqualTo(3);
+      assertThat(fixture.indexStatus().state()).isEqualTo(INDEX_FINISHED);
     }
 
     /// Returns the segments that the views expect on a node.
@@ -387,7 +398,9 @@ class LoadSimulationTest {
     private void assertPlacement(Shard shard) {
       List<ReplicaNodes.GroupAssignment> assignments =
           fixture.replicaNodes.isEmpty()
-              ? List.of(new ReplicaNodes.GroupAssignment("g", 1, fixture.queryNodes.nodes()))
+              ? List.of(
+                  new ReplicaNodes.GroupAssignment(
+                      "g", /* replicas= */ 1, fixture.queryNodes.nodes()))
               : fixture.replicaNodes;
       for (SegmentId segment : shard.viewed()) {
         assertThat(shard.view().segments())
@@ -422,11 +435,12 @@ class LoadSimulationTest {
       }
     }
 
+    /// A delegator that models growing copies, loses responses, and checks every view it receives.
     private final class SimDelegator implements DelegatorService {
       final TreeMap<VChannel, Shard> shards = new TreeMap<>();
       private final TreeMap<SegmentId, HybridTs> truncated = new TreeMap<>();
 
-      /// The highest legal delta tick per shard: the reported service time or the watch checkpoint.
+      /// The highest legal delta tick per shard: the reported ServiceTime or the watch checkpoint.
       final TreeMap<VChannel, HybridTs> deltaLimits = new TreeMap<>();
 
       private final TreeMap<Long, Set<DelegatorService.ViewSegment>> copiesByDelta =

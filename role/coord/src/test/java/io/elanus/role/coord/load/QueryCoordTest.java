@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests loading, view changes and failure handling with a single replica.
 class QueryCoordTest {
-  private final DataCoordFixture fixture = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private void assertRejected(ErrorCode code, String text) {
     assertThatThrownBy(fixture::shards)
@@ -63,13 +63,16 @@ class QueryCoordTest {
 
   @Test
   void emptyCollectionIsLoadedWithoutAnyTimePassing() {
-    assertThat(fixture.loadStatus()).isEqualTo(new LoadStatus(LoadState.NOT_LOADED, 0, List.of()));
+    assertThat(fixture.loadStatus())
+        .isEqualTo(new LoadStatus(LoadState.NOT_LOADED, /* progress= */ 0, List.of()));
     assertRejected(ErrorCode.COLLECTION_NOT_LOADED, "collection not loaded[collection=1]");
 
     fixture.load();
 
     assertThat(fixture.loadStatus())
-        .isEqualTo(new LoadStatus(LoadState.LOADED, 100, List.of(PARTITION_1, PARTITION_2)));
+        .isEqualTo(
+            new LoadStatus(
+                LoadState.LOADED, /* progress= */ 100, List.of(PARTITION_1, PARTITION_2)));
     assertThat(fixture.shards())
         .isEqualTo(
             new ShardList(
@@ -94,14 +97,16 @@ class QueryCoordTest {
 
   @Test
   void progressCountsSegmentsAndChannels() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 10);
-    fixture.flush(2, PARTITION_1, SHARD_0, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
+    fixture.flush(2, PARTITION_1, SHARD_0, /* rows= */ 10);
     fixture.queryNode.autoComplete = false;
 
     fixture.load();
 
     assertThat(fixture.loadStatus())
-        .isEqualTo(new LoadStatus(LoadState.LOADING, 25, List.of(PARTITION_1, PARTITION_2)));
+        .isEqualTo(
+            new LoadStatus(
+                LoadState.LOADING, /* progress= */ 25, List.of(PARTITION_1, PARTITION_2)));
     assertRejected(
         ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection not fully loaded[collection=1]");
     fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
@@ -116,7 +121,7 @@ class QueryCoordTest {
 
   @Test
   void reportsMemoryRejectionUntilLoadSucceeds() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
     fixture.queryNode.autoComplete = false;
     fixture.load();
     assertThat(fixture.loadStatus().memoryError()).isNull();
@@ -134,7 +139,7 @@ class QueryCoordTest {
 
   @Test
   void statusOfNewLoadWaitsBrieflyForCompletion() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 10);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
     fixture.queryNode.autoComplete = false;
     fixture.load();
 
@@ -154,7 +159,7 @@ class QueryCoordTest {
   void reloadsUnindexedSegmentOnceIndexIsBuilt() {
     fixture.dataNode.autoComplete = false;
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
 
     fixture.load();
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
@@ -173,8 +178,8 @@ class QueryCoordTest {
     fixture.load();
     fixture.dataNode.autoComplete = false;
 
-    fixture.flush(1, 2000);
-    fixture.flush(2, 100);
+    fixture.flush(1, /* rows= */ 2000);
+    fixture.flush(2, /* rows= */ 100);
 
     assertThat(fixture.idsInView(SHARD_0)).containsExactly(2L);
     fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
@@ -190,11 +195,17 @@ class QueryCoordTest {
     fixture.dataNode.autoComplete = false;
     SegmentMeta.Location location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0);
     for (long id = 1; id <= 3; id++) {
-      SegmentStats small = DataCoordFixture.stats(id, 2000);
+      SegmentStats small = DataCoordFixture.stats(id, /* rows= */ 2000);
       fixture.flush(
           id,
           location,
-          new SegmentStats(2000, 400L << 20, small.minTs(), small.maxTs(), 1, List.of()));
+          new SegmentStats(
+              /* rows= */ 2000,
+              /* sizeBytes= */ 400L << 20,
+              small.minTs(),
+              small.maxTs(),
+              /* schemaVersion= */ 1,
+              List.of()));
     }
     fixture.threads.advance(Duration.ofSeconds(1));
 
@@ -211,9 +222,9 @@ class QueryCoordTest {
     fixture.load();
     fixture.dataNode.autoComplete = false;
     for (int i = 1; i <= 4; i++) {
-      fixture.flush(i, 1500);
+      fixture.flush(i, /* rows= */ 1500);
     }
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     fixture.threads.advance(Duration.ofSeconds(10));
   }
 
@@ -232,7 +243,7 @@ class QueryCoordTest {
   void mapsNewSegmentsOfLoadedCollectionWhenMemoryIsFull() {
     fixture.load();
     fixture.queryNode.autoComplete = false;
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
 
     fixture.queryNode.fail(
         fixture.queryNode.pendingLoads.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
@@ -249,7 +260,7 @@ class QueryCoordTest {
     fixture.load();
     fixture.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
 
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
 
     assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
     assertThat(indexPaths(1)).isEmpty();
@@ -259,9 +270,9 @@ class QueryCoordTest {
   void segmentJoinsWithEveryDeltaLogLoaded() {
     fixture.load();
     fixture.queryNode.autoComplete = false;
-    fixture.flush(1, 100);
-    fixture.flushDeltaLog(5, SHARD_0, 3, 50, 60);
-    fixture.checkpoint(SHARD_0, 70);
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flushDeltaLog(5, SHARD_0, /* entries= */ 3, /* minTs= */ 50, /* maxTs= */ 60);
+    fixture.checkpoint(SHARD_0, /* tick= */ 70);
 
     fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
     fixture.threads.pump();
@@ -277,12 +288,12 @@ class QueryCoordTest {
 
   @Test
   void laterDeltaLogsOnlyRaiseTheDeltaTick() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.load();
     int loads = fixture.queryNode.loadCount;
 
-    fixture.flushDeltaLog(5, SHARD_0, 3, 50, 60);
-    fixture.checkpoint(SHARD_0, 70);
+    fixture.flushDeltaLog(5, SHARD_0, /* entries= */ 3, /* minTs= */ 50, /* maxTs= */ 60);
+    fixture.checkpoint(SHARD_0, /* tick= */ 70);
 
     assertThat(fixture.queryNode.loadCount).isEqualTo(loads);
     assertThat(fixture.servedView().deltaTick()).isEqualTo(new HybridTs(70));
@@ -291,7 +302,7 @@ class QueryCoordTest {
   @Test
   void rebuildsCorruptIndexWhileServingSegmentWithoutIt() {
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     String path = fixture.liveSegments().getFirst().indexes().getFirst().path();
     fixture.objects.put(path, new byte[] {0});
     fixture.dataNode.autoComplete = false;
@@ -311,7 +322,7 @@ class QueryCoordTest {
   void rebuildsOnlyCorruptIndexOfSegment() {
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.createIndex(2, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     List<String> paths = indexPaths(fixture.liveSegments().getFirst());
     assertThat(paths).hasSize(2).doesNotContain("");
     fixture.objects.put(paths.get(1), new byte[] {0});
@@ -334,7 +345,7 @@ class QueryCoordTest {
   @Test
   void keepsIndexAfterTransientDataReadError() {
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    SegmentMeta segment = fixture.flush(1, 2000);
+    SegmentMeta segment = fixture.flush(1, /* rows= */ 2000);
     List<String> paths = indexPaths(fixture.liveSegments().getFirst());
     fixture.objects.put(segment.path() + "/manifest", new byte[] {0});
     fixture.queryNode.autoComplete = false;
@@ -358,7 +369,7 @@ class QueryCoordTest {
 
   @Test
   void corruptDataBlocksLoadAndIsReported() {
-    SegmentMeta segment = fixture.flush(1, 100);
+    SegmentMeta segment = fixture.flush(1, /* rows= */ 100);
     String key = segment.path() + "/manifest";
     fixture.objects.put(key, new byte[] {0});
 
@@ -376,8 +387,8 @@ class QueryCoordTest {
 
   @Test
   void loadsAndReleasesPartitions() {
-    fixture.flush(1, PARTITION_1, SHARD_0, 100);
-    fixture.flush(2, PARTITION_2, SHARD_0, 100);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 100);
+    fixture.flush(2, PARTITION_2, SHARD_0, /* rows= */ 100);
     fixture.load(PARTITION_1);
     assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
     assertThat(fixture.loadStatus(PARTITION_2).state()).isEqualTo(LoadState.NOT_LOADED);
@@ -400,7 +411,7 @@ class QueryCoordTest {
 
   @Test
   void releaseStopsShardsAndFreesSegments() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.load();
 
     fixture.release();
@@ -412,7 +423,7 @@ class QueryCoordTest {
 
   @Test
   void releaseDuringALoadAndLoadDuringARelease() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.queryNode.autoComplete = false;
     fixture.load();
 
@@ -433,9 +444,9 @@ class QueryCoordTest {
   void compactionOutputReplacesInputsInOneView() {
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     for (int i = 1; i <= 4; i++) {
-      fixture.flush(i, 500);
+      fixture.flush(i, /* rows= */ 500);
     }
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     fixture.load();
     fixture.threads.advance(Duration.ofSeconds(1));
     int views = fixture.delegator.history.size();
@@ -463,15 +474,17 @@ class QueryCoordTest {
 
   @Test
   void segmentsOfOneCompactionJoinTheViewTogether() {
-    fixture.clusterBy(1500);
+    fixture.clusterBy(/* rows= */ 1500);
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
-    fixture.flush(2, 2000);
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.flush(1, /* rows= */ 2000);
+    fixture.flush(2, /* rows= */ 2000);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     fixture.load();
     fixture.threads.advance(Duration.ofSeconds(1));
     fixture.dataNode.autoComplete = false;
-    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, true)));
+    fixture.await(
+        fixture.dataCoord.compact(
+            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true)));
     fixture.threads.pump();
     fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();
@@ -505,12 +518,12 @@ class QueryCoordTest {
 
   @Test
   void compactionOutputWaitsForServiceTimeToPassItsDeletes() {
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     fixture.load();
     fixture.delegator.serviceTime = new HybridTs(99);
-    fixture.flushDeltaLog(1, SHARD_0, 1500, 50, 90);
-    fixture.checkpoint(SHARD_0, 100);
-    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 92);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1500, /* minTs= */ 50, /* maxTs= */ 90);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 1, /* minTs= */ 91, /* maxTs= */ 92);
     fixture.dataNode.compactedRows = 500;
     fixture.threads.advance(Duration.ofSeconds(20));
     assertThat(fixture.liveSegments().getFirst().stats().rows()).isEqualTo(500);
@@ -524,11 +537,11 @@ class QueryCoordTest {
 
   @Test
   void fullyDeletedSegmentLeavesView() {
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     fixture.load();
-    fixture.flushDeltaLog(1, SHARD_0, 2000, 50, 90);
-    fixture.checkpoint(SHARD_0, 100);
-    fixture.flushDeltaLog(2, SHARD_0, 1, 91, 92);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 2000, /* minTs= */ 50, /* maxTs= */ 90);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 1, /* minTs= */ 91, /* maxTs= */ 92);
     fixture.dataNode.compactedRows = 0;
 
     fixture.threads.advance(Duration.ofMinutes(3));
@@ -540,7 +553,7 @@ class QueryCoordTest {
 
   @Test
   void takesOverServedShardsAfterRestart() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.load();
     fixture.delegator.keepsOldViewOnWatch = true;
     long before = fixture.servedView().version();
@@ -555,9 +568,9 @@ class QueryCoordTest {
   @Test
   void restartBetweenSwapAndViewChangeEndsWithTheOutputAlone() {
     for (int i = 1; i <= 4; i++) {
-      fixture.flush(i, 500);
+      fixture.flush(i, /* rows= */ 500);
     }
-    fixture.checkpoint(SHARD_0, 100);
+    fixture.checkpoint(SHARD_0, /* tick= */ 100);
     fixture.load();
     fixture.queryNode.autoComplete = false; // The output's load never ends.
     fixture.delegator.keepsOldViewOnWatch = true;
@@ -579,7 +592,10 @@ class QueryCoordTest {
     FakeQueryNode second = fixture.addQueryNode(9);
     for (int i = 1; i <= 20; i++) {
       fixture.flush(
-          i, PARTITION_1, i % 2 == 0 ? SHARD_0 : SHARD_1, 600_000); // Too large to be merged.
+          i,
+          PARTITION_1,
+          i % 2 == 0 ? SHARD_0 : SHARD_1,
+          /* rows= */ 600_000); // Too large to be merged.
     }
     fixture.load();
     int kept = fixture.queryNode.loaded.size();
@@ -602,7 +618,7 @@ class QueryCoordTest {
 
   @Test
   void watchesShardOnNewChannelOwner() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.load();
     FakeDelegator other = new FakeDelegator(_ -> {});
     fixture.delegators.add(new NodeId(8), other);
@@ -642,7 +658,7 @@ class QueryCoordTest {
 
   @Test
   void listsLoadedSegmentsWithTheirNode() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     fixture.load();
 
     var segments =

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the placement of replicas in resource groups and the release of stray copies.
 class ReplicaLoadTest {
-  private final DataCoordFixture fixture = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private Map<Long, List<Long>> nodesBySegment() {
     TreeMap<Long, List<Long>> bySegment = new TreeMap<>();
@@ -40,10 +40,10 @@ class ReplicaLoadTest {
     fixture.addQueryNode(8);
     fixture.replicaNodes =
         List.of(
-            new GroupAssignment("g", 1, List.of(QUERY_NODE)),
-            new GroupAssignment("g", 1, List.of(new NodeId(7), new NodeId(8))));
+            new GroupAssignment("g", /* replicas= */ 1, List.of(QUERY_NODE)),
+            new GroupAssignment("g", /* replicas= */ 1, List.of(new NodeId(7), new NodeId(8))));
     for (int i = 1; i <= 20; i++) {
-      fixture.flush(i, 10);
+      fixture.flush(i, /* rows= */ 10);
     }
 
     fixture.load();
@@ -64,8 +64,9 @@ class ReplicaLoadTest {
     NodeId other = new NodeId(7);
     FakeQueryNode second = fixture.addQueryNode(other.value());
     second.autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 3, List.of(QUERY_NODE, other)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 3, List.of(QUERY_NODE, other)));
+    fixture.flush(1, /* rows= */ 10);
 
     fixture.load();
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
@@ -77,7 +78,8 @@ class ReplicaLoadTest {
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED); // There is no third node.
     fixture.addQueryNode(8).autoComplete = false;
     fixture.replicaNodes =
-        List.of(new GroupAssignment("g", 3, List.of(QUERY_NODE, other, new NodeId(8))));
+        List.of(
+            new GroupAssignment("g", /* replicas= */ 3, List.of(QUERY_NODE, other, new NodeId(8))));
     fixture.threads.advance(Duration.ofSeconds(2));
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
   }
@@ -86,12 +88,14 @@ class ReplicaLoadTest {
   void loadCompletesWithoutCopyOnLostNode() {
     NodeId other = new NodeId(7);
     fixture.addQueryNode(other.value()).autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE, other)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 2, List.of(QUERY_NODE, other)));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
 
     fixture.queryNodes.remove(other);
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE)));
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 2, List.of(QUERY_NODE)));
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
@@ -102,8 +106,8 @@ class ReplicaLoadTest {
     NodeId bad = new NodeId(7);
     FakeQueryNode failing = fixture.addQueryNode(bad.value());
     failing.autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(bad)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(bad)));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
     for (int i = 0; i < 10; i++) {
       List.copyOf(failing.pendingLoads).forEach(failing::fail);
@@ -111,7 +115,8 @@ class ReplicaLoadTest {
     }
     List.copyOf(failing.pendingLoads).forEach(failing::fail);
 
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE, bad)));
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 2, List.of(QUERY_NODE, bad)));
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
@@ -120,11 +125,12 @@ class ReplicaLoadTest {
   /// Loads a segment on the node `first`, then reassigns the replica to another node.
   private FakeQueryNode loadThenReassign(NodeId first) {
     FakeQueryNode node = fixture.addQueryNode(first.value());
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(first)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(first)));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
     assertThat(node.loaded).hasSize(1);
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY_NODE)));
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(QUERY_NODE)));
     return node;
   }
 
@@ -181,11 +187,12 @@ class ReplicaLoadTest {
     NodeId other = new NodeId(7);
     FakeQueryNode target = fixture.addQueryNode(other.value());
     target.autoComplete = false;
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY_NODE)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(QUERY_NODE)));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
 
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(other)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(other)));
     fixture.threads.advance(Duration.ofSeconds(2));
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
     assertThat(fixture.await(fixture.queryCoord.servingNodes()))
@@ -200,11 +207,12 @@ class ReplicaLoadTest {
 
   @Test
   void keepsReplicaWhenGroupLosesAllNodes() {
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY_NODE)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(QUERY_NODE)));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
 
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of()));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 1, List.of()));
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value())));
@@ -212,10 +220,10 @@ class ReplicaLoadTest {
 
   @Test
   void fallsBackToAnyNodeWhenGroupsAreEmpty() {
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of()));
-    fixture.flush(1, 10);
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 1, List.of()));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
-    fixture.flush(2, 10);
+    fixture.flush(2, /* rows= */ 10);
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(nodesBySegment())
@@ -226,13 +234,14 @@ class ReplicaLoadTest {
   void keepsRemainingCopiesWhenNodeIsLost() {
     NodeId other = new NodeId(7);
     fixture.addQueryNode(other.value());
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY_NODE, other)));
-    fixture.flush(1, 10);
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 2, List.of(QUERY_NODE, other)));
+    fixture.flush(1, /* rows= */ 10);
     fixture.load();
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY_NODE.value(), other.value())));
 
     fixture.queryNodes.remove(QUERY_NODE);
-    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(other)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 2, List.of(other)));
     fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(other.value())));

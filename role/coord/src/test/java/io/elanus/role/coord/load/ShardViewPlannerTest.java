@@ -105,7 +105,7 @@ class ShardViewPlannerTest {
             id,
             new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0),
             "segment",
-            DataCoordFixture.stats(id.value(), 100)));
+            DataCoordFixture.stats(id.value(), /* rows= */ 100)));
   }
 
   private ShardViewPlanner planner() {
@@ -113,10 +113,11 @@ class ShardViewPlannerTest {
   }
 
   private ShardViewPlanner.Target target() {
-    return planner().target(new TreeSet<>(Set.of(PARTITION_1)), false);
+    return planner().target(new TreeSet<>(Set.of(PARTITION_1)), /* underMemoryPressure= */ false);
   }
 
   private PlannedView nextView() {
-    return planner().nextView(target(), true, List.of(), Set.of(), HybridTs.ZERO);
+    return planner()
+        .nextView(target(), /* wholeCollection= */ true, List.of(), Set.of(), HybridTs.ZERO);
   }
 }

@@ -44,7 +44,7 @@ class NodeAssignmentTest {
     rebalance(1, 2, 3, 4);
     assertThat(assignment).isEqualTo(Map.of(DEFAULT, nodes(1, 2, 3, 4)));
 
-    group("a", 2, 3);
+    group("a", /* requests= */ 2, /* limits= */ 3);
     rebalance(1, 2, 3, 4);
 
     assertThat(assignment).isEqualTo(Map.of(DEFAULT, nodes(3, 4), "a", nodes(1, 2)));
@@ -52,8 +52,8 @@ class NodeAssignmentTest {
 
   @Test
   void keepsAssignmentsStableWhenNodesChange() {
-    group("a", 1, 1);
-    group("b", 1, 1);
+    group("a", /* requests= */ 1, /* limits= */ 1);
+    group("b", /* requests= */ 1, /* limits= */ 1);
     rebalance(5, 6, 7);
     assertThat(assignment).isEqualTo(Map.of("a", nodes(5), "b", nodes(6), DEFAULT, nodes(7)));
 
@@ -68,10 +68,10 @@ class NodeAssignmentTest {
 
   @Test
   void prefersTransferFromGroups() {
-    group("a", 0, 9);
-    group("b", 0, 9);
+    group("a", /* requests= */ 0, /* limits= */ 9);
+    group("b", /* requests= */ 0, /* limits= */ 9);
     assignment = Map.of("a", nodes(1, 2, 3), "b", nodes(4), DEFAULT, nodes());
-    group("c", 1, 1, List.of("b"), List.of());
+    group("c", /* requests= */ 1, /* limits= */ 1, List.of("b"), List.of());
 
     rebalance(1, 2, 3, 4);
 
@@ -80,11 +80,11 @@ class NodeAssignmentTest {
 
   @Test
   void prefersTransferToGroups() {
-    group("a", 0, 3);
-    group("b", 0, 9);
-    group("c", 0, 2);
+    group("a", /* requests= */ 0, /* limits= */ 3);
+    group("b", /* requests= */ 0, /* limits= */ 9);
+    group("c", /* requests= */ 0, /* limits= */ 2);
     assignment = Map.of("a", nodes(1, 2, 3));
-    group("a", 0, 2, List.of(), List.of("c"));
+    group("a", /* requests= */ 0, /* limits= */ 2, List.of(), List.of("c"));
 
     rebalance(1, 2, 3);
 
@@ -93,8 +93,8 @@ class NodeAssignmentTest {
 
   @Test
   void defaultGroupTakesOverflow() {
-    group(DEFAULT, 0, 0);
-    group("a", 1, 3);
+    group(DEFAULT, /* requests= */ 0, /* limits= */ 0);
+    group("a", /* requests= */ 1, /* limits= */ 3);
 
     rebalance(1, 2, 3, 4);
 
@@ -109,7 +109,10 @@ class NodeAssignmentTest {
     groups.put(
         "a",
         new ResourceGroupMeta(
-            "a", new Config(2, 2, List.of(), List.of(), Map.of("disk", "fast")), HybridTs.ZERO));
+            "a",
+            new Config(
+                /* requests= */ 2, /* limits= */ 2, List.of(), List.of(), Map.of("disk", "fast")),
+            HybridTs.ZERO));
 
     rebalance(1, 2);
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the contents of snapshots and their protection from garbage collection.
 class SnapshotCapturerTest {
-  private final DataCoordFixture fixture = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
   private CompletableFuture<Contents> capture() {
     CompletableFuture<Contents> pending = fixture.dataCoord.capture(CONTEXT, fixture.collection());
@@ -57,17 +57,18 @@ class SnapshotCapturerTest {
 
   @Test
   void capturesAllShardsUpToFlushTimestamp() {
-    fixture.flush(1, 100);
+    fixture.flush(1, /* rows= */ 100);
     CompletableFuture<Contents> pending = capture();
-    fixture.flush(2, PARTITION_1, SHARD_1, 100); // Still growing when the capture began.
-    fixture.flush(900, 100); // All its rows are newer than the capture.
-    fixture.flushDeltaLog(1, SHARD_0, 1, 500, 600);
-    fixture.flushDeltaLog(2, SHARD_0, 1, 5000, 6000);
-    fixture.checkpoint(SHARD_0, 2000);
+    fixture.flush(
+        2, PARTITION_1, SHARD_1, /* rows= */ 100); // Still growing when the capture began.
+    fixture.flush(900, /* rows= */ 100); // All its rows are newer than the capture.
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1, /* minTs= */ 500, /* maxTs= */ 600);
+    fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 1, /* minTs= */ 5000, /* maxTs= */ 6000);
+    fixture.checkpoint(SHARD_0, /* tick= */ 2000);
     fixture.threads.advance(Duration.ofSeconds(1));
     assertThat(pending).isNotDone();
 
-    fixture.checkpoint(SHARD_1, 2000);
+    fixture.checkpoint(SHARD_1, /* tick= */ 2000);
 
     Contents contents = await(pending);
     assertThat(contents.ts()).isEqualTo(new HybridTs(1010));
@@ -78,15 +79,15 @@ class SnapshotCapturerTest {
   @Test
   void retriesWhenCompactionAppliedLaterDeletes() {
     for (int i = 1; i <= 4; i++) {
-      fixture.flush(i, 100);
+      fixture.flush(i, /* rows= */ 100);
     }
     CompletableFuture<Contents> pending = capture();
-    fixture.checkpoint(SHARD_0, 5000);
+    fixture.checkpoint(SHARD_0, /* tick= */ 5000);
     fixture.threads.advance(Duration.ofSeconds(10));
     assertThat(fixture.liveSegments().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(5000));
     fixture.wal.lastTick = 6000;
 
-    fixture.checkpoint(SHARD_1, 5000);
+    fixture.checkpoint(SHARD_1, /* tick= */ 5000);
     fixture.threads.advance(Duration.ofSeconds(1));
     assertThat(pending).isNotDone();
     checkpointAll();
@@ -97,13 +98,13 @@ class SnapshotCapturerTest {
 
   @Test
   void retriesAfterConcurrentTruncation() {
-    fixture.flush(1, 100);
-    fixture.flush(2, PARTITION_1, SHARD_1, 100);
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);
     CompletableFuture<Contents> pending = capture();
     fixture.wal.lastTick = 2000;
-    fixture.truncate(SHARD_0, 1500);
-    fixture.truncate(SHARD_1, 1500);
-    fixture.flush(160, 100);
+    fixture.truncate(SHARD_0, /* tick= */ 1500);
+    fixture.truncate(SHARD_1, /* tick= */ 1500);
+    fixture.flush(160, /* rows= */ 100);
     fixture.threads.advance(Duration.ofSeconds(1));
     assertThat(pending).isNotDone();
     checkpointAll();
@@ -114,10 +115,10 @@ class SnapshotCapturerTest {
 
   @Test
   void skipsTruncatedSegmentsNotYetMarkedDropped() {
-    fixture.flush(1, 100);
-    fixture.flush(90, 100);
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(90, /* rows= */ 100);
     CompletableFuture<Contents> pending = capture();
-    fixture.checkpoint(SHARD_1, 2000);
+    fixture.checkpoint(SHARD_1, /* tick= */ 2000);
     fixture.meta.hold();
     CompletableFuture<?> reported =
         fixture.dataCoord.reportCheckpoint(
@@ -135,7 +136,7 @@ class SnapshotCapturerTest {
   @Test
   void collectsNoGarbageBeforeSnapshotsAreRecovered() {
     for (int i = 1; i <= 4; i++) {
-      fixture.flush(i, 100);
+      fixture.flush(i, /* rows= */ 100);
     }
     Contents contents = captured();
     fixture.threads.advance(Duration.ofSeconds(30));
@@ -153,9 +154,9 @@ class SnapshotCapturerTest {
   @Test
   void retainsReferencedFilesUntilSnapshotIsDropped() {
     for (int i = 1; i <= 4; i++) {
-      fixture.flush(i, 100);
+      fixture.flush(i, /* rows= */ 100);
     }
-    fixture.flushDeltaLog(1, SHARD_0, 1, 50, 60);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1, /* minTs= */ 50, /* maxTs= */ 60);
     addSnapshot(captured());
     fixture.threads.advance(Duration.ofHours(30)); // Well past compaction and the drop tolerance.
     assertThat(fixture.liveSegments()).hasSize(1);

@@ -29,12 +29,12 @@ class TaskAttemptsTest {
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
-  private final DataCoordFixture fixture = new DataCoordFixture(1);
+  private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
 
   private IndexMeta startBuild() {
     fixture.dataNode.autoComplete = false;
     IndexMeta index = fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     return index;
   }
 
@@ -85,7 +85,7 @@ class TaskAttemptsTest {
   @Test
   void crashingBuildDoesNotExhaustAttemptsOfOthers() {
     startBuild();
-    fixture.flush(2, 2000);
+    fixture.flush(2, /* rows= */ 2000);
     crash(4, Duration.ofSeconds(10));
     fixture.dataNode.autoComplete = true;
     crash(1, Duration.ofSeconds(10));
@@ -99,7 +99,7 @@ class TaskAttemptsTest {
   void quarantinesBuildThatCrashesRemoteDataNodes() {
     fixture.dataNode.failure = DbException.of(ErrorCode.NODE_NOT_AVAILABLE);
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     for (int i = 0; i < 6; i++) {
       fixture.dataNodes.nodes().forEach(fixture.dataNodes::remove);
       fixture.dataNodes.add(new NodeId(100 + i), fixture.dataNode);
@@ -114,7 +114,7 @@ class TaskAttemptsTest {
     for (ErrorCode code :
         List.of(ErrorCode.IO_FAILED, ErrorCode.RATE_LIMIT, ErrorCode.NODE_NOT_AVAILABLE)) {
       fixture.dataNode.failure = DbException.of(code);
-      fixture.flush(1, 2000);
+      fixture.flush(1, /* rows= */ 2000);
       crash(2, Duration.ofMinutes(20));
     }
     fixture.dataNode.failure = null;
@@ -127,7 +127,7 @@ class TaskAttemptsTest {
   void oversizedBuildFailsUntilRestartWithMoreMemory() {
     fixture.dataNode.failure = DbException.described(ErrorCode.MEMORY_LIMIT_EXCEEDED, "too large");
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
-    fixture.flush(1, 2000);
+    fixture.flush(1, /* rows= */ 2000);
     fixture.threads.advance(Duration.ofHours(1));
     assertThat(fixture.dataNode.tasksStarted).isOne();
 
@@ -175,14 +175,16 @@ class TaskAttemptsTest {
 
   private long compact() {
     return fixture
-        .await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, false)))
+        .await(
+            fixture.dataCoord.compact(
+                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)))
         .compactionId();
   }
 
   @Test
   void droppingAnIndexCancelsOnlyItsBuilds() {
     IndexMeta index = startBuild();
-    fixture.flush(2, 100);
+    fixture.flush(2, /* rows= */ 100);
     compact();
     fixture.catalog.indexes.clear();
     fixture.dataCoord.indexDropped(index);
@@ -192,7 +194,7 @@ class TaskAttemptsTest {
   @Test
   void droppingACollectionCancelsItsTasks() {
     startBuild();
-    fixture.flush(2, 100);
+    fixture.flush(2, /* rows= */ 100);
     compact();
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.clear();
@@ -203,7 +205,7 @@ class TaskAttemptsTest {
   @Test
   void droppingAPartitionCancelsItsTasks() {
     startBuild();
-    fixture.flush(2, 100);
+    fixture.flush(2, /* rows= */ 100);
     compact();
     CollectionMeta collection = fixture.collection();
     fixture.catalog.collections.put(COLLECTION_ID, collection.withPartitions(List.of()));
@@ -219,6 +221,7 @@ class TaskAttemptsTest {
     assertCancelled(true, false);
   }
 
+  /// Asserts for each DataNode task, in the order in which they started, whether it was cancelled.
   private void assertCancelled(Boolean... expected) {
     fixture.threads.pump();
     assertThat(fixture.dataNode.cancellations)
@@ -229,8 +232,8 @@ class TaskAttemptsTest {
   @Test
   void endlessBuildsDoNotBlockAnotherCollection() {
     IndexMeta index = startBuild();
-    fixture.flush(2, 2000);
-    fixture.flush(3, 2000);
+    fixture.flush(2, /* rows= */ 2000);
+    fixture.flush(3, /* rows= */ 2000);
     CollectionId other = new CollectionId(2);
     fixture.catalog.collections.put(other, fixture.collection());
     fixture.catalog.indexes.add(
@@ -243,7 +246,9 @@ class TaskAttemptsTest {
             index.buildParams(),
             index.createdTs()));
     fixture.flush(
-        4, new SegmentMeta.Location(other, PARTITION_1, SHARD_0), DataCoordFixture.stats(4, 2000));
+        4,
+        new SegmentMeta.Location(other, PARTITION_1, SHARD_0),
+        DataCoordFixture.stats(4, /* rows= */ 2000));
     fixture.threads.advance(Duration.ofSeconds(10));
 
     assertThat(fixture.dataNode.builds)

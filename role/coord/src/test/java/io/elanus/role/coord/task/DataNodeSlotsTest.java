@@ -15,7 +15,7 @@ class DataNodeSlotsTest {
   /// The queued files of a failed import job release their slots synchronously.
   @Test
   void synchronousTasksDoNotOverflowStack() {
-    DataCoordFixture fixture = new DataCoordFixture(1);
+    DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
     DataNodeSlots slots = new DataNodeSlots(fixture.dataCoord.loop(), fixture.dataNodes);
     slots.submit(_ -> {}); // Occupies the only node.
     AtomicInteger ended = new AtomicInteger();
@@ -34,7 +34,7 @@ class DataNodeSlotsTest {
 
   @Test
   void usesNewNodeWhileTaskOnLostNodeHangs() {
-    DataCoordFixture fixture = new DataCoordFixture(1);
+    DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
     DataNodeSlots slots = new DataNodeSlots(fixture.dataCoord.loop(), fixture.dataNodes);
     List<NodeId> used = new ArrayList<>();
     slots.submit(used::add);

@@ -49,7 +49,7 @@ class TsoTest {
 
   private HybridTs alloc(Tso tso, int count) {
     TimestampRange range =
-        threads.await(tso.allocTimestamp(CONTEXT, new AllocTimestamp(count, null)));
+        threads.await(tso.allocTimestamp(CONTEXT, new AllocTimestamp(count, /* tickFor= */ null)));
     assertThat(range.count()).isEqualTo(count);
     return range.first();
   }
@@ -75,7 +75,8 @@ class TsoTest {
 
     held.set(false);
 
-    assertThat(tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, null))).isCompletedExceptionally();
+    assertThat(tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, /* tickFor= */ null)))
+        .isCompletedExceptionally();
     // The successor continues above all earlier timestamps.
     assertThat(alloc(open(), 1).isAfter(last)).isTrue();
   }
@@ -134,7 +135,8 @@ class TsoTest {
 
   @Test
   void staysMonotonicAcrossRestart() {
-    HybridTs last = alloc(open(), 1 << HybridTs.LOGICAL_BITS).plus((1 << 18) - 1);
+    HybridTs last =
+        alloc(open(), 1 << HybridTs.LOGICAL_BITS).plus((1 << HybridTs.LOGICAL_BITS) - 1);
 
     threads.clock().setWallMs(ManualClock.START_WALL_MS - 86_400_000);
     HybridTs first = alloc(open(), 1);
@@ -164,7 +166,8 @@ class TsoTest {
 
     threads.advance(Duration.ofMinutes(5));
 
-    assertThat(tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, null))).isCompleted();
+    assertThat(tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, /* tickFor= */ null)))
+        .isCompleted();
   }
 
   @Test
@@ -175,7 +178,7 @@ class TsoTest {
     threads.clock().advance(Duration.ofSeconds(4));
 
     CompletableFuture<TimestampRange> waiting =
-        tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, null));
+        tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, /* tickFor= */ null));
     assertThat(waiting).isNotDone();
 
     assertThat(threads.await(waiting, Duration.ofSeconds(2)).first().physicalMs())
@@ -185,11 +188,11 @@ class TsoTest {
   @Test
   void rejectsTimeTickForStaleTerm() {
     Tso tso = open();
-    terms.raise(CHANNEL, 4);
-    AllocTimestamp request = new AllocTimestamp(1, new ChannelTerm(CHANNEL, 4));
+    terms.raise(CHANNEL, /* term= */ 4);
+    AllocTimestamp request = new AllocTimestamp(1, new ChannelTerm(CHANNEL, /* term= */ 4));
     assertThat(tso.allocTimestamp(CONTEXT, request)).isCompleted();
 
-    terms.raise(CHANNEL, 5);
+    terms.raise(CHANNEL, /* term= */ 5);
 
     assertThatThrownBy(() -> threads.await(tso.allocTimestamp(CONTEXT, request)))
         .isInstanceOfSatisfying(
@@ -225,7 +228,7 @@ class TsoTest {
           List<long[]> own = new ArrayList<>();
           for (int i = 0; i < 20_000; i++) {
             long first =
-                tso.allocTimestamp(CONTEXT, new AllocTimestamp(1 + i % 7, null))
+                tso.allocTimestamp(CONTEXT, new AllocTimestamp(1 + i % 7, /* tickFor= */ null))
                     .join()
                     .first()
                     .value();

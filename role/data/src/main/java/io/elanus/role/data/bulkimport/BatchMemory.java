@@ -14,10 +14,14 @@ final class BatchMemory {
 
   private static final int BATCH_ROWS = 8192;
 
-  /// Parsed rows are converted to columns, whose builders grow by doubling.
+  /// The factor by which reservations exceed the parsed rows, which are also copied into column
+  /// builders that grow by doubling.
   private static final int COPIES = 3;
 
+  /// The minimum size of one reservation.
   private static final long STEP_BYTES = 1 << 20;
+
+  /// The heap overhead of one field in a parsed row.
   private static final int MEMBER_BYTES = 48;
 
   private final Workspace workspace;
@@ -35,6 +39,7 @@ final class BatchMemory {
     this.fixedRowBytes = schema.fields().stream().mapToLong(BatchMemory::fixedBytes).sum();
   }
 
+  /// Returns the heap that a field needs in every row. A character takes up to 3 bytes in UTF-8.
   private static long fixedBytes(FieldSchema field) {
     if (field.defaultValue() instanceof FieldSchema.DefaultValue.Text(String text)) {
       return MEMBER_BYTES + 3L * text.length();

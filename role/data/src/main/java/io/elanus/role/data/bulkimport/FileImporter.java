@@ -79,9 +79,9 @@ public final class FileImporter {
     }
     try (ImportBatchReader rows =
         new ImportBatchReader(files, request.collection(), request.files(), workspace)) {
-      ColumnBatch batch = rows.next(0);
+      ColumnBatch batch = rows.next(/* firstKey= */ 0);
       while (batch != null) {
-        batch = rows.next(0);
+        batch = rows.next(/* firstKey= */ 0);
       }
       return new FileChecked(rows.rows(), size);
     }

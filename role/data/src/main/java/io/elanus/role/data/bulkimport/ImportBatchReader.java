@@ -30,6 +30,8 @@ import tools.jackson.databind.JsonNode;
 /// Reads a [FileUnit] as column batches, validated by the same rules as an insert. Errors have the
 /// code IMPORT_FAILED and include the 1-based row number.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Not thread-safe.
 final class ImportBatchReader implements AutoCloseable {
 
@@ -70,9 +72,11 @@ final class ImportBatchReader implements AutoCloseable {
     String path = unit.paths().getFirst();
     return switch (ImportFileFormat.of(unit.paths())) {
       case JSON ->
-          openOrClose(files.open(path), in -> new JsonRowSource(in, false, schema, memory));
+          openOrClose(
+              files.open(path), in -> new JsonRowSource(in, /* lines= */ false, schema, memory));
       case JSON_LINES ->
-          openOrClose(files.open(path), in -> new JsonRowSource(in, true, schema, memory));
+          openOrClose(
+              files.open(path), in -> new JsonRowSource(in, /* lines= */ true, schema, memory));
       case CSV -> {
         CsvOptions options = CsvOptions.of(unit.options());
         yield openOrClose(files.open(path), in -> new CsvRowSource(in, schema, options, memory));
@@ -185,7 +189,7 @@ final class ImportBatchReader implements AutoCloseable {
   private DbException locateInvalidRow(List<JsonNode> batch, DbException batchError) {
     for (int i = 0; i < batch.size(); i++) {
       try {
-        assemble(List.of(batch.get(i)), 0);
+        assemble(List.of(batch.get(i)), /* firstKey= */ 0);
       } catch (DbException e) {
         return invalidFile("row " + (rows + i + 1) + ": " + e.getMessage()).causedBy(e);
       }

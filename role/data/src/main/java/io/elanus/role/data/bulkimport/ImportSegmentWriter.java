@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Writes the rows of one file as segments, split by shard and partition. Rows are staged off the
-/// heap, and only one segment is open at a time.
+/// Writes the rows of one file as segments, split into *groups*: one per shard and partition. Rows
+/// are staged off the heap, and only one segment is open at a time.
 ///
 /// Not thread-safe. Methods block the calling thread.
 final class ImportSegmentWriter implements AutoCloseable {

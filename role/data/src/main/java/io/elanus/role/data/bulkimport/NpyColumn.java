@@ -9,6 +9,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /// Reads a NumPy array file as the values of one field.
 ///
+/// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
+///
 /// Not thread-safe.
 final class NpyColumn {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -86,6 +88,7 @@ final class NpyColumn {
     };
   }
 
+  /// Returns the vector dimension. Binary and 16-bit float vectors are stored as arrays of bytes.
   private long dim() {
     return switch (field.type()) {
       case BINARY_VECTOR -> header.width() * 8;
@@ -116,6 +119,7 @@ final class NpyColumn {
     return ByteBuffer.wrap(rows).order(header.order());
   }
 
+  /// Reads rows from a file in Fortran order, with one ranged read per vector component.
   private byte[] transpose(long from, int count) {
     int itemBytes = header.itemBytes();
     byte[] rows = new byte[count * rowBytes];
@@ -174,7 +178,7 @@ final class NpyColumn {
     };
   }
 
-  /// Decodes a fixed-width string, removing its zero padding.
+  /// Decodes a fixed-width string, removing its zero padding. Kind `U` is UTF-32 and `S` is UTF-8.
   private String string(ByteBuffer rows, int offset) {
     int bytes = header.kind() == 'U' ? 4 : 1;
     int length = rowBytes / bytes;

@@ -1,5 +1,6 @@
 package io.elanus.role.data.bulkimport;
 
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -30,6 +31,8 @@ record NpyHeader(
     boolean columnMajor,
     int dataOffset) {
   private static final String MAGIC = "\u0093NUMPY";
+  private static final int VERSION_OFFSET = 6;
+  private static final int LENGTH_OFFSET = 8;
   private static final Pattern ELEMENT =
       Pattern.compile("'descr':\\s*'([<>|=]?)([a-zA-Z])(\\d{1,9})'");
   private static final Pattern SHAPE = Pattern.compile("'shape':\\s*\\(([\\d, ]*)\\)");
@@ -45,15 +48,16 @@ record NpyHeader(
   /// Parses the first bytes of a file. Throws [MalformedFileException] for an invalid header.
   static NpyHeader read(byte[] prefix) {
     String text = new String(prefix, StandardCharsets.ISO_8859_1);
-    if (!text.startsWith(MAGIC) || prefix.length < 12) {
+    if (!text.startsWith(MAGIC) || prefix.length < LENGTH_OFFSET + Integer.BYTES) {
       throw new MalformedFileException("is not a NumPy file");
     }
-    boolean isVersion1 = prefix[6] == 1;
-    int from = isVersion1 ? 10 : 12;
-    long length = text.charAt(8) | text.charAt(9) << 8;
-    if (!isVersion1) {
-      length |= (long) text.charAt(10) << 16 | (long) text.charAt(11) << 24;
-    }
+    boolean isVersion1 = prefix[VERSION_OFFSET] == 1;
+    int from = LENGTH_OFFSET + (isVersion1 ? Short.BYTES : Integer.BYTES);
+    ByteBuffer bytes = ByteBuffer.wrap(prefix).order(ByteOrder.LITTLE_ENDIAN);
+    long length =
+        isVersion1
+            ? Short.toUnsignedLong(bytes.getShort(LENGTH_OFFSET))
+            : Integer.toUnsignedLong(bytes.getInt(LENGTH_OFFSET));
     if (from + length > prefix.length) {
       throw new MalformedFileException("has a header of " + length + " bytes");
     }
@@ -66,6 +70,7 @@ record NpyHeader(
     }
     List<Long> sizes = sizes(shape.group(1));
 
+    // The size of kind U counts UTF-32 characters; that of all others counts bytes.
     int itemBytes =
         Math.multiplyExact(
             Integer.parseInt(element.group(3)), element.group(2).equals("U") ? 4 : 1);

@@ -106,7 +106,8 @@ final class StagedRows implements AutoCloseable {
         Column column = entry.getValue();
         ColumnBuilder builder =
             builders.computeIfAbsent(
-                entry.getKey(), _ -> new ColumnBuilder(column.type(), column.dim(), 1));
+                entry.getKey(),
+                _ -> new ColumnBuilder(column.type(), column.dim(), /* expectedRows= */ 1));
         builder.addFrom(column, row);
         bytes += builder.sizeBytes();
       }

@@ -84,8 +84,10 @@ final class ClusteringCompactor {
     return written;
   }
 
-  /// The lower bound of every output but the first. Ties on the key are broken by the row's
-  /// position across all inputs, so that a frequent key is spread evenly too.
+  /// The lower bound of every output but the first. Ties on the clustering key are broken by the
+  /// row's position across all inputs, so that a frequent value is spread evenly too.
+  ///
+  /// @param keys values of the clustering key, not primary keys; see [ClusteringKeys]
   private record SplitPoints(PrimaryKeys keys, long[] positions) {
     int outputOf(PrimaryKeys rowKeys, int row, long position) {
       int low = 0;
@@ -103,6 +105,7 @@ final class ClusteringCompactor {
     }
   }
 
+  /// Samples the live rows of all inputs at a fixed stride and derives the split points from them.
   private SplitPoints sample(Workspace sampling) {
     long total = 0;
     long totalBytes = 0;
@@ -225,7 +228,7 @@ final class ClusteringCompactor {
       for (int i = 0; i < outputs.length; i++) {
         workspace.check();
         PrimaryKeys key = ClusteringKeys.of(column, rows.rows()[i]);
-        outputs[i] = splitPoints.outputOf(key, 0, first + rows.rows()[i]);
+        outputs[i] = splitPoints.outputOf(key, /* row= */ 0, first + rows.rows()[i]);
         counts[outputs[i]]++;
       }
       for (int output = 0; output < counts.length; output++) {
@@ -262,7 +265,11 @@ final class ClusteringCompactor {
       fields.add(field.withTypeParams(params));
     }
     return new CollectionSchema(
-        schema.name(), "", schema.dynamicFieldEnabled(), schema.version(), fields);
+        schema.name(),
+        /* description= */ "",
+        schema.dynamicFieldEnabled(),
+        schema.version(),
+        fields);
   }
 
   private void mergeRuns(Compact.Output output, List<String> paths, List<SegmentMeta> written) {

@@ -5,11 +5,18 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.engine.segment.format.RowSorter;
 import java.util.stream.IntStream;
 
-/// Extracts sortable keys from a scalar column. Integers and strings are used as they are, and
-/// other types are mapped to order-preserving longs. Nulls sort first.
+/// Extracts the values of a clustering key in sortable form. Integers and strings are used as they
+/// are, and other types are mapped to order-preserving longs. Nulls sort first.
+///
+/// The values are not primary keys: [PrimaryKeys] only serves as a sortable array of longs or
+/// strings.
 ///
 /// Thread-safe.
 final class ClusteringKeys {
+  // Estimated heap per value, without a string's characters.
+  private static final long NUMBER_BYTES = 72;
+  private static final long STRING_BYTES = 112;
+
   private ClusteringKeys() {}
 
   /// Returns the values of some rows of a column from [RowGatherer#columnOf].
@@ -26,9 +33,10 @@ final class ClusteringKeys {
   /// Estimates the heap needed to hold and sort the keys of `rows`.
   static long heapBytes(Column column, int[] rows) {
     return column.offsets() == null
-        ? 72L * rows.length
+        ? NUMBER_BYTES * rows.length
         : IntStream.of(rows)
-            .mapToLong(row -> 112 + 3L * column.lengthBytesAt(RowGatherer.rowIn(column, row)))
+            .mapToLong(
+                row -> STRING_BYTES + 3L * column.lengthBytesAt(RowGatherer.rowIn(column, row)))
             .sum();
   }
 }

@@ -11,6 +11,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Identifies the rows that are invisible at and after `readTs`, because they were deleted or have
@@ -53,6 +54,8 @@ record DeadRowFilter(
       return true;
     }
     Column expiryTimes = expiryField == null ? null : segment.column(expiryField.id());
-    return expiryTimes != null && !expiryTimes.isNull(row) && expiryTimes.longAt(row) <= now * 1000;
+    return expiryTimes != null
+        && !expiryTimes.isNull(row)
+        && expiryTimes.longAt(row) <= TimeUnit.MILLISECONDS.toMicros(now);
   }
 }

@@ -66,9 +66,11 @@ final class RowGatherer {
   /// field.
   static Column columnOf(FieldSchema field, LiveRows rows) {
     Column column = rows.segment().column(field.id());
-    return column == null ? DefaultColumns.column(field, 1) : column;
+    return column == null ? DefaultColumns.column(field, /* rows= */ 1) : column;
   }
 
+  /// Builds one output column from the matching column of each source. A column *has gaps* if it
+  /// stores no value for its null rows.
   private Column gather(List<Column> columns, List<LiveRows> sources, int[] positions) {
     Column first = columns.getFirst();
     boolean isVariable = first.offsets() != null;

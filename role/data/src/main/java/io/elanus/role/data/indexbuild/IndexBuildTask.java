@@ -68,7 +68,8 @@ public final class IndexBuildTask {
     try {
       Column column = segment.column(field.id());
       if (column == null) {
-        return new SegmentIndexMeta(index.id(), field.id(), "", 0, segment.rows());
+        return new SegmentIndexMeta(
+            index.id(), field.id(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
       }
       ScalarIndex built = ScalarIndexBuilder.build(field, column, index.buildParams(), workspace);
       store.put(
@@ -98,7 +99,8 @@ public final class IndexBuildTask {
               : elementType == null ? column.vectors() : column.elements(elementType);
       // The segment predates the field or has only nulls.
       if (vectors == null || vectors.rows() == 0) {
-        return new SegmentIndexMeta(index.id(), index.fieldId(), "", 0, segment.rows());
+        return new SegmentIndexMeta(
+            index.id(), index.fieldId(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
       }
       long seed = request.segment().id().value() * 31 + index.id().value();
       VectorIndex built =

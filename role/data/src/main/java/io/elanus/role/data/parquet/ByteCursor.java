@@ -55,6 +55,7 @@ final class ByteCursor {
     return bytes.get(LONG, position - Long.BYTES);
   }
 
+  /// Reads an unsigned LEB128 integer: 7 bits per byte, with the high bit set on all but the last.
   long varint() {
     long value = 0;
     for (int shift = 0; shift < Long.SIZE; shift += 7) {
@@ -74,6 +75,7 @@ final class ByteCursor {
     return (int) value;
   }
 
+  /// Reads a signed varint in zigzag encoding, in which 0, 1, 2, 3 represent 0, -1, 1, -2.
   long zigzag() {
     long value = varint();
     return (value >>> 1) ^ -(value & 1);
@@ -82,6 +84,7 @@ final class ByteCursor {
   /// Returns the value at `index` in an array of `width`-bit values (0 to 64), packed LSB first.
   static long unpack(MemorySegment packed, long index, int width) {
     long bit = index * width;
+    // Fast path: one 8-byte read covers the value at any bit offset.
     if (width <= 56 && (bit >>> 3) + Long.BYTES <= packed.byteSize()) {
       return (packed.get(LONG, bit >>> 3) >>> (bit & 7)) & ((1L << width) - 1);
     }

@@ -86,7 +86,7 @@ final class ColumnChunkReader {
     offset = dictionary > 0 ? Math.min(dictionary, data) : data;
     chunkEnd = offset + metadata.number(CHUNK_BYTES);
     leftInChunk = metadata.number(CHUNK_VALUES);
-    values.setDictionary(MemorySegment.NULL, 0);
+    values.setDictionary(MemorySegment.NULL, /* size= */ 0);
     advance();
   }
 
@@ -186,11 +186,12 @@ final class ColumnChunkReader {
     int count = leftInPage;
     MemorySegment packed = in.take(((long) count * width + 7) / 8);
     return () -> {
-      // Unlike all others, this deprecated encoding packs from the highest bit down.
+      // Unlike all others, this deprecated encoding packs from the highest bit down. `bit ^ 7`
+      // mirrors the position within its byte.
       long first = (count - leftInPage - 1L) * width;
       long level = 0;
       for (long bit = first; bit < first + width; bit++) {
-        level = (level << 1) | ByteCursor.unpack(packed, bit ^ 7, 1);
+        level = (level << 1) | ByteCursor.unpack(packed, bit ^ 7, /* width= */ 1);
       }
       return level;
     };
@@ -216,6 +217,7 @@ final class ColumnChunkReader {
     return header.enumValue(id, ParquetEncoding.values(), "encoding");
   }
 
+  /// Returns the number of bits needed for levels up to `maxLevel`.
   private static int width(int maxLevel) {
     return Integer.SIZE - Integer.numberOfLeadingZeros(maxLevel);
   }

@@ -68,7 +68,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
           case INT96 -> 12;
           case FIXED_LEN_BYTE_ARRAY -> element.count(TYPE_LENGTH);
         };
-    LeafType plain = new LeafType(physical, width, Logical.NONE, 0);
+    LeafType plain = new LeafType(physical, width, Logical.NONE, /* scale= */ 0);
     if (physical == Physical.INT96) {
       return plain.withLogical(Logical.TIMESTAMP, 9);
     }
@@ -82,16 +82,19 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
     return new LeafType(physical, widthBytes, annotation, newScale);
   }
 
-  /// The numbers are the field ids of the union LogicalType and of its members.
+  /// Applies a LogicalType annotation. The numbers are field ids in `parquet.thrift`.
   private LeafType annotated(ThriftStruct union) {
     int id = union.unionId();
     return switch (id) {
       case 1, 4, 12 -> withLogical(Logical.STRING, 0); // STRING, ENUM, JSON
+      // DECIMAL: field 1 is the scale.
       case 5 -> withLogical(Logical.DECIMAL, union.struct(id).count(1));
+      // TIMESTAMP: field 1 is isAdjustedToUTC, field 2 the unit (1 millis, 2 micros, 3 nanos).
       case 8 ->
           withLogical(
               union.struct(id).isFalse(1) ? Logical.LOCAL_TIMESTAMP : Logical.TIMESTAMP,
               3 * union.struct(id).struct(2).unionId());
+      // INTEGER: field 2 is isSigned.
       case 10 -> union.struct(id).isFalse(2) ? withLogical(Logical.UNSIGNED, 0) : this;
       case 11 -> withLogical(Logical.NULL, 0);
       case 14 -> withLogical(Logical.UUID, 0);
@@ -100,7 +103,8 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
     };
   }
 
-  /// The numbers are those of the enum ConvertedType, which older writers use.
+  /// Applies a ConvertedType annotation, which older writers use. The numbers are the values of
+  /// that enum in `parquet.thrift`.
   private LeafType converted(ThriftStruct element) {
     return switch (element.count(CONVERTED_TYPE)) {
       case 0, 4, 19 -> withLogical(Logical.STRING, 0); // UTF8, ENUM, JSON
@@ -166,6 +170,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       case FLOAT16 -> NODES.numberNode(Float.float16ToFloat(Short.reverseBytes(value.getShort(0))));
       case UUID -> NODES.stringNode(new UUID(value.getLong(0), value.getLong(8)).toString());
       case TIMESTAMP -> {
+        // INT96: 8 bytes of nanoseconds within the day, then 4 bytes of the Julian day.
         long days = value.order(ByteOrder.LITTLE_ENDIAN).getInt(8) - JULIAN_DAY_OF_EPOCH;
         yield timestamp(Instant.EPOCH.plus(days, ChronoUnit.DAYS).plusNanos(value.getLong(0)));
       }
@@ -194,6 +199,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
         : NODES.numberNode(new BigDecimal(unscaled, scale));
   }
 
+  /// Formats a timestamp in ISO 8601, without the trailing `Z` if it is local.
   private JsonNode timestamp(Instant time) {
     String utc = time.toString();
     return NODES.stringNode(

@@ -32,6 +32,8 @@ final class RleHybridDecoder implements LongSupplier {
     return packed == null ? repeated : ByteCursor.unpack(packed, index - 1, width);
   }
 
+  /// Reads a run's header. If its lowest bit is 0, the other bits count the repeats of one value;
+  /// otherwise they count bit-packed groups of eight values.
   private void nextRun() {
     long header = in.varint();
     ParquetException.check(header >>> Integer.SIZE == 0, "a run is too long");
@@ -39,7 +41,7 @@ final class RleHybridDecoder implements LongSupplier {
     if ((header & 1) == 0) {
       runLength = header >>> 1;
       packed = null;
-      repeated = ByteCursor.unpack(in.take((width + 7) / 8), 0, width);
+      repeated = ByteCursor.unpack(in.take((width + 7) / 8), /* index= */ 0, width);
     } else {
       runLength = 8 * (header >>> 1);
       packed = in.takeAtMost(width * (header >>> 1));

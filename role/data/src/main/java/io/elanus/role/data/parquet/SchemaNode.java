@@ -51,7 +51,8 @@ public final class SchemaNode {
 
   /// Reads the tree from the depth-first list of its elements.
   static SchemaNode root(Iterator<ThriftStruct> elements, Workspace workspace) {
-    return new SchemaNode(elements, null, 0, 0, workspace);
+    return new SchemaNode(
+        elements, /* parent= */ null, /* firstLeaf= */ 0, /* depth= */ 0, workspace);
   }
 
   private SchemaNode(

@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 ///
 /// Immutable.
 final class ThriftStruct {
+  // Type ids of the compact protocol.
   private static final int TRUE = 1;
   private static final int FALSE = 2;
   private static final int BYTE = 3;
@@ -41,6 +42,7 @@ final class ThriftStruct {
     long start = in.position();
     int id = 0;
     for (int header = in.u8(); header != 0; header = in.u8()) {
+      // The high nibble is the difference from the previous field id, or 0 if the id follows.
       id = header >> 4 == 0 ? (int) in.zigzag() : id + (header >> 4);
       int type = header & 0xF;
       if (id >= 0 && id < FIELD_IDS) {
@@ -81,6 +83,7 @@ final class ThriftStruct {
     }
   }
 
+  /// Returns a list's size: the high nibble of its header, or a following varint if that is 15.
   private static int listSize(int header, ByteCursor in) {
     return header >> 4 == 0xF ? in.count() : header >> 4;
   }
@@ -103,6 +106,7 @@ final class ThriftStruct {
     return IntStream.range(1, FIELD_IDS).filter(this::has).findFirst().orElse(0);
   }
 
+  /// Returns an integer field of type I16, I32 or I64, which are all encoded alike.
   long number(int id) {
     return field(id, Math.clamp(types[id], I16, I64)).zigzag();
   }

@@ -65,7 +65,8 @@ final class ValueDecoder {
   private Supplier<JsonNode> open(ByteCursor in) {
     boolean bool = type.physical() == LeafType.Physical.BOOLEAN;
     return switch (encoding) {
-      case PLAIN -> bool ? numbers(() -> ByteCursor.unpack(page, index++, 1)) : () -> plain(in);
+      case PLAIN ->
+          bool ? numbers(() -> ByteCursor.unpack(page, index++, /* width= */ 1)) : () -> plain(in);
       case PLAIN_DICTIONARY, RLE_DICTIONARY -> {
         int width = in.u8();
         RleHybridDecoder indexes = new RleHybridDecoder(in.rest(), width);
@@ -73,7 +74,7 @@ final class ValueDecoder {
       }
       case RLE -> {
         require(bool);
-        yield numbers(new RleHybridDecoder(in.take(in.i32()), 1));
+        yield numbers(new RleHybridDecoder(in.take(in.i32()), /* width= */ 1));
       }
       case DELTA_BINARY_PACKED -> {
         require(
@@ -125,7 +126,7 @@ final class ValueDecoder {
   private JsonNode lookUp(long entry) {
     ParquetException.check(entry < dictionarySize, "a dictionary index is out of range");
     return switch (type.physical()) {
-      case BOOLEAN -> type.toJson(ByteCursor.unpack(dictionary, entry, 1));
+      case BOOLEAN -> type.toJson(ByteCursor.unpack(dictionary, entry, /* width= */ 1));
       case BYTE_ARRAY ->
           plain(
               new ByteCursor(
@@ -149,6 +150,7 @@ final class ValueDecoder {
     };
   }
 
+  /// Decodes a DELTA_BYTE_ARRAY value: a prefix of the previous value, followed by `suffix`.
   private JsonNode incremental(int prefixLength, MemorySegment suffix) {
     MemorySegment shared = previous.asSlice(0, prefixLength);
     reserve.accept(prefixLength);

@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Pins the CSV dialect of imports, including the cases in which Commons CSV alone would differ.
 class CsvRecordReaderTest {
-  private static final CollectionSchema SCHEMA = new CollectionSchema("c", "", false, 1, List.of());
+  private static final CollectionSchema SCHEMA =
+      new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, List.of());
 
   /// Renders each record as `<value|value>`, followed by the error message, if any.
   private static String read(String csv, char separator, Workspace workspace) {
@@ -75,7 +76,10 @@ class CsvRecordReaderTest {
   @Test
   void reservesMemoryForEachValueOfWideRow() {
     try (Workspace workspace =
-        Workspace.open(new MemoryBudget(24 << 20, 0), "the import", Cancellation.NONE)) {
+        Workspace.open(
+            new MemoryBudget(/* heapBytes= */ 24 << 20, /* offHeapBytes= */ 0),
+            "the import",
+            Cancellation.NONE)) {
       assertThatThrownBy(() -> read(";".repeat(200_000), ';', workspace))
           .hasMessageContaining(MemoryBudget.SETTING);
     }

@@ -61,7 +61,8 @@ class FileImporterTest {
   private static final PartitionId PARTITION = new PartitionId(7);
   private static final HybridTs TS = new HybridTs(1234);
   private static final FileImporter.Limits LIMITS =
-      new FileImporter.Limits(1 << 20, 1 << 20, 1 << 20);
+      new FileImporter.Limits(
+          /* maxFileBytes= */ 1 << 20, /* stagedBytes= */ 1 << 20, /* heapBytes= */ 1 << 20);
 
   private final MemoryObjectStore store = new MemoryObjectStore();
   private ImportEmbedder embedder = (_, rows, _) -> CompletableFuture.completedFuture(rows);
@@ -69,7 +70,15 @@ class FileImporterTest {
   private static CollectionMeta collection(boolean autoId) {
     FieldSchema key =
         FieldSchema.of(100, "id", DataType.INT64)
-            .withFlags(new FieldSchema.Flags(true, autoId, false, false, false, false, false));
+            .withFlags(
+                new FieldSchema.Flags(
+                    /* primaryKey= */ true,
+                    autoId,
+                    /* partitionKey= */ false,
+                    /* clusteringKey= */ false,
+                    /* dynamic= */ false,
+                    /* nullable= */ false,
+                    /* functionOutput= */ false));
     FieldSchema vector =
         FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
     FieldSchema dynamic =
@@ -77,7 +86,8 @@ class FileImporterTest {
             .withFlags(FieldSchema.Flags.DYNAMIC);
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
-        new CollectionSchema("c", "", true, 1, List.of(key, vector, dynamic)),
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ true, 1, List.of(key, vector, dynamic)),
         List.of(SHARD_0, SHARD_1),
         List.of(new PartitionMeta(PARTITION, "_default", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
@@ -85,6 +95,7 @@ class FileImporterTest {
         HybridTs.ZERO);
   }
 
+  /// Stores an import file and returns its path. Single quotes represent double quotes.
   private String put(String name, String content) {
     String path = "import/" + name;
     store.put(path, content.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
@@ -101,7 +112,7 @@ class FileImporterTest {
 
   private long check(String path) {
     return importer(LIMITS)
-        .check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED)
+        .check(new CheckFile(collection(/* autoId= */ false), unit(path)), Workspace.UNTRACKED)
         .rows();
   }
 
@@ -113,14 +124,20 @@ class FileImporterTest {
 
   private List<SegmentMeta> write(
       CollectionMeta collection, String path, long stagedBytes, FileChecked checked) {
-    return importer(new FileImporter.Limits(1 << 20, stagedBytes, 1 << 20))
+    return importer(
+            new FileImporter.Limits(
+                /* maxFileBytes= */ 1 << 20, stagedBytes, /* heapBytes= */ 1 << 20))
         .write(
             new ImportFile(
                 collection,
                 PARTITION,
                 unit(path),
                 checked,
-                new ImportFile.Destination(TS, 5000, new IdRange(900, 100), 1 << 20)),
+                new ImportFile.Destination(
+                    TS,
+                    /* firstKey= */ 5000,
+                    new IdRange(900, 100),
+                    /* maxSegmentBytes= */ 1 << 20)),
             Deadline.NONE,
             Workspace.UNTRACKED);
   }
@@ -179,27 +196,31 @@ class FileImporterTest {
             FieldSchema.Flags.NULLABLE,
             Map.of("max_capacity", "2"),
             null);
-    CollectionMeta plain = collection(false);
+    CollectionMeta plain = collection(/* autoId= */ false);
     List<FieldSchema> fields = new ArrayList<>(plain.schema().fields());
     fields.add(array);
     CollectionMeta collection =
-        plain.withSchema(new CollectionSchema("c", "", true, 1, List.copyOf(fields)));
+        plain.withSchema(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 1, List.copyOf(fields)));
     String rows = "{'id':1,'v':[1,1],'a':%s}";
 
     SegmentMeta written =
-        write(collection, put("a.jsonl", rows.formatted("[5,-6]")), 1 << 20).getFirst();
+        write(collection, put("a.jsonl", rows.formatted("[5,-6]")), /* stagedBytes= */ 1 << 20)
+            .getFirst();
 
     SealedSegment segment = SealedSegment.open(store, written.path());
     assertThat(Objects.requireNonNull(segment.column(array.id())).bytesAt(0))
         .containsExactly(5, -6);
     segment.release();
-    assertThatThrownBy(() -> write(collection, put("b.jsonl", rows.formatted("[1,2,3]")), 1 << 20))
+    assertThatThrownBy(() ->
+            write(
+                collection, put("b.jsonl", rows.formatted("[1,2,3]")), /* stagedBytes= */ 1 << 20))
         .hasMessageContaining("exceeds max capacity (2)");
   }
 
   @Test
   void writesFunctionOutputs() {
-    CollectionMeta plain = collection(false);
+    CollectionMeta plain = collection(/* autoId= */ false);
     List<FieldSchema> fields = new ArrayList<>(plain.schema().fields());
     fields.add(
         FieldSchema.of(103, "text", DataType.VARCHAR)
@@ -212,22 +233,28 @@ class FileImporterTest {
             100, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
     CollectionMeta collection =
         plain.withSchema(
-            new CollectionSchema("c", "", true, 1, fields, List.of(), List.of(function)));
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ true, 1, fields, List.of(), List.of(function)));
 
     SegmentMeta written =
-        write(collection, put("a.jsonl", "{'id':1,'v':[1,1],'text':'a b a'}"), 1 << 20).getFirst();
+        write(
+                collection,
+                put("a.jsonl", "{'id':1,'v':[1,1],'text':'a b a'}"),
+                /* stagedBytes= */ 1 << 20)
+            .getFirst();
 
     SealedSegment segment = SealedSegment.open(store, written.path());
     assertThat(Objects.requireNonNull(segment.column(new FieldId(104))).bytesAt(0)).hasSize(16);
     segment.release();
     String withOutput = "{'id':1,'v':[1,1],'text':'a','terms':{'1':1}}";
-    assertThatThrownBy(() -> write(collection, put("b.jsonl", withOutput), 1 << 20))
+    assertThatThrownBy(
+            () -> write(collection, put("b.jsonl", withOutput), /* stagedBytes= */ 1 << 20))
         .hasMessageContaining("attempt to insert bm25 function output field");
   }
 
   @Test
   void embedsMissingVectors() {
-    CollectionMeta plain = collection(false);
+    CollectionMeta plain = collection(/* autoId= */ false);
     List<FieldSchema> fields = new ArrayList<>(plain.schema().fields());
     fields.set(1, fields.get(1).withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true)));
     fields.add(
@@ -237,23 +264,27 @@ class FileImporterTest {
             100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("v"), Map.of());
     CollectionMeta collection =
         plain.withSchema(
-            new CollectionSchema("c", "", true, 1, fields, List.of(), List.of(function)));
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ true, 1, fields, List.of(), List.of(function)));
     embedder = (_, rows, _) -> CompletableFuture.completedFuture(withLengths(rows));
 
     SegmentMeta written =
-        write(collection, put("a.jsonl", "{'id':1,'text':'abc'}"), 1 << 20).getFirst();
+        write(collection, put("a.jsonl", "{'id':1,'text':'abc'}"), /* stagedBytes= */ 1 << 20)
+            .getFirst();
 
     SealedSegment segment = SealedSegment.open(store, written.path());
     assertThat(Objects.requireNonNull(segment.column(new FieldId(101))).floatVectorAt(0))
         .containsExactly(3, 0);
     segment.release();
-    assertThatThrownBy(() -> write(collection, put("b.jsonl", "{'id':1,'text':''}"), 1 << 20))
+    assertThatThrownBy(() ->
+            write(collection, put("b.jsonl", "{'id':1,'text':''}"), /* stagedBytes= */ 1 << 20))
         .hasMessageContaining("row 1: field 'text' is empty");
     embedder =
         (_, _, _) -> {
           throw DbException.invalid("no key");
         };
-    assertThatThrownBy(() -> write(collection, put("c.jsonl", "{'id':1,'text':'a'}"), 1 << 20))
+    assertThatThrownBy(() ->
+            write(collection, put("c.jsonl", "{'id':1,'text':'a'}"), /* stagedBytes= */ 1 << 20))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IMPORT_FAILED))
         .hasMessageContaining("file import/c.jsonl: rows 1 to 1: no key");
@@ -271,7 +302,14 @@ class FileImporterTest {
         new FunctionSchema(
             100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("v"), Map.of());
     CollectionSchema schema =
-        new CollectionSchema("c", "", false, 1, List.of(wide, text), List.of(), List.of(function));
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            1,
+            List.of(wide, text),
+            List.of(),
+            List.of(function));
     ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 100);
     for (int i = 0; i < 100; i++) {
       strings.addString("a");
@@ -313,11 +351,12 @@ class FileImporterTest {
     running.add(importer);
     ImportFile request =
         new ImportFile(
-            collection(false),
+            collection(/* autoId= */ false),
             PARTITION,
             unit(put("a.jsonl", rows(20, "\n"))),
-            null,
-            new ImportFile.Destination(TS, 5000, new IdRange(900, 100), 1));
+            /* checked= */ null,
+            new ImportFile.Destination(
+                TS, /* firstKey= */ 5000, new IdRange(900, 100), /* maxSegmentBytes= */ 1));
 
     assertThatThrownBy(() -> importer.write(request, Deadline.NONE, Workspace.UNTRACKED))
         .isInstanceOfSatisfying(
@@ -341,7 +380,8 @@ class FileImporterTest {
   void writesEachRowOnceToItsShard() {
     String path = put("a.jsonl", rows(20_000, "\n"));
 
-    List<SegmentMeta> segments = write(collection(false), path, 1 << 20);
+    List<SegmentMeta> segments =
+        write(collection(/* autoId= */ false), path, /* stagedBytes= */ 1 << 20);
 
     assertThat(segments).hasSize(2);
     assertThat(read(segments).keySet())
@@ -352,7 +392,8 @@ class FileImporterTest {
   void lowStagingLimitProducesMoreSegments() {
     String path = put("a.jsonl", rows(20_000, "\n"));
 
-    List<SegmentMeta> segments = write(collection(false), path, 100_000);
+    List<SegmentMeta> segments =
+        write(collection(/* autoId= */ false), path, /* stagedBytes= */ 100_000);
 
     assertThat(segments).hasSizeGreaterThan(2);
     assertThat(read(segments)).hasSize(20_000);
@@ -362,8 +403,14 @@ class FileImporterTest {
   void assignsAutoIdsFromFirstKey() {
     String path = put("a.json", "[{'v':[1,2]},{'v':[3,4]}]");
 
-    assertThat(read(write(collection(true), path, 1 << 20)).keySet()).containsExactly(5000L, 5001L);
-    assertThatThrownBy(() -> write(collection(true), put("b.json", "[" + row(1) + "]"), 1 << 20))
+    assertThat(
+            read(write(collection(/* autoId= */ true), path, /* stagedBytes= */ 1 << 20)).keySet())
+        .containsExactly(5000L, 5001L);
+    assertThatThrownBy(() ->
+            write(
+                collection(/* autoId= */ true),
+                put("b.json", "[" + row(1) + "]"),
+                /* stagedBytes= */ 1 << 20))
         .hasMessageContaining("the primary key 'id' is auto-generated, no need to provide");
   }
 
@@ -375,7 +422,8 @@ class FileImporterTest {
             "[{'id':1,'v':[1,1],'x':5},{'id':2,'v':[1,1],'$meta':{'x':6}},"
                 + "{'id':3,'v':[1,1],'$meta':'{}'}]");
 
-    assertThat(read(write(collection(false), path, 1 << 20)).values())
+    assertThat(
+            read(write(collection(/* autoId= */ false), path, /* stagedBytes= */ 1 << 20)).values())
         .containsExactly("{\"x\":5}", "{\"x\":6}", "{}");
   }
 
@@ -406,7 +454,8 @@ class FileImporterTest {
     String large = "{'id':1,'v':[1,1],'x':[" + "{},".repeat(50_000) + "{}]}";
     String path = put("a.jsonl", row(1) + "\n" + large);
 
-    assertThatThrownBy(() -> writeInSmallBudget(collection(false), path, Cancellation.NONE))
+    assertThatThrownBy(
+            () -> writeInSmallBudget(collection(/* autoId= */ false), path, Cancellation.NONE))
         .hasMessageContaining(MemoryBudget.SETTING);
     assertThat(check(put("b.jsonl", row(1) + " ".repeat(900_000) + row(2)))).isEqualTo(2);
   }
@@ -415,8 +464,12 @@ class FileImporterTest {
   void removesSegmentsOnFailure() {
     String path = put("a.jsonl", rows(20_000, "\n") + "\n{'id':1}");
 
-    assertThatThrownBy(
-            () -> write(collection(false), path, 100_000, new FileChecked(20_001, 1 << 20)))
+    assertThatThrownBy(() ->
+            write(
+                collection(/* autoId= */ false),
+                path,
+                /* stagedBytes= */ 100_000,
+                new FileChecked(/* rows= */ 20_001, /* sizeBytes= */ 1 << 20)))
         .hasMessageContaining("row 20001");
     assertThat(store.list("segments/")).isEmpty();
   }
@@ -424,13 +477,15 @@ class FileImporterTest {
   @Test
   void rejectsFileChangedAfterValidation() {
     String path = put("a.jsonl", rows(2, "\n"));
-    FileChecked checked = new FileChecked(2, store.size(path).orElseThrow());
-    assertThat(write(collection(false), path, 1 << 20, checked)).isNotEmpty();
+    FileChecked checked = new FileChecked(/* rows= */ 2, store.size(path).orElseThrow());
+    assertThat(write(collection(/* autoId= */ false), path, /* stagedBytes= */ 1 << 20, checked))
+        .isNotEmpty();
     store.deleteAll("segments/");
 
     for (String other : List.of(rows(3, "\n"), rows(2, "\n\n"))) {
       put("a.jsonl", other);
-      assertThatThrownBy(() -> write(collection(false), path, 1 << 20, checked))
+      assertThatThrownBy(() ->
+              write(collection(/* autoId= */ false), path, /* stagedBytes= */ 1 << 20, checked))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IMPORT_FAILED))
           .hasMessageContaining("changed during its import: it had 2 rows");
@@ -460,7 +515,9 @@ class FileImporterTest {
 
     assertThat(
             importer
-                .check(new CheckFile(collection(false), unit("sub/a.json")), Workspace.UNTRACKED)
+                .check(
+                    new CheckFile(collection(/* autoId= */ false), unit("sub/a.json")),
+                    Workspace.UNTRACKED)
                 .rows())
         .isEqualTo(2);
     List<String> rejected = new ArrayList<>(List.of("../secret.json", "link.json", "none.json"));
@@ -468,7 +525,8 @@ class FileImporterTest {
     rejected.add("sub/../../secret.json");
     for (String path : rejected) {
       assertThatThrownBy(() ->
-              importer.check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED))
+              importer.check(
+                  new CheckFile(collection(/* autoId= */ false), unit(path)), Workspace.UNTRACKED))
           .as(path)
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IMPORT_FAILED));
@@ -478,10 +536,14 @@ class FileImporterTest {
   @Test
   void rejectsFileAboveSizeLimit() {
     String path = put("a.jsonl", rows(20, "\n"));
-    FileImporter importer = importer(new FileImporter.Limits(10, 1 << 20, 1 << 20));
+    FileImporter importer =
+        importer(
+            new FileImporter.Limits(
+                /* maxFileBytes= */ 10, /* stagedBytes= */ 1 << 20, /* heapBytes= */ 1 << 20));
 
-    assertThatThrownBy(
-            () -> importer.check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED))
+    assertThatThrownBy(() ->
+            importer.check(
+                new CheckFile(collection(/* autoId= */ false), unit(path)), Workspace.UNTRACKED))
         .hasMessageContaining("the limit is 10");
   }
 
@@ -513,7 +575,9 @@ class FileImporterTest {
 
     assertThatThrownBy(() ->
             new FileImporter(files, store, embedder, LIMITS)
-                .check(new CheckFile(collection(false), unit("a.json")), Workspace.UNTRACKED))
+                .check(
+                    new CheckFile(collection(/* autoId= */ false), unit("a.json")),
+                    Workspace.UNTRACKED))
         .hasMessageContaining("should hold an array of rows");
     assertThat(closed).isTrue();
   }
@@ -521,16 +585,17 @@ class FileImporterTest {
   /// Writes with about 12 MB of heap, and checks that all of it is returned.
   private List<SegmentMeta> writeInSmallBudget(
       CollectionMeta collection, String path, Cancellation cancellation) {
-    MemoryBudget budget = new MemoryBudget(24 << 20, 8 << 20);
+    MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 24 << 20, /* offHeapBytes= */ 8 << 20);
     ImportFile request =
         new ImportFile(
             collection,
             PARTITION,
             unit(path),
-            null,
-            new ImportFile.Destination(TS, 0, new IdRange(900, 4096), 1 << 30));
+            /* checked= */ null,
+            new ImportFile.Destination(
+                TS, /* firstKey= */ 0, new IdRange(900, 4096), /* maxSegmentBytes= */ 1 << 30));
     try (Workspace workspace = Workspace.open(budget, "the import", cancellation)) {
-      return importer(FileImporter.Limits.of(1 << 30, budget))
+      return importer(FileImporter.Limits.of(/* maxFileBytes= */ 1 << 30, budget))
           .write(request, Deadline.NONE, workspace);
     } finally {
       assertThat(budget.reservedBytes()).isZero();
@@ -539,7 +604,7 @@ class FileImporterTest {
 
   /// Returns a collection whose field `text` has a default of 60,000 bytes.
   private static CollectionMeta withLongDefault(List<FunctionSchema> functions) {
-    List<FieldSchema> fields = new ArrayList<>(collection(false).schema().fields());
+    List<FieldSchema> fields = new ArrayList<>(collection(/* autoId= */ false).schema().fields());
     fields.set(
         1,
         fields.get(1).withFlags(FieldSchema.Flags.NONE.withFunctionOutput(!functions.isEmpty())));
@@ -553,8 +618,10 @@ class FileImporterTest {
             FieldSchema.Flags.NONE,
             Map.of("max_length", "60000"),
             new FieldSchema.DefaultValue.Text("x".repeat(60_000))));
-    return collection(false)
-        .withSchema(new CollectionSchema("c", "", true, 1, fields, List.of(), functions));
+    return collection(/* autoId= */ false)
+        .withSchema(
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ true, 1, fields, List.of(), functions));
   }
 
   @Test
@@ -565,7 +632,7 @@ class FileImporterTest {
     try (ImportBatchReader rows =
         new ImportBatchReader(
             new ObjectStoreImportFiles(store), collection, unit(path), Workspace.UNTRACKED)) {
-      assertThat(Objects.requireNonNull(rows.next(0)).sizeBytes())
+      assertThat(Objects.requireNonNull(rows.next(/* firstKey= */ 0)).sizeBytes())
           .isLessThan(BatchMemory.BATCH_BYTES);
     }
     assertThat(read(writeInSmallBudget(collection, path, Cancellation.NONE))).hasSize(400);
@@ -579,11 +646,14 @@ class FileImporterTest {
             Workspace.open(MemoryBudget.unlimited(), "the import", cancellation);
         ImportBatchReader rows =
             new ImportBatchReader(
-                new ObjectStoreImportFiles(store), collection(false), unit(path), workspace)) {
-      assertThat(rows.next(0)).isNotNull();
+                new ObjectStoreImportFiles(store),
+                collection(/* autoId= */ false),
+                unit(path),
+                workspace)) {
+      assertThat(rows.next(/* firstKey= */ 0)).isNotNull();
       cancellation.cancel(DbException.of(ErrorCode.CANCELED));
 
-      assertThatThrownBy(() -> rows.next(0)).isSameAs(cancellation.reason());
+      assertThatThrownBy(() -> rows.next(/* firstKey= */ 0)).isSameAs(cancellation.reason());
     }
   }
 

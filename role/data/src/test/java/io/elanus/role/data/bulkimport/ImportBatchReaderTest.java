@@ -66,7 +66,12 @@ class ImportBatchReaderTest {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
         new CollectionSchema(
-            "c", "", true, 1, List.of(KEY, VECTOR, TEXT, MEMBER, DYNAMIC), List.of(STRUCT)),
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ true,
+            1,
+            List.of(KEY, VECTOR, TEXT, MEMBER, DYNAMIC),
+            List.of(STRUCT)),
         List.of(new VChannel("dml_0_1v0")),
         List.of(new PartitionMeta(new PartitionId(7), "_default", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
@@ -76,12 +81,15 @@ class ImportBatchReaderTest {
 
   private ColumnBatch read(FileUnit unit) {
     try (Workspace workspace =
-            Workspace.open(new MemoryBudget(24 << 20, 0), "the import", Cancellation.NONE);
+            Workspace.open(
+                new MemoryBudget(/* heapBytes= */ 24 << 20, /* offHeapBytes= */ 0),
+                "the import",
+                Cancellation.NONE);
         ImportBatchReader rows =
             new ImportBatchReader(
                 new ObjectStoreImportFiles(store), collection(), unit, workspace)) {
-      ColumnBatch batch = Objects.requireNonNull(rows.next(0));
-      assertThat(rows.next(0)).isNull();
+      ColumnBatch batch = Objects.requireNonNull(rows.next(/* firstKey= */ 0));
+      assertThat(rows.next(/* firstKey= */ 0)).isNull();
       return batch;
     }
   }
@@ -180,6 +188,7 @@ class ImportBatchReaderTest {
 
   // NumPy.
 
+  /// Stores a version 1 file in the layout of [NpyHeader] and returns its path.
   private String npy(String name, String type, String shape, byte[] data) {
     String header = "{'descr': '%s', 'fortran_order': False, 'shape': %s, }".formatted(type, shape);
     byte[] text = header.getBytes(StandardCharsets.ISO_8859_1);
@@ -206,7 +215,11 @@ class ImportBatchReaderTest {
   }
 
   private String keys(long... ids) {
-    return npy("id", "<i8", "(" + ids.length + ",)", numbers(ByteOrder.LITTLE_ENDIAN, 8, ids));
+    return npy(
+        "id",
+        "<i8",
+        "(" + ids.length + ",)",
+        numbers(ByteOrder.LITTLE_ENDIAN, /* bytes= */ 8, ids));
   }
 
   private static long bits(double value) {
@@ -224,9 +237,13 @@ class ImportBatchReaderTest {
             "v",
             ">f8",
             "(2, 2)",
-            numbers(ByteOrder.BIG_ENDIAN, 8, bits(1), bits(2), bits(3), bits(4)));
+            numbers(ByteOrder.BIG_ENDIAN, /* bytes= */ 8, bits(1), bits(2), bits(3), bits(4)));
     String strings =
-        npy("s", "<U2", "(2,)", numbers(ByteOrder.LITTLE_ENDIAN, 4, 'ä', 0x1F600, 'b', 0));
+        npy(
+            "s",
+            "<U2",
+            "(2,)",
+            numbers(ByteOrder.LITTLE_ENDIAN, /* bytes= */ 4, 'ä', 0x1F600, 'b', 0));
     String other = npy("other", "<i8", "(1,)", new byte[8]);
 
     ColumnBatch rows = read(columns(keys(5, 6), vectors, strings, other));
@@ -322,15 +339,24 @@ class ImportBatchReaderTest {
             "v",
             ">f8",
             "(3, 2)",
-            numbers(ByteOrder.BIG_ENDIAN, 8, bits(1), bits(2), bits(3), bits(4), bits(5), bits(6)));
+            numbers(
+                ByteOrder.BIG_ENDIAN,
+                /* bytes= */ 8,
+                bits(1),
+                bits(2),
+                bits(3),
+                bits(4),
+                bits(5),
+                bits(6)));
     String rowMajor = new String(store.get(vectors), StandardCharsets.ISO_8859_1);
+    // Sets fortran_order without changing the length of the header.
     store.put(vectors, rowMajor.replace("False", "True ").getBytes(StandardCharsets.ISO_8859_1));
 
     assertThat(floats(column(read(columns(keys(1, 2, 3), vectors)), VECTOR), 1))
         .containsExactly(2f, 5f);
     assertRejected(columns(npy("s", "|S1", "(1,)", new byte[] {-1})), "not valid UTF-8");
     assertRejected(
-        columns(npy("s", "<U1", "(1,)", numbers(ByteOrder.LITTLE_ENDIAN, 4, 0xD800))),
+        columns(npy("s", "<U1", "(1,)", numbers(ByteOrder.LITTLE_ENDIAN, /* bytes= */ 4, 0xD800))),
         "invalid code point");
   }
 }

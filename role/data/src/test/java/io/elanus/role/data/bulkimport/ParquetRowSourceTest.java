@@ -44,7 +44,7 @@ class ParquetRowSourceTest {
   private static CollectionSchema schema(FieldSchema... more) {
     List<FieldSchema> fields = new ArrayList<>(List.of(KEY, vector("v", DataType.FLOAT_VECTOR, 2)));
     fields.addAll(List.of(more));
-    return new CollectionSchema("c", "", false, 1, fields);
+    return new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, fields);
   }
 
   private static FieldSchema vector(String name, DataType type, int dim) {
@@ -209,8 +209,9 @@ class ParquetRowSourceTest {
     assertRejected(tooLong, schema(TEXT), "a page is truncated");
 
     byte[] content = file("rows.parquet");
+    byte[] oneGibVarint = {-128, -128, -128, -128, 8}; // 2^30 in zigzag encoding.
     ByteBuffer tooLarge = ByteBuffer.allocate(content.length + 4);
-    tooLarge.put(content, 0, FIRST_PAGE_SIZE_OFFSET).put(new byte[] {-128, -128, -128, -128, 8});
+    tooLarge.put(content, 0, FIRST_PAGE_SIZE_OFFSET).put(oneGibVarint);
     tooLarge.put(content, FIRST_PAGE_SIZE_OFFSET + 1, content.length - FIRST_PAGE_SIZE_OFFSET - 1);
     assertRejected(tooLarge.array(), schema(TEXT), "write smaller pages");
   }

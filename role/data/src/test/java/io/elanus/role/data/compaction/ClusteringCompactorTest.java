@@ -86,7 +86,8 @@ class ClusteringCompactorTest {
     FieldSchema sort = FieldSchema.of(SORT.value(), "sort", type).withFlags(nullable);
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
-        new CollectionSchema("c", "", false, 1, List.of(key, vector, sort)),
+        new CollectionSchema(
+            "c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, vector, sort)),
         List.of(CHANNEL),
         List.of(),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
@@ -183,7 +184,7 @@ class ClusteringCompactorTest {
 
   @Test
   void omitsColumnOfDroppedField() {
-    SegmentMeta input = write(10, List.of(new Row(1, 1.0, 5)), false);
+    SegmentMeta input = write(10, List.of(new Row(1, 1.0, 5)), /* lacksSortColumn= */ false);
     CollectionSchema before = collection().schema();
     CollectionSchema after =
         before.nextVersion(before.fields().subList(0, 2), before.structs(), before.functions());
@@ -193,7 +194,11 @@ class ClusteringCompactorTest {
     new Compactor(store, Workspace.UNTRACKED)
         .run(
             new Compact(
-                collection().withSchema(after), List.of(input), List.of(), List.of(into), null));
+                collection().withSchema(after),
+                List.of(input),
+                List.of(),
+                List.of(into),
+                /* sortedBy= */ null));
 
     SealedSegment written = SealedSegment.open(store, into.path());
     assertThat(written.columns().columns()).containsOnlyKeys(PK, VECTOR);
@@ -255,7 +260,13 @@ class ClusteringCompactorTest {
     DeltaLog.WriteResult written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     return new DeltaLogMeta(
-        1, new CollectionId(1), CHANNEL, path, written.entries(), written.minTs(), written.maxTs());
+        /* id= */ 1,
+        new CollectionId(1),
+        CHANNEL,
+        path,
+        written.entries(),
+        written.minTs(),
+        written.maxTs());
   }
 
   @Test
@@ -266,10 +277,10 @@ class ClusteringCompactorTest {
       for (int i = 0; i < 1000; i++) {
         rows.add(new Row(1000L * s + i, i % 4 == 0 ? (double) i : 7.0, 1));
       }
-      inputs.add(write(10 + s, rows, false));
+      inputs.add(write(10 + s, rows, /* lacksSortColumn= */ false));
     }
 
-    List<SegmentMeta> written = cluster(inputs, List.of(), 4);
+    List<SegmentMeta> written = cluster(inputs, List.of(), /* outputs= */ 4);
 
     assertThat(written).hasSize(4);
     assertThat(written).allSatisfy(s -> assertThat(s.stats().rows()).isBetween(950, 1050));
@@ -285,7 +296,9 @@ class ClusteringCompactorTest {
       rows.add(new Row(i, (double) i, 1));
     }
 
-    List<SegmentMeta> written = cluster(List.of(write(10, rows, false)), List.of(), 4);
+    List<SegmentMeta> written =
+        cluster(
+            List.of(write(10, rows, /* lacksSortColumn= */ false)), List.of(), /* outputs= */ 4);
 
     assertThat(written).hasSize(4);
     assertThat(written)
@@ -297,7 +310,7 @@ class ClusteringCompactorTest {
     type = DataType.VARCHAR;
     padFromValue = 0;
     padding = 1 << 20;
-    SegmentMeta input = write(10, List.of(new Row(1, 1.0, 1)), false);
+    SegmentMeta input = write(10, List.of(new Row(1, 1.0, 1)), /* lacksSortColumn= */ false);
 
     try (InputSegments inputs = new InputSegments(store, Workspace.UNTRACKED)) {
       LiveRows row = inputs.all(input.path());
@@ -315,10 +328,10 @@ class ClusteringCompactorTest {
     for (int i = 0; i < 1000; i++) {
       rows.add(new Row(i, (double) i, 1));
     }
-    SegmentMeta input = write(10, rows, false);
+    SegmentMeta input = write(10, rows, /* lacksSortColumn= */ false);
     DeltaLogMeta deltas = deletes(LongStream.range(0, 800).toArray());
 
-    List<SegmentMeta> written = cluster(List.of(input), List.of(deltas), 4);
+    List<SegmentMeta> written = cluster(List.of(input), List.of(deltas), /* outputs= */ 4);
 
     assertThat(written).hasSize(1);
     assertThat(read(written.getFirst())).hasSize(200);

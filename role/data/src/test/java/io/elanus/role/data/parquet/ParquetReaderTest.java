@@ -31,7 +31,8 @@ import tools.jackson.databind.json.JsonMapper;
 class ParquetReaderTest {
   private static final Path FIXTURES = Path.of("src/test/resources/parquet");
 
-  private final MemoryBudget budget = new MemoryBudget(64 << 20, 16 << 20);
+  private final MemoryBudget budget =
+      new MemoryBudget(/* heapBytes= */ 64 << 20, /* offHeapBytes= */ 16 << 20);
 
   private void read(byte[] file, Consumer<JsonNode> rows) {
     try (Workspace workspace = Workspace.open(budget, "the import", Cancellation.NONE)) {
@@ -145,7 +146,7 @@ class ParquetReaderTest {
   @Test
   void boundsTheNestingOfMetadata() {
     byte[] lists = new byte[100_000];
-    Arrays.fill(lists, (byte) 0x19);
+    Arrays.fill(lists, (byte) 0x19); // Thrift's header of a list that contains one list.
 
     assertThatThrownBy(() -> new ThriftStruct(new ByteCursor(MemorySegment.ofArray(lists))))
         .hasMessageContaining("nested too deeply");
