@@ -175,6 +175,17 @@ class RestIT {
   }
 
   @Test
+  void rejectsEmptyPartitionListInsteadOfActingOnTheCollection() throws Exception {
+    create("rest_no_partitions");
+    for (String route : List.of("partitions/release", "partitions/load")) {
+      assertThat(
+              post(route, "{'collectionName':'rest_no_partitions','partitionNames':[]}").toString())
+          .contains("1100", "no partition specified");
+    }
+    ok("collections/drop", requestFor("rest_no_partitions"));
+  }
+
+  @Test
   void managesPartitionsAliasesAndIndexes() throws Exception {
     create("rest_groups");
     ok("partitions/create", "{'collectionName':'rest_groups','partitionName':'p1'}");

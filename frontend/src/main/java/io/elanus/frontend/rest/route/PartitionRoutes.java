@@ -4,6 +4,7 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 import static io.elanus.frontend.rest.route.RouteHandlers.findCollection;
 
+import io.elanus.base.error.DbException;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.CollectionTarget;
@@ -78,7 +79,12 @@ final class PartitionRoutes {
 
   private static List<String> partitionNames(RestCall call) {
     call.requireNode("partitionNames");
-    return call.getStrings("partitionNames");
+    List<String> names = call.getStrings("partitionNames");
+    // In a load or release request, an empty list would select the whole collection.
+    if (names.isEmpty()) {
+      throw DbException.invalid("due to no partition specified");
+    }
+    return names;
   }
 
   private CompletableFuture<ObjectNode> listPartitions(RestCall call) {
