@@ -193,11 +193,11 @@ class VectorIndexFormatTest {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] newer = bytesOf(buildParams, MetricType.L2);
       ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
-      int checked = 56 + 24 * header.getInt(52);
+      int checksumOffset = 56 + 24 * header.getInt(52);
       header.putInt(8, 7);
       CRC32C crc = new CRC32C();
-      crc.update(newer, 0, checked);
-      header.putInt(checked, (int) crc.getValue());
+      crc.update(newer, 0, checksumOffset);
+      header.putInt(checksumOffset, (int) crc.getValue());
 
       assertThatExceptionOfType(DbException.class)
           .isThrownBy(() -> open(newer, base.column()))

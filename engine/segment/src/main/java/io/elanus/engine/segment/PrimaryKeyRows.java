@@ -95,12 +95,12 @@ public final class PrimaryKeyRows {
       }
     }
     rows = Arrays.copyOf(rows, n);
-    CompiledFilter remainder = filter.residual();
-    if (remainder == null || n == 0) {
+    CompiledFilter residual = filter.residual();
+    if (residual == null || n == 0) {
       return Selection.ofList(bound, rows);
     }
-    long[] bits = RowBatches.test(segment, rows, filter.residualFields(), remainder);
-    remainder.sample(bits);
+    long[] bits = RowBatches.test(segment, rows, filter.residualFields(), residual);
+    residual.sample(bits);
     int passed = 0;
     for (int i = 0; i < n; i++) {
       if ((bits[i >> 6] >>> i & 1) != 0) {

@@ -33,7 +33,7 @@ public final class SegmentFilter {
     this.predicate = FilterCompiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
     this.lookup = ExprAnalysis.primaryKeyLookup(expr);
-    Expr rest = lookup == null ? null : lookup.remainder();
+    Expr rest = lookup == null ? null : lookup.residual();
     this.residual = rest == null ? null : FilterCompiler.compile(rest);
     this.residualFields = rest == null ? List.of() : fieldsOf(rest, schema);
     this.zonePredicates = ZonePredicate.of(expr);

@@ -179,7 +179,7 @@ class EmbeddingListIndexTest {
   }
 
   @Test
-  void honoursRetrievalAnnRatio() {
+  void honorsRetrievalAnnRatio() {
     Column lists = lists(ROWS, 12, 0);
     SealedSegment exact = segment(lists);
     SealedSegment indexed = segment(lists);

@@ -166,7 +166,7 @@ class DataNodeTest {
     assertThat(built.path()).isEqualTo(INDEX_PATH);
     ScalarIndex opened =
         ScalarIndexFormat.open(INDEX_PATH, MemorySegment.ofArray(store.get(INDEX_PATH)), 2000);
-    assertThat(opened.values().count()).isEqualTo(2000);
+    assertThat(opened.values().keyCount()).isEqualTo(2000);
     assertThat(opened.sizeBytes()).isEqualTo(built.sizeBytes());
   }
 

@@ -167,8 +167,8 @@ public final class ScalarIndexBuilder {
       forEachValue(column, (row, text) -> sink.add(row, text, 0, text.length));
       return;
     }
-    boolean isWhole = type == DataType.BOOL || type.isIntegerBacked();
-    if (!isWhole && !type.isFloating()) {
+    boolean isIntegral = type == DataType.BOOL || type.isIntegerBacked();
+    if (!isIntegral && !type.isFloating()) {
       throw DbException.described(
           ErrorCode.INDEX_NOT_SUPPORTED, "scalar index over " + type.wireName());
     }

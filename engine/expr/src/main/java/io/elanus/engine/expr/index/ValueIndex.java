@@ -23,7 +23,7 @@ public final class ValueIndex {
   private static final int BUFFER_ROWS = 1024;
 
   final int rows;
-  final int count;
+  final int keyCount;
   final int widthBytes;
   final boolean truncated;
   final MemorySegment keys;
@@ -60,7 +60,7 @@ public final class ValueIndex {
     this.postings = sections.postings;
     this.denseKeys = sections.denseKeys;
     this.bitmaps = sections.bitmaps;
-    this.count = (int) (starts.byteSize() / 4) - 1;
+    this.keyCount = (int) (starts.byteSize() / 4) - 1;
   }
 
   Sections sections() {
@@ -72,8 +72,8 @@ public final class ValueIndex {
   }
 
   /// Returns the number of distinct keys.
-  public int count() {
-    return count;
+  public int keyCount() {
+    return keyCount;
   }
 
   /// Returns whether any key was truncated. If so, lookups return a superset of the matching rows.
@@ -103,7 +103,7 @@ public final class ValueIndex {
   /// Returns the ordinal of the first key after `range`.
   public int endOf(IndexKeyRange range) {
     return range.high() == null
-        ? count
+        ? keyCount
         : lowerBound(range.high(), range.highIncluded() || truncated ? 1 : 0);
   }
 
@@ -112,7 +112,7 @@ public final class ValueIndex {
   private int lowerBound(byte[] target, int order) {
     MemorySegment key = MemorySegment.ofArray(truncated ? SortableKeys.truncate(target) : target);
     int low = 0;
-    int high = count;
+    int high = keyCount;
     while (low < high) {
       int middle = (low + high) >>> 1;
       if (compare(middle, key) < order) {
@@ -150,7 +150,7 @@ public final class ValueIndex {
   }
 
   /// Returns the number of postings of the ordinals `[from, to)`. A row counts once per key.
-  public long entries(int from, int to) {
+  public long postingCount(int from, int to) {
     return from >= to ? 0 : intAt(starts, to) - (long) intAt(starts, from);
   }
 

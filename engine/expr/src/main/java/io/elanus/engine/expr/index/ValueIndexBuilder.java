@@ -39,7 +39,7 @@ public final class ValueIndexBuilder {
   private IntArray lastRows;
   private IntArray table;
   private int keyCount;
-  private long entries;
+  private long postingCount;
   private boolean truncated;
 
   private ValueIndexBuilder(int rows, Workspace workspace, Workspace temporary) {
@@ -90,7 +90,7 @@ public final class ValueIndexBuilder {
       start += counts.get(order.get(ordinal));
     }
     starts.set(INT, 4L * keyCount, start);
-    MemorySegment postings = workspace.allocate(4L * entries);
+    MemorySegment postings = workspace.allocate(4L * postingCount);
     lastRows.memory().fill((byte) -1);
     source.read((row, key, from, to) -> {
       int id = idOf(key, from, Math.min(to, from + SortableKeys.MAX_BYTES));
@@ -173,7 +173,7 @@ public final class ValueIndexBuilder {
     if (lastRows.get(id) != row) {
       lastRows.set(id, row);
       counts.getAndIncrement(id);
-      if (++entries > MAX_ARRAY) {
+      if (++postingCount > MAX_ARRAY) {
         throw tooLarge();
       }
     }
@@ -188,16 +188,16 @@ public final class ValueIndexBuilder {
   private int idOf(byte[] key, int from, int to) {
     workspace.check();
     long prefix = prefix(key, from, to);
-    int offset = hash(key, from, to) & (table.length() - 1);
-    while (table.get(offset) != 0) {
-      int id = table.get(offset) - 1;
+    int slot = hash(key, from, to) & (table.length() - 1);
+    while (table.get(slot) != 0) {
+      int id = table.get(slot) - 1;
       if (prefixes.get(id) == prefix
           && Arrays.equals(keyCopy, 0, copyKey(id, keyCopy), key, from, to)) {
         return id;
       }
-      offset = (offset + 1) & (table.length() - 1);
+      slot = (slot + 1) & (table.length() - 1);
     }
-    table.set(offset, keyCount + 1);
+    table.set(slot, keyCount + 1);
     append(key, from, to);
     if (2 * keyCount > table.length()) {
       rehash();
@@ -247,11 +247,11 @@ public final class ValueIndexBuilder {
     table = IntArray.allocate(temporary, 2 * table.length());
     for (int id = 0; id < keyCount; id++) {
       workspace.check();
-      int offset = hash(keyCopy, 0, copyKey(id, keyCopy)) & (table.length() - 1);
-      while (table.get(offset) != 0) {
-        offset = (offset + 1) & (table.length() - 1);
+      int slot = hash(keyCopy, 0, copyKey(id, keyCopy)) & (table.length() - 1);
+      while (table.get(slot) != 0) {
+        slot = (slot + 1) & (table.length() - 1);
       }
-      table.set(offset, id + 1);
+      table.set(slot, id + 1);
     }
   }
 

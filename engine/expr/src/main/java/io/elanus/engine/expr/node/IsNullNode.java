@@ -16,9 +16,9 @@ public final class IsNullNode extends FilterNode {
 
   @Override
   public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
-    boolean nulls = chunk.validity(slot, trueRows);
+    boolean hasNulls = chunk.validity(slot, trueRows);
     for (int w = 0; w < chunk.words(); w++) {
-      long valid = nulls ? trueRows[w] : -1L;
+      long valid = hasNulls ? trueRows[w] : -1L;
       trueRows[w] = negated ? valid : ~valid;
       trueOrUnknown[w] = trueRows[w];
     }

@@ -26,11 +26,11 @@ import org.locationtech.jts.geom.prep.PreparedGeometryFactory;
 /// Thread-safe. JTS synchronizes prepared geometries internally.
 public final class SpatialNode extends StringNodes.VariableWidthNode {
 
-  private static final double EARTH_RADIUS_METRES = 6_371_000;
-  private static final double METRES_PER_DEGREE = 111_320;
+  private static final double EARTH_RADIUS_METERS = 6_371_000;
+  private static final double METERS_PER_DEGREE = 111_320;
 
-  /// An upper bound that holds for both formulas of [#distanceMetres].
-  private static final double MAX_DEGREES_PER_METRE = Math.sqrt(2) / METRES_PER_DEGREE * 1.001;
+  /// An upper bound that holds for both formulas of [#distanceMeters].
+  private static final double MAX_DEGREES_PER_METER = Math.sqrt(2) / METERS_PER_DEGREE * 1.001;
 
   private final Predicate<Geometry> test;
   private final Envelope box;
@@ -42,7 +42,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
     this.box = isUnary ? new Envelope() : Geometries.readWkt(expr.wkt()).getEnvelopeInternal();
     if (expr.function().equals("st_dwithin") && !box.isNull()) {
       // Distant longitudes can be close on the sphere, so only the latitude is bounded.
-      box.expandBy(0, expr.distance() * MAX_DEGREES_PER_METRE);
+      box.expandBy(0, expr.distance() * MAX_DEGREES_PER_METER);
       box.init(Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY, box.getMinY(), box.getMaxY());
     }
   }
@@ -71,7 +71,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
       case "st_contains" -> new TopologyPredicate(geometry, prepared::within);
       case "st_intersects" -> prepared::intersects;
       case "st_within" -> new TopologyPredicate(geometry, prepared::contains);
-      case "st_dwithin" -> value -> distanceMetres(value, (Point) geometry) <= expr.distance();
+      case "st_dwithin" -> value -> distanceMeters(value, (Point) geometry) <= expr.distance();
       default -> throw new IllegalStateException("unknown spatial function " + expr.function());
     };
   }
@@ -89,25 +89,25 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
   /// Returns the great-circle distance if `value` is a point. For other geometries, scales the
   /// planar distance by the length of a degree at the point's latitude. Returns NaN if either is
   /// empty.
-  private static double distanceMetres(Geometry value, Point point) {
+  private static double distanceMeters(Geometry value, Point point) {
     if (value.isEmpty() || point.isEmpty()) {
       return Double.NaN;
     }
     if (value instanceof Point other) {
-      return haversineMetres(other.getCoordinate(), point.getCoordinate());
+      return haversineMeters(other.getCoordinate(), point.getCoordinate());
     }
     double cosine = Math.cos(Math.toRadians(point.getY()));
-    return value.distance(point) * METRES_PER_DEGREE * Math.sqrt((1 + cosine * cosine) / 2);
+    return value.distance(point) * METERS_PER_DEGREE * Math.sqrt((1 + cosine * cosine) / 2);
   }
 
   /// Returns the great-circle distance. `x` is the longitude and `y` the latitude, in degrees.
-  private static double haversineMetres(Coordinate a, Coordinate b) {
+  private static double haversineMeters(Coordinate a, Coordinate b) {
     double latitude = Math.sin(Math.toRadians(b.y - a.y) / 2);
     double longitude = Math.sin(Math.toRadians(b.x - a.x) / 2);
     double h =
         latitude * latitude
             + Math.cos(Math.toRadians(a.y)) * Math.cos(Math.toRadians(b.y)) * longitude * longitude;
-    return 2 * EARTH_RADIUS_METRES * Math.atan2(Math.sqrt(h), Math.sqrt(Math.max(0, 1 - h)));
+    return 2 * EARTH_RADIUS_METERS * Math.atan2(Math.sqrt(h), Math.sqrt(Math.max(0, 1 - h)));
   }
 
   @Override

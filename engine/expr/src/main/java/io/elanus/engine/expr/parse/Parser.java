@@ -39,7 +39,7 @@ final class Parser {
   private static final int EQUALITY = 6;
   private static final int RELATION = 7;
   private static final int RANGE = 8;
-  private static final int TERM = 9;
+  private static final int IN_LIST = 9;
   private static final int SHIFT = 10;
   private static final int SUM = 11;
   private static final int PRODUCT = 12;
@@ -132,8 +132,8 @@ final class Parser {
       case BIT_AND -> BIT_AND;
       case EQ, NE -> EQUALITY;
       case LT, LE, GT, GE -> isRange() ? RANGE : RELATION;
-      case IN -> TERM;
-      case NOT -> tokens.kind(position + 1) == TokenKind.IN ? TERM : 0;
+      case IN -> IN_LIST;
+      case NOT -> tokens.kind(position + 1) == TokenKind.IN ? IN_LIST : 0;
       case SHIFT_LEFT, SHIFT_RIGHT -> SHIFT;
       case PLUS, MINUS -> SUM;
       case STAR, SLASH, PERCENT -> PRODUCT;
@@ -199,7 +199,7 @@ final class Parser {
       case OR, AND -> logicalChain(left, power);
       case EQUALITY, RELATION -> comparison(left, power, from);
       case RANGE -> range(left, from);
-      case TERM -> inList(left, from);
+      case IN_LIST -> inList(left, from);
       case SUM, PRODUCT, BIT_AND, BIT_OR, BIT_XOR -> arithmetic(left, power);
       case POWER -> power(left, from);
       case LIKE -> peek() == TokenKind.LIKE ? like(left) : regex(left);
@@ -298,7 +298,7 @@ final class Parser {
     boolean negated = accept(TokenKind.NOT);
     position++;
     int rightFrom = position;
-    Operand right = parse(TERM + 1);
+    Operand right = parse(IN_LIST + 1);
     if (left instanceof Operand.Constant) {
       throw ParseFailure.parameter(
           "'term' can only be used on non-const expression, but got: " + leftText);

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class TypeChecker {
   private TypeChecker() {}
 
-  /// Returns `predicate`, wrapped in an [io.elanus.engine.expr.tree.Expr.ArrayPredicate] if `field`
-  /// is an array.
+  /// Returns `predicate`, wrapped in an [Expr.ArrayPredicate] if `field` is an array.
   static Expr leaf(FieldRef field, Expr predicate) {
     return field.isArray() || field.type() == DataType.ARRAY_OF_VECTOR
         ? new Expr.ArrayPredicate(predicate)
@@ -300,13 +299,13 @@ final class TypeChecker {
     } else if (value instanceof Value.ListOf(List<Value> elements)) {
       expected = elements;
     } else {
-      throw ParseFailure.plan(mode.wireName() + " operation element must be an array");
+      throw ParseFailure.plan(mode.displayName() + " operation element must be an array");
     }
     if (field.isArray()) {
       for (Value element : expected) {
         if (!comparable(field.scalarType(), Operand.typeOf(element))) {
           throw ParseFailure.plan(
-              mode.wireName()
+              mode.displayName()
                   + " operation can't compare between array element type: "
                   + field.scalarType().wireName()
                   + " and "

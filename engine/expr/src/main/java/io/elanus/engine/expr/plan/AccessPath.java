@@ -12,7 +12,7 @@ import java.util.List;
 /// Immutable.
 public abstract sealed class AccessPath {
   /// The number of postings read, which is the cost of this path.
-  final long entries;
+  final long postingCount;
 
   /// An upper bound of the number of rows found.
   final long maxRows;
@@ -20,8 +20,8 @@ public abstract sealed class AccessPath {
   /// True if the path finds exactly the matching rows, false if it finds a superset.
   final boolean isExact;
 
-  private AccessPath(long entries, long maxRows, boolean isExact) {
-    this.entries = entries;
+  private AccessPath(long postingCount, long maxRows, boolean isExact) {
+    this.postingCount = postingCount;
     this.maxRows = maxRows;
     this.isExact = isExact;
   }
@@ -39,23 +39,23 @@ public abstract sealed class AccessPath {
     private final int[] ordinalRanges;
 
     KeyRanges(String field, ScalarIndex index, int[] ordinalRanges, boolean isExact) {
-      this(field, index, ordinalRanges, countEntries(index, ordinalRanges), isExact);
+      this(field, index, ordinalRanges, countPostings(index, ordinalRanges), isExact);
     }
 
     private KeyRanges(
-        String field, ScalarIndex index, int[] ordinalRanges, long entries, boolean isExact) {
-      super(entries, Math.min(entries, index.values().rows()), isExact);
+        String field, ScalarIndex index, int[] ordinalRanges, long postingCount, boolean isExact) {
+      super(postingCount, Math.min(postingCount, index.values().rows()), isExact);
       this.field = field;
       this.index = index;
       this.ordinalRanges = ordinalRanges;
     }
 
-    private static long countEntries(ScalarIndex index, int[] ordinalRanges) {
-      long entries = 0;
+    private static long countPostings(ScalarIndex index, int[] ordinalRanges) {
+      long postingCount = 0;
       for (int i = 0; i < ordinalRanges.length; i += 2) {
-        entries += index.values().entries(ordinalRanges[i], ordinalRanges[i + 1]);
+        postingCount += index.values().postingCount(ordinalRanges[i], ordinalRanges[i + 1]);
       }
-      return entries;
+      return postingCount;
     }
 
     @Override
@@ -68,7 +68,7 @@ public abstract sealed class AccessPath {
 
     @Override
     void describe(StringBuilder out) {
-      out.append(field).append(':').append(entries);
+      out.append(field).append(':').append(postingCount);
     }
 
     /// Returns whether both paths read one range of the same single-valued index.
@@ -94,7 +94,7 @@ public abstract sealed class AccessPath {
 
     /// Creates the complement of `excluded`, which must be exact.
     Complement(AccessPath excluded, long[] nonNullRows, int rows) {
-      super(excluded.entries + nonNullRows.length, rows, true);
+      super(excluded.postingCount + nonNullRows.length, rows, true);
       this.excluded = excluded;
       this.nonNullRows = nonNullRows;
     }
@@ -119,22 +119,22 @@ public abstract sealed class AccessPath {
   public static final class Union extends AccessPath {
     private final List<AccessPath> children;
 
-    private Union(List<AccessPath> children, long entries, long maxRows, boolean isExact) {
-      super(entries, maxRows, isExact);
+    private Union(List<AccessPath> children, long postingCount, long maxRows, boolean isExact) {
+      super(postingCount, maxRows, isExact);
       this.children = children;
     }
 
     /// Returns the union, which is exact if all children are.
     public static Union of(List<AccessPath> children) {
-      long entries = 0;
+      long postingCount = 0;
       long maxRows = 0;
       boolean exact = true;
       for (AccessPath child : children) {
-        entries += child.entries;
+        postingCount += child.postingCount;
         maxRows += child.maxRows;
         exact &= child.isExact;
       }
-      return new Union(children, entries, maxRows, exact);
+      return new Union(children, postingCount, maxRows, exact);
     }
 
     @Override
@@ -152,8 +152,8 @@ public abstract sealed class AccessPath {
   public static final class Intersection extends AccessPath {
     private final List<AccessPath> children;
 
-    private Intersection(List<AccessPath> children, long entries, boolean isExact) {
-      super(entries, children.getFirst().maxRows, isExact);
+    private Intersection(List<AccessPath> children, long postingCount, boolean isExact) {
+      super(postingCount, children.getFirst().maxRows, isExact);
       this.children = children;
     }
 
@@ -165,13 +165,13 @@ public abstract sealed class AccessPath {
       List<AccessPath> joined = intersectRanges(children);
       joined.sort(Comparator.comparingLong((AccessPath child) -> child.maxRows));
       List<AccessPath> selected = new ArrayList<>();
-      long entries = 0;
+      long postingCount = 0;
       boolean exact = coversAllOperands;
       for (AccessPath child : joined) {
         if (selected.isEmpty()
-            || child.entries < IndexPlanner.ROW_COST * selected.getFirst().maxRows) {
+            || child.postingCount < IndexPlanner.ROW_COST * selected.getFirst().maxRows) {
           selected.add(child);
-          entries += child.entries;
+          postingCount += child.postingCount;
           exact &= child.isExact;
         } else {
           exact = false;
@@ -179,7 +179,7 @@ public abstract sealed class AccessPath {
       }
       return selected.size() == 1 && selected.getFirst().isExact == exact
           ? selected.getFirst()
-          : new Intersection(selected, entries, exact);
+          : new Intersection(selected, postingCount, exact);
     }
 
     /// Combines ranges of the same index, so that `a > 1 and a < 5` reads a single range.

@@ -27,7 +27,7 @@ public final class IndexPlan {
 
   /// Returns the worst-case cost of the lookups and of testing the candidates, in postings.
   public long cost() {
-    return access.entries + (access.isExact ? 0 : IndexPlanner.ROW_COST * access.maxRows);
+    return access.postingCount + (access.isExact ? 0 : IndexPlanner.ROW_COST * access.maxRows);
   }
 
   /// Lists each field with the number of postings read, for example `(price:120 and not color:7),

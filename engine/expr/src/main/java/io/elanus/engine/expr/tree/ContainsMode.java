@@ -8,11 +8,11 @@ public enum ContainsMode {
   ANY("json_contains_any", "ContainsAny");
 
   private final String function;
-  private final String wireName;
+  private final String displayName;
 
-  ContainsMode(String function, String wireName) {
+  ContainsMode(String function, String displayName) {
     this.function = function;
-    this.wireName = wireName;
+    this.displayName = displayName;
   }
 
   public String function() {
@@ -20,7 +20,7 @@ public enum ContainsMode {
   }
 
   /// Returns the name used in error messages.
-  public String wireName() {
-    return wireName;
+  public String displayName() {
+    return displayName;
   }
 }

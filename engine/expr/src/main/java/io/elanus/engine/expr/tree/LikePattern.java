@@ -53,7 +53,7 @@ public final class LikePattern implements TextPattern {
     int[] piece = new int[raw.length];
     int size = 0;
     boolean openStart = false;
-    boolean lastIsRun = false;
+    boolean endsWithPercent = false;
     for (int i = 0; i < raw.length; i++) {
       int b = raw[i] & 0xff;
       if (b == '%') {
@@ -63,10 +63,10 @@ public final class LikePattern implements TextPattern {
         } else if (pieces.isEmpty()) {
           openStart = true;
         }
-        lastIsRun = true;
+        endsWithPercent = true;
         continue;
       }
-      lastIsRun = false;
+      endsWithPercent = false;
       if (b == '\\' && i + 1 < raw.length && (raw[i + 1] == '%' || raw[i + 1] == '_')) {
         piece[size++] = raw[++i];
       } else {
@@ -76,7 +76,7 @@ public final class LikePattern implements TextPattern {
     if (size > 0) {
       pieces.add(Arrays.copyOf(piece, size));
     }
-    return new LikePattern(text, pieces.toArray(int[][]::new), openStart, lastIsRun, null);
+    return new LikePattern(text, pieces.toArray(int[][]::new), openStart, endsWithPercent, null);
   }
 
   /// Returns a pattern that matches values starting with `prefix`, in which wildcards are not

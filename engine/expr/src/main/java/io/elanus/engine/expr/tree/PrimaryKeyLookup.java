@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 ///
-/// @param remainder the predicate that the rows must also satisfy, or null if there is none
-public record PrimaryKeyLookup(PrimaryKeys keys, @Nullable Expr remainder) {
+/// @param residual the predicate that the rows must also satisfy, or null if there is none
+public record PrimaryKeyLookup(PrimaryKeys keys, @Nullable Expr residual) {
   /// Returns whether the keys alone are equivalent to the filter.
   public boolean isExact() {
-    return remainder == null;
+    return residual == null;
   }
 }

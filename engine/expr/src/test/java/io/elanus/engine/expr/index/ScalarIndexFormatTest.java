@@ -47,7 +47,7 @@ class ScalarIndexFormatTest {
     return ScalarIndexFormat.open(KEY, MemorySegment.ofArray(file), rows);
   }
 
-  private static long rowsFrom(ScalarIndex index, String low, String high) {
+  private static long rowsInRange(ScalarIndex index, String low, String high) {
     IndexKeyRange range =
         new IndexKeyRange(
             low.getBytes(StandardCharsets.UTF_8),
@@ -61,11 +61,11 @@ class ScalarIndexFormatTest {
   }
 
   private static void assertRangeLookups(ScalarIndex index) {
-    assertThat(rowsFrom(index, "", "a")).isEqualTo(0b00100);
-    assertThat(rowsFrom(index, "a", "b")).isEqualTo(0b10010);
-    assertThat(rowsFrom(index, "b", "c")).isEqualTo(0b01001);
-    assertThat(rowsFrom(index, "", "c")).isEqualTo(0b11111);
-    assertThat(rowsFrom(index, "aa", "ab")).isZero();
+    assertThat(rowsInRange(index, "", "a")).isEqualTo(0b00100);
+    assertThat(rowsInRange(index, "a", "b")).isEqualTo(0b10010);
+    assertThat(rowsInRange(index, "b", "c")).isEqualTo(0b01001);
+    assertThat(rowsInRange(index, "", "c")).isEqualTo(0b11111);
+    assertThat(rowsInRange(index, "aa", "ab")).isZero();
   }
 
   @Test
@@ -83,7 +83,7 @@ class ScalarIndexFormatTest {
     String common = "x".repeat(SortableKeys.MAX_BYTES);
     ScalarIndex index = index(List.of(common + "a", common + "b", "x"));
     assertThat(index.values().hasTruncatedKeys()).isTrue();
-    assertThat(rowsFrom(index, common + "a", common + "b")).isEqualTo(0b011);
+    assertThat(rowsInRange(index, common + "a", common + "b")).isEqualTo(0b011);
   }
 
   @Test

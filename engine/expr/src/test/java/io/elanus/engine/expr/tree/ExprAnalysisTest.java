@@ -39,7 +39,7 @@ final class ExprAnalysisTest {
     PrimaryKeyLookup lookup = lookup("a > 1 and id in [1, 2, 3] and id in [1] and s == \"x\"");
 
     assertThat(lookup.keys()).isEqualTo(PrimaryKeys.of(1));
-    assertThat(lookup.remainder())
+    assertThat(lookup.residual())
         .isEqualTo(table.parse("a > 1 and id in [1, 2, 3] and s == \"x\""));
   }
 

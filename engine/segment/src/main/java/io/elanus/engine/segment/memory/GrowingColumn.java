@@ -13,8 +13,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// An appendable off-heap column with a fixed row capacity, in the layout of
-/// [io.elanus.base.column.Column].
+/// An appendable off-heap column with a fixed row capacity, in the layout of [Column].
 ///
 /// Thread-safe: one writer appends, and readers access only rows that were published afterwards. A
 /// buffer that is replaced by a larger one stays readable until the arena is closed.
@@ -102,12 +101,12 @@ public final class GrowingColumn {
     }
   }
 
-  private void appendFixed(Column source, int from, int count, int targetRow) {
+  private void appendFixed(Column source, int from, int count, int targetOrdinal) {
     long w = width;
-    MemorySegment.copy(source.data(), w * from, data, w * targetRow, w * count);
+    MemorySegment.copy(source.data(), w * from, data, w * targetOrdinal, w * count);
     if (norms != null && normWriter != null) {
-      RowMatrix rows = new RowMatrix(data.address(), width, dim, targetRow + count);
-      normWriter.write(rows, targetRow, count, norms.address() + 4L * targetRow);
+      RowMatrix rows = new RowMatrix(data.address(), width, dim, targetOrdinal + count);
+      normWriter.write(rows, targetOrdinal, count, norms.address() + 4L * targetOrdinal);
     }
   }
 
@@ -124,8 +123,7 @@ public final class GrowingColumn {
     }
   }
 
-  /// Records the number of non-null vectors before every 64th row; see
-  /// [io.elanus.base.column.VectorOrdinals].
+  /// Records the number of non-null vectors before every 64th row; see [VectorOrdinals].
   private void updateRankTable(
       MemorySegment before, Column source, int from, int count, int targetRow) {
     int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));
@@ -173,9 +171,9 @@ public final class GrowingColumn {
   }
 
   private static void set(MemorySegment bits, int row) {
-    long targetRow = row >> 3;
-    byte old = bits.get(ValueLayout.JAVA_BYTE, targetRow);
-    bits.set(ValueLayout.JAVA_BYTE, targetRow, (byte) (old | 1 << (row & 7)));
+    long byteIndex = row >> 3;
+    byte old = bits.get(ValueLayout.JAVA_BYTE, byteIndex);
+    bits.set(ValueLayout.JAVA_BYTE, byteIndex, (byte) (old | 1 << (row & 7)));
   }
 
   /// Returns a zero-copy view of the first `rows` rows.

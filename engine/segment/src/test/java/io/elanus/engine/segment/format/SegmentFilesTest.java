@@ -235,7 +235,8 @@ class SegmentFilesTest {
     }
   }
 
-  private static void assertNewer(ThrowingCallable call, String key, int version, int supported) {
+  private static void assertVersionTooNew(
+      ThrowingCallable call, String key, int version, int supported) {
     assertThatThrownBy(call)
         .as(key)
         .isInstanceOfSatisfying(
@@ -269,7 +270,7 @@ class SegmentFilesTest {
     write(store, false, 10);
     setVersion(store, PATH + "/manifest", 5);
 
-    assertNewer(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 2);
+    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 2);
   }
 
   @Test
@@ -323,7 +324,7 @@ class SegmentFilesTest {
       }
       store.put(PATH + "/manifest", manifest.encode());
 
-      assertNewer(() -> SealedSegment.open(store, PATH).verifyAll(), key, 2, 1);
+      assertVersionTooNew(() -> SealedSegment.open(store, PATH).verifyAll(), key, 2, 1);
     }
   }
 
@@ -332,7 +333,7 @@ class SegmentFilesTest {
     MemoryObjectStore store = new MemoryObjectStore();
     new DeltaLog(PrimaryKeys.of(1, 2), new long[] {5, 6}, new long[] {-1, -1}).write(store, "d/1");
     setVersion(store, "d/1", 3);
-    assertNewer(() -> DeltaLog.read(store, "d/1"), "d/1", 3, 1);
+    assertVersionTooNew(() -> DeltaLog.read(store, "d/1"), "d/1", 3, 1);
 
     setVersion(store, "d/1", 0);
     assertThatThrownBy(() -> DeltaLog.read(store, "d/1"))

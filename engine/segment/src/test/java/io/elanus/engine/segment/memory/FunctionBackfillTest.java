@@ -104,8 +104,8 @@ class FunctionBackfillTest {
 
     TermStatistics statistics = new TermStatistics(new int[] {(int) TermId.of("rare")});
     segment.collectTermStatistics(TERMS.id(), all, statistics);
-    assertThat(statistics.rows()).isEqualTo(ROWS);
-    assertThat(statistics.rowsWithTerm()).containsExactly(WITH_TERM);
+    assertThat(statistics.docCount()).isEqualTo(ROWS);
+    assertThat(statistics.docFreqs()).containsExactly(WITH_TERM);
 
     int[] subset = {4, 4993};
     ColumnBatch complete = new TextFunctions(NEW).complete(rows()).take(subset);
@@ -173,7 +173,7 @@ class FunctionBackfillTest {
     TermStatistics statistics = new TermStatistics(new int[] {(int) TermId.of("untitled")});
     segment.collectTermStatistics(TERMS.id(), segment.select(TICK, null), statistics);
 
-    assertThat(statistics.rowsWithTerm()).containsExactly(ROWS);
+    assertThat(statistics.docFreqs()).containsExactly(ROWS);
     segment.release();
   }
 }

@@ -128,8 +128,8 @@ class GroupSearchProperties {
     SearchSpec spec =
         new SearchSpec(
             SegmentFixtures.VECTOR, MetricType.L2, SegmentFixtures.queries(queries), k, Map.of());
-    TopK[] leaders = outs(nq);
-    GroupSearch.topGroups(key(by)).search(segment, spec, selection, 0, nq, leaders);
+    TopK[] topGroups = outs(nq);
+    GroupSearch.topGroups(key(by)).search(segment, spec, selection, 0, nq, topGroups);
     List<Set<Object>> targetGroups = new ArrayList<>();
     List<Map<Object, List<Hit>>> models = new ArrayList<>();
     for (int q = 0; q < nq; q++) {
@@ -139,7 +139,7 @@ class GroupSearchProperties {
       models.add(model);
       double[] best =
           model.values().stream().limit(k).mapToDouble(hits -> hits.getFirst().distance).toArray();
-      assertScores(leaders[q], best);
+      assertScores(topGroups[q], best);
       Set<Object> groups = new HashSet<>(Set.of("absent group"));
       for (Object group : model.keySet()) {
         if (rng.nextInt(3) == 0) {

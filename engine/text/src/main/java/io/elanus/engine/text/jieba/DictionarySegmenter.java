@@ -135,7 +135,7 @@ final class DictionarySegmenter {
         model.split(text, start, offset, out);
         continue;
       }
-      offset = endOfNumber(text, start, to);
+      offset = endOfAlphanumeric(text, start, to);
       if (offset == start) {
         while (offset < to
             && !isKnownToModel(text[offset])
@@ -149,7 +149,7 @@ final class DictionarySegmenter {
 
   /// Returns the end of an alphanumeric run with an optional separator and digits (`v2.6`) and an
   /// optional `%`.
-  private static int endOfNumber(int[] text, int from, int to) {
+  private static int endOfAlphanumeric(int[] text, int from, int to) {
     int offset = from;
     while (offset < to && CharClasses.isAsciiAlphanumeric(text[offset])) {
       offset++;

@@ -54,7 +54,8 @@ public final class GarbageCollector {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
   private static final int MAX_REMOVED_ORPHANS = 10_000;
 
-  /// The number of path components that identify a segment, index or delta log; see [ObjectPaths].
+  /// The number of path components that identify a segment, index or delta log; see
+  /// [io.elanus.role.coord.segment.ObjectPaths].
   private static final int DATA_PATH_DEPTH = 4;
 
   /// The number of path components in `file-resources/<id>`.

@@ -111,7 +111,7 @@ public final class SegmentCatalog {
   /// @param mutation runs on the loop once all earlier changes to the collection are durable, and
   ///   adds its writes to the [SegmentChange]. An empty change is not written.
   /// @return the mutation's result, once the change is durable and applied in memory. Fails with
-  ///   the [DbException] of the mutation or of the store.
+  ///   the [io.elanus.base.error.DbException] of the mutation or of the store.
   public <T> CompletableFuture<T> change(
       CollectionId collection, BiFunction<CollectionSegments, SegmentChange, T> mutation) {
     CompletableFuture<T> response = new CompletableFuture<>();

@@ -63,6 +63,7 @@ final class TermStatsRead extends ShardRead {
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
     return CompletableFuture.completedFuture(
-        new ReadResponse.TermCounts(total.rows(), total.length(), total.rowsWithTerm(), cost()));
+        new ReadResponse.TermCounts(
+            total.docCount(), total.sumTotalTermFreq(), total.docFreqs(), cost()));
   }
 }

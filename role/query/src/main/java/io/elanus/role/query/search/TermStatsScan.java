@@ -54,7 +54,7 @@ public final class TermStatsScan implements SegmentWork {
   public TermStatistics total() {
     TermStatistics total = new TermStatistics(terms);
     for (TermStatistics count : counts) {
-      total.add(count.rows(), count.length(), count.rowsWithTerm());
+      total.add(count.docCount(), count.sumTotalTermFreq(), count.docFreqs());
     }
     return total;
   }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// Best-first search of an [HnswGraph], used by queries and by the builder (Malkov and Yashunin,
 /// algorithm 2). Call [#setQuery], then [#descend], then one of the search methods.
 ///
-/// Candidates are [io.elanus.engine.index.vector.util.ScoredId] keys in `scratch.pool`, with
-/// [#EXPANDED] as the flag bit. The pool is both the candidate queue and the result list, because a
-/// candidate that drops out of the best `ef` would never be expanded.
+/// Candidates are [ScoredId] keys in `scratch.pool`, with [#EXPANDED] as the flag bit. The pool is
+/// both the candidate queue and the result list, because a candidate that drops out of the best
+/// `ef` would never be expanded.
 ///
 /// Not thread-safe.
 final class HnswSearcher {
@@ -226,7 +226,7 @@ final class HnswSearcher {
 
   /// Returns the fraction of the entry point's second-degree neighbours that `filter` accepts.
   double selectivityNearEntry(RowSet filter) {
-    int passing = 0;
+    int accepted = 0;
     int seen = 0;
     long list = graph.list0(entryRow);
     for (int i = 0; i < graph.maxDegree0; i++) {
@@ -240,11 +240,11 @@ final class HnswSearcher {
         if (neighbour < 0) {
           break;
         }
-        passing += filter.contains(neighbour) ? 1 : 0;
+        accepted += filter.contains(neighbour) ? 1 : 0;
         seen++;
       }
     }
-    return seen == 0 ? 1 : (double) passing / seen;
+    return seen == 0 ? 1 : (double) accepted / seen;
   }
 
   /// Searches level 0 through accepted nodes only, replacing each rejected neighbour with its
@@ -264,7 +264,7 @@ final class HnswSearcher {
         continue;
       }
       pool.keys[cursor++] = key | EXPANDED;
-      int n = passingWithinTwoHops(ScoredId.id(key), filter);
+      int n = acceptedWithinTwoHops(ScoredId.id(key), filter);
       rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
         if (similarities[i] > floor) {
@@ -277,7 +277,7 @@ final class HnswSearcher {
     }
   }
 
-  private int passingWithinTwoHops(int row, RowSet filter) {
+  private int acceptedWithinTwoHops(int row, RowSet filter) {
     cancellation.check();
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
@@ -297,13 +297,13 @@ final class HnswSearcher {
       if (filter.contains(neighbour)) {
         ids[n++] = neighbour;
       } else {
-        n = addPassing(neighbour, filter, n, limit);
+        n = addAccepted(neighbour, filter, n, limit);
       }
     }
     return n;
   }
 
-  private int addPassing(int via, RowSet filter, int from, int limit) {
+  private int addAccepted(int via, RowSet filter, int from, int limit) {
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
     long list = graph.list0(via);

@@ -136,14 +136,14 @@ final class QuantizedHnswSearcher {
     scratch.resetVisited(rows.count());
     long[] visited = scratch.visited;
     visited[entryRow >> 6] |= 1L << entryRow;
-    CandidatePool passing = scratch.pool;
-    passing.start(entryRow, search.width + 2); // Both entry points take an extra slot.
+    CandidatePool accepted = scratch.pool;
+    accepted.start(entryRow, search.width + 2); // Both entry points take an extra slot.
     LongHeap candidates = scratch.candidates;
     candidates.clear();
     candidates.push(entryRow);
     if (search.seedRow != entryRow) {
       visited[search.seedRow >> 6] |= 1L << search.seedRow;
-      passing.insert(search.seedRow);
+      accepted.insert(search.seedRow);
       candidates.push(search.seedRow);
     }
     byte[] table = scratch.codeTable;
@@ -153,7 +153,7 @@ final class QuantizedHnswSearcher {
     int detours = 0;
     while (!candidates.isEmpty()) {
       long key = candidates.pop();
-      if (passing.isFull() && key > passing.last()) {
+      if (accepted.isFull() && key > accepted.last()) {
         return true;
       }
       if (!filter.contains(ScoredId.id(key)) && detours++ >= search.detours) {
@@ -179,8 +179,8 @@ final class QuantizedHnswSearcher {
             long next = (long) (BEST_SCORE - scores[i]) << 32 | row;
             candidates.push(next);
             if (filter.contains(row)) {
-              passing.insert(next);
-              floor = passing.isFull() ? BEST_SCORE - (int) (passing.last() >>> 32) : -1;
+              accepted.insert(next);
+              floor = accepted.isFull() ? BEST_SCORE - (int) (accepted.last() >>> 32) : -1;
             }
           }
         }

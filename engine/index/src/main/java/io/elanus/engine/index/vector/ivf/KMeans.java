@@ -130,7 +130,7 @@ final class KMeans {
 
   /// Supplies the address of a row as float32 values, converted into `buffer` if necessary.
   private interface WideRow {
-    long at(int row, long buffer);
+    long addressOf(int row, long buffer);
   }
 
   private IntArray assign(IntArray nearest, int bufferBytes, WideRow wide) {
@@ -143,7 +143,7 @@ final class KMeans {
           MemorySegment buffer = context.allocate(bufferBytes);
           return row -> {
             try {
-              nearest.set(row, nearest(wide.at(row, buffer.address()), dots));
+              nearest.set(row, nearest(wide.addressOf(row, buffer.address()), dots));
             } finally {
               Reference.reachabilityFence(buffer);
             }

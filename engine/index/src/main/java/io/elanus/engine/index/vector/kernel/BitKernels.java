@@ -62,12 +62,14 @@ public final class BitKernels {
 
   /// Returns whether every bit that is set in `subset` is also set in `superset`.
   public static boolean isSubset(long subset, long superset, int bytes) {
-    int words = bytes & ~7;
-    for (int i = 0; i < words; i += 8) {
+    int wordBytes = bytes & ~7;
+    for (int i = 0; i < wordBytes; i += 8) {
       if ((longAt(subset + i) & ~longAt(superset + i)) != 0) {
         return false;
       }
     }
-    return (tailAt(subset + words, bytes - words) & ~tailAt(superset + words, bytes - words)) == 0;
+    return (tailAt(subset + wordBytes, bytes - wordBytes)
+            & ~tailAt(superset + wordBytes, bytes - wordBytes))
+        == 0;
   }
 }

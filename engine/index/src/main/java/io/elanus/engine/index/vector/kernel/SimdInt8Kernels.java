@@ -45,17 +45,17 @@ final class SimdInt8Kernels extends NarrowKernels {
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       FloatVector v = loadQuery(query + 4L * i);
       s0 = v.fma(load(r0 + i), s0);
       s1 = v.fma(load(r1 + i), s1);
       s2 = v.fma(load(r2 + i), s2);
       s3 = v.fma(load(r3 + i), s3);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       int i = dim - LANES;
-      FloatVector v = SimdKernels.keepLast(loadQuery(query + 4L * i), dim - main);
+      FloatVector v = SimdKernels.keepLast(loadQuery(query + 4L * i), dim - loopBound);
       s0 = v.fma(load(r0 + i), s0);
       s1 = v.fma(load(r1 + i), s1);
       s2 = v.fma(load(r2 + i), s2);
@@ -82,8 +82,8 @@ final class SimdInt8Kernels extends NarrowKernels {
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       FloatVector v = loadQuery(query + 4L * i);
       FloatVector d0 = v.sub(load(r0 + i));
       s0 = d0.fma(d0, s0);
@@ -94,16 +94,16 @@ final class SimdInt8Kernels extends NarrowKernels {
       FloatVector d3 = v.sub(load(r3 + i));
       s3 = d3.fma(d3, s3);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       int i = dim - LANES;
       FloatVector v = loadQuery(query + 4L * i);
-      FloatVector d0 = SimdKernels.keepLast(v.sub(load(r0 + i)), dim - main);
+      FloatVector d0 = SimdKernels.keepLast(v.sub(load(r0 + i)), dim - loopBound);
       s0 = d0.fma(d0, s0);
-      FloatVector d1 = SimdKernels.keepLast(v.sub(load(r1 + i)), dim - main);
+      FloatVector d1 = SimdKernels.keepLast(v.sub(load(r1 + i)), dim - loopBound);
       s1 = d1.fma(d1, s1);
-      FloatVector d2 = SimdKernels.keepLast(v.sub(load(r2 + i)), dim - main);
+      FloatVector d2 = SimdKernels.keepLast(v.sub(load(r2 + i)), dim - loopBound);
       s2 = d2.fma(d2, s2);
-      FloatVector d3 = SimdKernels.keepLast(v.sub(load(r3 + i)), dim - main);
+      FloatVector d3 = SimdKernels.keepLast(v.sub(load(r3 + i)), dim - loopBound);
       s3 = d3.fma(d3, s3);
     }
     out[pos] = s0.reduceLanes(VectorOperators.ADD);

@@ -71,13 +71,13 @@ public final class SimdKernels implements VectorKernels {
       return shortDot(a, b, dim);
     }
     FloatVector sum = FloatVector.zero(S);
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       sum = load(a + 4L * i).fma(load(b + 4L * i), sum);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       long p = 4L * (dim - LANES);
-      sum = keepLast(load(a + p), dim - main).fma(load(b + p), sum);
+      sum = keepLast(load(a + p), dim - loopBound).fma(load(b + p), sum);
     }
     return sum(sum);
   }
@@ -88,14 +88,14 @@ public final class SimdKernels implements VectorKernels {
       return shortL2(a, b, dim);
     }
     FloatVector sum = FloatVector.zero(S);
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       FloatVector d = load(a + 4L * i).sub(load(b + 4L * i));
       sum = d.fma(d, sum);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       long p = 4L * (dim - LANES);
-      FloatVector d = keepLast(load(a + p).sub(load(b + p)), dim - main);
+      FloatVector d = keepLast(load(a + p).sub(load(b + p)), dim - loopBound);
       sum = d.fma(d, sum);
     }
     return sum(sum);
@@ -125,8 +125,8 @@ public final class SimdKernels implements VectorKernels {
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       long p = 4L * i;
       FloatVector v = load(q + p);
       s0 = v.fma(load(r0 + p), s0);
@@ -134,9 +134,9 @@ public final class SimdKernels implements VectorKernels {
       s2 = v.fma(load(r2 + p), s2);
       s3 = v.fma(load(r3 + p), s3);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       long p = 4L * (dim - LANES);
-      FloatVector v = keepLast(load(q + p), dim - main);
+      FloatVector v = keepLast(load(q + p), dim - loopBound);
       s0 = v.fma(load(r0 + p), s0);
       s1 = v.fma(load(r1 + p), s1);
       s2 = v.fma(load(r2 + p), s2);
@@ -168,8 +168,8 @@ public final class SimdKernels implements VectorKernels {
     FloatVector s5 = s0;
     FloatVector s6 = s0;
     FloatVector s7 = s0;
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       long p = 4L * i;
       FloatVector v = load(q + p);
       s0 = v.fma(load(r0 + p), s0);
@@ -181,9 +181,9 @@ public final class SimdKernels implements VectorKernels {
       s6 = v.fma(load(r6 + p), s6);
       s7 = v.fma(load(r7 + p), s7);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       long p = 4L * (dim - LANES);
-      FloatVector v = keepLast(load(q + p), dim - main);
+      FloatVector v = keepLast(load(q + p), dim - loopBound);
       s0 = v.fma(load(r0 + p), s0);
       s1 = v.fma(load(r1 + p), s1);
       s2 = v.fma(load(r2 + p), s2);
@@ -210,8 +210,8 @@ public final class SimdKernels implements VectorKernels {
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
-    int main = S.loopBound(dim);
-    for (int i = 0; i < main; i += LANES) {
+    int loopBound = S.loopBound(dim);
+    for (int i = 0; i < loopBound; i += LANES) {
       long p = 4L * i;
       FloatVector v = load(q + p);
       FloatVector d0 = v.sub(load(r0 + p));
@@ -223,9 +223,9 @@ public final class SimdKernels implements VectorKernels {
       FloatVector d3 = v.sub(load(r3 + p));
       s3 = d3.fma(d3, s3);
     }
-    if (main < dim) {
+    if (loopBound < dim) {
       long p = 4L * (dim - LANES);
-      IntVector mask = tailMask(dim - main);
+      IntVector mask = tailMask(dim - loopBound);
       FloatVector v = load(q + p);
       FloatVector d0 = masked(v.sub(load(r0 + p)), mask);
       s0 = d0.fma(d0, s0);

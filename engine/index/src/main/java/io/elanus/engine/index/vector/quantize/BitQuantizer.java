@@ -42,11 +42,11 @@ final class BitQuantizer extends Quantizer {
 
   static BitQuantizer train(Quantization.Kind kind, RowMatrix sample, Cancellation cancellation) {
     int dim = sample.dim();
-    int levels = kind == Quantization.Kind.SQ4U ? 15 : 63;
+    int maxLevel = kind == Quantization.Kind.SQ4U ? 15 : 63;
     return new BitQuantizer(
         kind,
         dim,
-        QuantizationRanges.train(sample, cancellation, levels, kind == Quantization.Kind.SQ4U));
+        QuantizationRanges.train(sample, cancellation, maxLevel, kind == Quantization.Kind.SQ4U));
   }
 
   @Override
@@ -74,11 +74,11 @@ final class BitQuantizer extends Quantizer {
     if (rotation != null) {
       rotation.apply(values);
     }
-    int levels = (1 << bits) - 1;
+    int maxLevel = (1 << bits) - 1;
     for (int i = 0; i < encodedDim; i++) {
       int level =
           rotation == null
-              ? QuantizationRanges.level(values[i], low(i), step(i), levels)
+              ? QuantizationRanges.level(values[i], low(i), step(i), maxLevel)
               : values[i] > 0 ? 1 : 0;
       float decoded = rotation == null ? low(i) + level * step(i) : values[i];
       squaredNorm += decoded * decoded;
@@ -103,7 +103,7 @@ final class BitQuantizer extends Quantizer {
   }
 
   @Override
-  public float scale(float squaredLength, float[] vector) {
+  public float scale(float squaredNorm, float[] vector) {
     if (rotation == null) {
       return 1;
     }
@@ -111,7 +111,7 @@ final class BitQuantizer extends Quantizer {
     for (int i = 0; i < encodedDim; i++) {
       sum += Math.abs(vector[i]);
     }
-    return sum > 0 ? squaredLength / sum : 0;
+    return sum > 0 ? squaredNorm / sum : 0;
   }
 
   @Override

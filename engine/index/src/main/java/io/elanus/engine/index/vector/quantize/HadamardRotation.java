@@ -10,15 +10,15 @@ import java.util.SplittableRandom;
 final class HadamardRotation {
   private static final int ROUNDS = 4;
 
-  private final int size;
-  private final int power;
+  private final int paddedDim;
+  private final int transformSize;
   private final float norm;
   private final float[] signs;
 
   HadamardRotation(int dim, float[] signs) {
-    this.size = padded(dim);
-    this.power = Integer.highestOneBit(size);
-    this.norm = (float) (1 / Math.sqrt(power));
+    this.paddedDim = padded(dim);
+    this.transformSize = Integer.highestOneBit(paddedDim);
+    this.norm = (float) (1 / Math.sqrt(transformSize));
     this.signs = signs;
   }
 
@@ -42,16 +42,16 @@ final class HadamardRotation {
   /// Rotates the first `padded(dim)` values of `vector` in place.
   void apply(float[] vector) {
     for (int round = 0; round < ROUNDS; round++) {
-      for (int i = 0; i < size; i++) {
-        vector[i] *= signs[round * size + i];
+      for (int i = 0; i < paddedDim; i++) {
+        vector[i] *= signs[round * paddedDim + i];
       }
-      hadamard(vector, round % 2 == 0 ? 0 : size - power);
+      hadamard(vector, round % 2 == 0 ? 0 : paddedDim - transformSize);
     }
   }
 
   private void hadamard(float[] vector, int from) {
-    for (int half = 1; half < power; half *= 2) {
-      for (int block = from; block < from + power; block += 2 * half) {
+    for (int half = 1; half < transformSize; half *= 2) {
+      for (int block = from; block < from + transformSize; block += 2 * half) {
         for (int i = block; i < block + half; i++) {
           float a = vector[i];
           float b = vector[i + half];
@@ -60,7 +60,7 @@ final class HadamardRotation {
         }
       }
     }
-    for (int i = from; i < from + power; i++) {
+    for (int i = from; i < from + transformSize; i++) {
       vector[i] *= norm;
     }
   }

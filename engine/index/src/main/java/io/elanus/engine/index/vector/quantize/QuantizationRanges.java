@@ -17,7 +17,8 @@ final class QuantizationRanges {
 
   /// Returns the lower bounds of all dimensions, followed by their step sizes. With `isUniform`,
   /// all dimensions share one range.
-  static float[] train(RowMatrix sample, Cancellation cancellation, int levels, boolean isUniform) {
+  static float[] train(
+      RowMatrix sample, Cancellation cancellation, int maxLevel, boolean isUniform) {
     int dim = sample.dim();
     float[] trained = new float[2 * dim];
     float[] values = new float[sample.rows()];
@@ -33,19 +34,19 @@ final class QuantizationRanges {
       float low = values[outliers];
       float high = values[values.length - 1 - outliers];
       trained[i] = low;
-      trained[dim + i] = (high - low) / levels;
+      trained[dim + i] = (high - low) / maxLevel;
       min = Math.min(min, low);
       max = Math.max(max, high);
     }
     if (isUniform) {
       Arrays.fill(trained, 0, dim, min);
-      Arrays.fill(trained, dim, 2 * dim, (max - min) / levels);
+      Arrays.fill(trained, dim, 2 * dim, (max - min) / maxLevel);
     }
     return trained;
   }
 
   /// Returns the level in `[0, levels]` that is nearest to `value`.
-  static int level(float value, float low, float step, int levels) {
-    return step > 0 ? Math.clamp(Math.round((value - low) / step), 0, levels) : 0;
+  static int level(float value, float low, float step, int maxLevel) {
+    return step > 0 ? Math.clamp(Math.round((value - low) / step), 0, maxLevel) : 0;
   }
 }

@@ -15,8 +15,7 @@ import java.util.Arrays;
 public final class QuantizedQuery {
   private static final FastScanKernels KERNELS = FastScanKernels.BEST;
 
-  /// The limits of [io.elanus.engine.index.vector.kernel.FastScanKernels] on table entries and on
-  /// subspaces per call.
+  /// The limits of [FastScanKernels] on table entries and on subspaces per call.
   private static final int MAX_ENTRY = 63;
 
   private static final int MAX_NIBBLES = 512;
@@ -37,10 +36,10 @@ public final class QuantizedQuery {
   private float[] products = new float[0];
   private float[] floatBuffer = new float[0];
 
-  void ensureCapacity(int tableBytes, int dim) {
-    if (table.length < 256 * tableBytes) {
-      WorkScope.reserve(4 * (256L * tableBytes - table.length));
-      table = new float[256 * tableBytes];
+  void ensureCapacity(int codeBytes, int dim) {
+    if (table.length < 256 * codeBytes) {
+      WorkScope.reserve(4 * (256L * codeBytes - table.length));
+      table = new float[256 * codeBytes];
     }
     if (vector.length < dim) {
       vector = new float[dim];
@@ -61,9 +60,8 @@ public final class QuantizedQuery {
     }
   }
 
-  /// Converts the byte tables to the 6-bit nibble tables of
-  /// [io.elanus.engine.index.vector.kernel.FastScanKernels#scoreGroup]. The two nibbles of each
-  /// byte must contribute independently.
+  /// Converts the byte tables to the 6-bit nibble tables of [FastScanKernels#scoreGroup]. The two
+  /// nibbles of each byte must contribute independently.
   ///
   /// @param bytes the length of a code
   public void prepareFastScan(int bytes) {

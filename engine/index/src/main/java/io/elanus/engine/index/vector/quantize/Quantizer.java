@@ -94,7 +94,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
 
   /// Returns the factor that makes a vector's estimates unbiased. The arguments are the result of
   /// [#encode] and the array as it left it.
-  public float scale(float squaredLength, float[] vector) {
+  public float scale(float squaredNorm, float[] vector) {
     return 1;
   }
 

@@ -25,7 +25,7 @@ public final class SparseIndex implements VectorIndex {
   final @Nullable SparsePostings postings;
 
   /// Computed lazily; -1 until then.
-  private volatile long totalLength = -1;
+  private volatile long sumTotalTermFreq = -1;
 
   SparseIndex(SparseRows rows, MetricType metric, @Nullable SparsePostings postings) {
     this.rows = rows;
@@ -75,8 +75,8 @@ public final class SparseIndex implements VectorIndex {
   }
 
   /// Returns the sum of all document lengths.
-  long totalLength() {
-    long total = totalLength;
+  long sumTotalTermFreq() {
+    long total = sumTotalTermFreq;
     if (total < 0) {
       total = 0;
       try {
@@ -86,7 +86,7 @@ public final class SparseIndex implements VectorIndex {
       } finally {
         rows.keepAlive();
       }
-      totalLength = total;
+      sumTotalTermFreq = total;
     }
     return total;
   }

@@ -28,8 +28,8 @@ final class SparseQuery {
   int[] terms = new int[64];
   float[] weights = new float[64];
   int count;
-  private int[] keys = new int[0];
-  private float[] values = new float[0];
+  private int[] slotTerms = new int[0];
+  private float[] slotWeights = new float[0];
   private int shift;
 
   /// Loads one row of a SPARSE_FLOAT_VECTOR column and drops the fraction `dropRatio` of its
@@ -70,30 +70,30 @@ final class SparseQuery {
 
   private void fillTable() {
     int size = Integer.highestOneBit(Math.max(4, count)) << 2;
-    if (keys.length != size) {
-      keys = new int[size];
-      values = new float[size];
+    if (slotTerms.length != size) {
+      slotTerms = new int[size];
+      slotWeights = new float[size];
       shift = Integer.numberOfLeadingZeros(size) + 1;
     }
-    Arrays.fill(keys, EMPTY);
+    Arrays.fill(slotTerms, EMPTY);
     for (int i = 0; i < count; i++) {
       int slot = (terms[i] * GOLDEN_RATIO) >>> shift;
-      while (keys[slot] != EMPTY) {
+      while (slotTerms[slot] != EMPTY) {
         slot = (slot + 1) & (size - 1);
       }
-      keys[slot] = terms[i];
-      values[slot] = weights[i];
+      slotTerms[slot] = terms[i];
+      slotWeights[slot] = weights[i];
     }
   }
 
   /// Returns the weight of a term, or 0 if it is not in the query.
   float weightOf(int term) {
     int slot = (term * GOLDEN_RATIO) >>> shift;
-    while (keys[slot] != EMPTY) {
-      if (keys[slot] == term) {
-        return values[slot];
+    while (slotTerms[slot] != EMPTY) {
+      if (slotTerms[slot] == term) {
+        return slotWeights[slot];
       }
-      slot = (slot + 1) & (keys.length - 1);
+      slot = (slot + 1) & (slotTerms.length - 1);
     }
     return 0;
   }

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 public final class TermStatistics {
   private final int[] terms;
-  private final long[] rowsWithTerm;
-  private long rows;
-  private long length;
+  private final long[] docFreqs;
+  private long docCount;
+  private long sumTotalTermFreq;
 
   /// A 64-bit filter on the low bits of the terms, which avoids most binary searches.
   private final long termMask;
@@ -42,7 +42,7 @@ public final class TermStatistics {
   /// Creates empty statistics for `terms`, which must be distinct and in ascending unsigned order.
   public TermStatistics(int[] terms) {
     this.terms = new int[terms.length];
-    this.rowsWithTerm = new long[terms.length];
+    this.docFreqs = new long[terms.length];
     long mask = 0;
     for (int i = 0; i < terms.length; i++) {
       this.terms[i] = terms[i] ^ Integer.MIN_VALUE;
@@ -51,23 +51,23 @@ public final class TermStatistics {
     this.termMask = mask;
   }
 
-  public long rows() {
-    return rows;
+  public long docCount() {
+    return docCount;
   }
 
   /// Returns the total number of term occurrences in all documents.
-  public long length() {
-    return length;
+  public long sumTotalTermFreq() {
+    return sumTotalTermFreq;
   }
 
   /// Returns the document frequency of each term, in term order.
-  public long[] rowsWithTerm() {
-    return rowsWithTerm.clone();
+  public long[] docFreqs() {
+    return docFreqs.clone();
   }
 
   /// Returns the average document length, or 1 if the corpus has no terms.
   public double averageLength() {
-    return length == 0 ? 1 : (double) length / rows;
+    return sumTotalTermFreq == 0 ? 1 : (double) sumTotalTermFreq / docCount;
   }
 
   /// Returns a copy of `queries` with each term frequency multiplied by the term's IDF, `ln(1 + (N
@@ -75,7 +75,7 @@ public final class TermStatistics {
   public Column applyIdf(Column queries) {
     double[] idf = new double[terms.length];
     for (int i = 0; i < terms.length; i++) {
-      idf[i] = Math.log1p((rows - rowsWithTerm[i] + 0.5) / (rowsWithTerm[i] + 0.5));
+      idf[i] = Math.log1p((docCount - docFreqs[i] + 0.5) / (docFreqs[i] + 0.5));
     }
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, queries.rows());
     for (int query = 0; query < queries.rows(); query++) {
@@ -90,11 +90,11 @@ public final class TermStatistics {
   }
 
   /// Merges statistics that were collected elsewhere for the same terms.
-  public void add(long moreRows, long moreLength, long[] moreRowsWithTerm) {
-    rows += moreRows;
-    length += moreLength;
-    for (int i = 0; i < rowsWithTerm.length; i++) {
-      rowsWithTerm[i] += moreRowsWithTerm[i];
+  public void add(long otherDocCount, long otherSumTotalTermFreq, long[] otherDocFreqs) {
+    docCount += otherDocCount;
+    sumTotalTermFreq += otherSumTotalTermFreq;
+    for (int i = 0; i < docFreqs.length; i++) {
+      docFreqs[i] += otherDocFreqs[i];
     }
   }
 
@@ -134,10 +134,10 @@ public final class TermStatistics {
     }
     for (int i = 0; i < terms.length; i++) {
       int ordinal = postings.ordinalOf(terms[i] ^ Integer.MIN_VALUE);
-      rowsWithTerm[i] += ordinal < 0 ? 0 : postings.start(ordinal + 1) - postings.start(ordinal);
+      docFreqs[i] += ordinal < 0 ? 0 : postings.start(ordinal + 1) - postings.start(ordinal);
     }
-    rows += sparse.rows();
-    length += sparse.totalLength();
+    docCount += sparse.rows();
+    sumTotalTermFreq += sparse.sumTotalTermFreq();
     if (visible != null) {
       subtractInvisible(sparse.rows, visible);
     }
@@ -156,15 +156,15 @@ public final class TermStatistics {
   }
 
   private void count(SparseRows source, int row, int sign) {
-    rows += sign;
-    length += sign * (long) source.length(row);
+    docCount += sign;
+    sumTotalTermFreq += sign * (long) source.length(row);
     long end = source.entriesAddress(row + 1);
     for (long pos = source.entriesAddress(row); pos < end; pos += SparseRows.ENTRY_BYTES) {
       int term = NativeMemory.intAt(pos);
       if ((termMask >>> term & 1) != 0) {
         int position = Arrays.binarySearch(terms, term ^ Integer.MIN_VALUE);
         if (position >= 0) {
-          rowsWithTerm[position] += sign;
+          docFreqs[position] += sign;
         }
       }
     }

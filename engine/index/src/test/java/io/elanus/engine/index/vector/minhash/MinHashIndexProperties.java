@@ -103,11 +103,11 @@ class MinHashIndexProperties {
 
   @ParameterizedTest
   @CsvSource({"1, 1", "8, 1", "7, 1", "12, 4", "5, 4", "3, 8", "2, 3", "1, 16"})
-  void findsExactlyTheRowsWithMatchingBand(int count, int elementBytes) throws IOException {
-    Column rows = signatures(count, ROWS);
-    Column queries = signatures(100 + count, 8);
+  void findsExactlyTheRowsWithMatchingBand(int bandCount, int elementBytes) throws IOException {
+    Column rows = signatures(bandCount, ROWS);
+    Column queries = signatures(100 + bandCount, 8);
     RowSet odd = RowSet.of(odd(), ROWS);
-    VectorIndex built = build(rows, new MinHashParams(count, elementBytes, false));
+    VectorIndex built = build(rows, new MinHashParams(bandCount, elementBytes, false));
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     VectorIndexFormat.write(built, file);
     VectorIndex opened =
@@ -118,14 +118,14 @@ class MinHashIndexProperties {
     for (int query = 0; query < queries.rows(); query++) {
       byte[] signature = bytes(queries, query);
       for (RowSet filter : new RowSet[] {null, odd}) {
-        Map<Integer, Float> flags = new TreeMap<>();
+        Map<Integer, Float> bandMatches = new TreeMap<>();
         Map<Integer, Float> candidates = new TreeMap<>();
         Map<Integer, Float> all = new TreeMap<>();
         for (int row = 0; row < ROWS; row++) {
           if (filter == null || filter.contains(row)) {
             float similarity = jaccard(signature, bytes(rows, row), elementBytes);
-            if (hasCommonBand(signature, bytes(rows, row), count, elementBytes)) {
-              flags.put(row, 1f);
+            if (hasCommonBand(signature, bytes(rows, row), bandCount, elementBytes)) {
+              bandMatches.put(row, 1f);
               candidates.put(row, similarity);
             }
             if (similarity > 0) {
@@ -133,16 +133,16 @@ class MinHashIndexProperties {
             }
           }
         }
-        MinHashParams plain = new MinHashParams(count, elementBytes, false);
-        MinHashParams byJaccard = new MinHashParams(count, elementBytes, true);
+        MinHashParams plain = new MinHashParams(bandCount, elementBytes, false);
+        MinHashParams byJaccard = new MinHashParams(bandCount, elementBytes, true);
 
         TopK found = new TopK();
         opened.search(queries, query, ROWS, params(plain), filter, found);
-        assertThat(hits(found)).isEqualTo(flags);
+        assertThat(hits(found)).isEqualTo(bandMatches);
         opened.search(queries, query, ROWS, params(byJaccard), filter, found);
         assertThat(hits(found)).isEqualTo(candidates);
         exact.search(queries, query, ROWS, params(plain), filter, found);
-        assertThat(hits(found)).isEqualTo(flags);
+        assertThat(hits(found)).isEqualTo(bandMatches);
         exact.search(queries, query, ROWS, params(byJaccard), filter, found);
         assertThat(hits(found)).isEqualTo(all);
       }

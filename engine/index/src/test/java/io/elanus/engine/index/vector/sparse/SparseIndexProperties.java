@@ -217,10 +217,10 @@ class SparseIndexProperties {
     ByteBuffer header = ByteBuffer.wrap(old).order(ByteOrder.LITTLE_ENDIAN);
     header.putInt(8, 1);
     header.putInt(12, 5);
-    int checked = 56 + 24 * header.getInt(52);
+    int checksumOffset = 56 + 24 * header.getInt(52);
     CRC32C crc = new CRC32C();
-    crc.update(old, 0, checked);
-    header.putInt(checked, (int) crc.getValue());
+    crc.update(old, 0, checksumOffset);
+    header.putInt(checksumOffset, (int) crc.getValue());
 
     VectorIndex opened = VectorIndexFormat.open("index", MemorySegment.ofArray(old), rows);
     TopK before = new TopK();

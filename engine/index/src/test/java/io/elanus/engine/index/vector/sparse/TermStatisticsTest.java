@@ -31,10 +31,10 @@ class TermStatisticsTest {
     return out.build();
   }
 
-  private static void check(TermStatistics found, int rows, long... rowsWithTerm) {
-    assertThat(found.rows()).isEqualTo(rows);
-    assertThat(found.length()).isEqualTo(4L * rows);
-    assertThat(found.rowsWithTerm()).isEqualTo(rowsWithTerm);
+  private static void assertStatistics(TermStatistics actual, int docCount, long... docFreqs) {
+    assertThat(actual.docCount()).isEqualTo(docCount);
+    assertThat(actual.sumTotalTermFreq()).isEqualTo(4L * docCount);
+    assertThat(actual.docFreqs()).isEqualTo(docFreqs);
   }
 
   @Test
@@ -46,16 +46,16 @@ class TermStatisticsTest {
 
     TermStatistics byIndex = new TermStatistics(TERMS);
     byIndex.add(index, null);
-    TermStatistics byRows = new TermStatistics(TERMS);
-    byRows.add(VectorIndexBuilder.exact(rows(), MetricType.BM25), null);
-    TermStatistics someByIndex = new TermStatistics(TERMS);
-    someByIndex.add(index, firstTen);
-    TermStatistics someByRows = new TermStatistics(TERMS);
-    someByRows.add(rows(), 0, firstTen);
+    TermStatistics byScan = new TermStatistics(TERMS);
+    byScan.add(VectorIndexBuilder.exact(rows(), MetricType.BM25), null);
+    TermStatistics filteredByIndex = new TermStatistics(TERMS);
+    filteredByIndex.add(index, firstTen);
+    TermStatistics filteredByScan = new TermStatistics(TERMS);
+    filteredByScan.add(rows(), 0, firstTen);
 
-    check(byIndex, 100, 50, 20, 0);
-    check(byRows, 100, 50, 20, 0);
-    check(someByIndex, 10, 5, 2, 0);
-    check(someByRows, 10, 5, 2, 0);
+    assertStatistics(byIndex, 100, 50, 20, 0);
+    assertStatistics(byScan, 100, 50, 20, 0);
+    assertStatistics(filteredByIndex, 10, 5, 2, 0);
+    assertStatistics(filteredByScan, 10, 5, 2, 0);
   }
 }

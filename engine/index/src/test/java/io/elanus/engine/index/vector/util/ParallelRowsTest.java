@@ -114,10 +114,10 @@ class ParallelRowsTest {
                     return row -> {
                       if (isHelper) {
                         helperStarted.countDown();
-                        awaitUninterruptibly(releaseHelper);
+                        awaitOrFail(releaseHelper);
                         helperFinished.set(true);
                       } else {
-                        awaitUninterruptibly(helperStarted);
+                        awaitOrFail(helperStarted);
                         Thread.currentThread().interrupt();
                         callerIsInterrupted.countDown();
                       }
@@ -146,7 +146,7 @@ class ParallelRowsTest {
         .hasMessageContaining("interrupted");
   }
 
-  private static void awaitUninterruptibly(CountDownLatch latch) {
+  private static void awaitOrFail(CountDownLatch latch) {
     try {
       latch.await();
     } catch (InterruptedException e) {
