@@ -38,6 +38,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeSet;
@@ -571,5 +572,60 @@ final class FlusherTest {
             assertThat(storedDeletes).isEqualTo(deleted);
           }
         });
+  }
+
+  @Test
+  void reportsFaultThrownAfterResuming() {
+    FullDisk disk = new FullDisk();
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
+      harness.createCollection(1);
+      stallFlusher(harness);
+      String[] keys = {"a"};
+      disk.full = true;
+      harness.appendOne(insert(1, 2, 1));
+      harness.appendOne(manualFlush(1));
+      AppendResult delete =
+          harness.appendOne(
+              WalMessage.of(
+                  vchannel(1),
+                  new Message.Delete(
+                      new CollectionId(1),
+                      Message.Delete.ALL_PARTITIONS,
+                      new PrimaryKeys.Strings(keys))));
+      harness.threads.advance(Duration.ofSeconds(1));
+
+      // Corrupt the delete while it is queued behind the upload, so that processing it throws.
+      Arrays.fill(keys, null);
+      disk.full = false;
+      harness.threads.advance(Duration.ofMinutes(2));
+
+      assertThat(harness.faults).hasSize(1);
+      assertThat(harness.faults.removeFirst()).hasRootCauseInstanceOf(NullPointerException.class);
+      assertThat(harness.coord.checkpoint(vchannel(1)).tick()).isLessThan(delete.timeTick());
+    }
+  }
+
+  @Test
+  void processesBacklogOfEmptyFlushesWithoutStackOverflow() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      stallFlusher(harness);
+      for (int i = 0; i < 10_000; i++) {
+        harness.appendOne(manualFlush(1));
+      }
+      AppendResult last = harness.appendOne(manualFlush(1));
+
+      harness.threads.advance(Duration.ofSeconds(1));
+
+      assertThat(harness.coord.checkpoint(vchannel(1)).position()).isGreaterThan(last.id());
+    }
+  }
+
+  /// Suspends the flusher until the clock advances, so that it receives the next appends together.
+  private static void stallFlusher(StreamingHarness harness) {
+    harness.appendOne(insert(1, 1, 1));
+    harness.coord.failNext(1);
+    harness.appendOne(manualFlush(1));
+    harness.threads.pump();
   }
 }

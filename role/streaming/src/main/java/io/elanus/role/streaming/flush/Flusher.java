@@ -171,7 +171,8 @@ public final class Flusher {
           fetches.add(fetchFlushedSegments(shard));
         }
       }
-      CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new)).thenRun(this::subscribe);
+      continueAfter(
+          CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new)), this::subscribe);
     });
   }
 
@@ -277,7 +278,8 @@ public final class Flusher {
         checkpointer.markConsumed(item.unit());
       }
       CompletableFuture<?> work = process(item);
-      if (work != null) {
+      // Suspending for finished work would resume recursively and overflow the stack on a backlog.
+      if (work != null && (!work.isDone() || work.isCompletedExceptionally())) {
         suspendUntil(
             item.message().body() instanceof Message.Flush ? withConsecutiveFlushes(work) : work);
       }
@@ -344,15 +346,22 @@ public final class Flusher {
   private void suspendUntil(CompletableFuture<?> work) {
     suspended = true;
     cachedBytes = cachePending();
-    work.whenComplete((_, failure) -> {
-      suspended = false;
-      uncachePending();
-      if (failure == null) {
-        processPending();
-      } else if (!stopped) {
-        onFailure(failure);
-      }
-    });
+    continueAfter(
+        work.whenComplete((_, _) -> {
+          suspended = false;
+          uncachePending();
+        }),
+        this::processPending);
+  }
+
+  /// Runs `next` once `work` succeeds, and stops the flusher if either fails.
+  private void continueAfter(CompletableFuture<?> work, Runnable next) {
+    work.thenRun(next)
+        .whenComplete((_, failure) -> {
+          if (failure != null && !stopped) {
+            onFailure(failure);
+          }
+        });
   }
 
   private void onFailure(Throwable failure) {
