@@ -67,6 +67,9 @@ final class ShardDelegator implements WalTail.Listener {
   /// The segments of the next view while they catch up on deletes, otherwise null.
   private @Nullable SealedSegmentSet incoming;
 
+  /// Completes when no read uses a version older than that of `queryView`.
+  private CompletableFuture<Void> olderViewsDrained = CompletableFuture.completedFuture(null);
+
   private QueryView queryView;
   private ShardSchema schema;
   private WalTail.@Nullable Subscription subscription;
@@ -308,7 +311,8 @@ final class ShardDelegator implements WalTail.Listener {
   // View updates
 
   /// Queues a view update. The outer future completes when the view is switched, the inner one when
-  /// no read uses an older view. Both complete without effect if the version is not newer.
+  /// no read uses an older view. A version that is not newer changes nothing, but still waits for
+  /// those reads.
   CompletableFuture<CompletableFuture<Void>> update(UpdateView request) {
     CompletableFuture<CompletableFuture<Void>> result = new CompletableFuture<>();
     try {
@@ -349,7 +353,7 @@ final class ShardDelegator implements WalTail.Listener {
     QueryView next = update.request.view();
     if (next.version() <= queryView.version()) {
       updates.remove(0);
-      update.result.complete(CompletableFuture.completedFuture(null));
+      update.result.complete(olderViewsDrained);
       return true;
     }
     if (deletes.trimmedTo().isAfter(next.deltaTick())) {
@@ -441,8 +445,10 @@ final class ShardDelegator implements WalTail.Listener {
         .addKeyValue("segments", queryView.segments().size())
         .addKeyValue("bufferedDeleteBytes", deletes.sizeBytes())
         .log("query view switched");
-    update.result.complete(
-        previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained());
+    if (previousView != null) {
+      olderViewsDrained = previousView.allDrained();
+    }
+    update.result.complete(olderViewsDrained);
   }
 
   // Reads

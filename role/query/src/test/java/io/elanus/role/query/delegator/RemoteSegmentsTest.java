@@ -19,6 +19,7 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
@@ -280,5 +281,29 @@ class RemoteSegmentsTest {
 
   private void deleteIn(PartitionId partition, long key) {
     shard.tail.append(new Message.Delete(TestShard.COLLECTION, partition, PrimaryKeys.of(key)));
+  }
+
+  @Test
+  void repeatedViewUpdateAlsoWaitsForOlderViews() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
+    SegmentMeta meta = serveFrom(remote, new Row(10, 1, 1));
+    remote.pause("query");
+    CompletableFuture<ReadReply> slow = shard.query(shard.tail.lastTick());
+    threads.pump();
+    shard.viewSegments.set(0, new ViewSegment(meta.id(), TestShard.NODE));
+    shard.updateView();
+
+    CompletableFuture<Done> repeated =
+        shard.delegators.updateView(
+            CallContext.background("repeat"),
+            new DelegatorService.UpdateView(
+                TestShard.VCHANNEL, TestShard.load(), List.of(), shard.view()));
+    threads.pump();
+    assertThat(repeated).isNotDone();
+
+    remote.resumeAll();
+    assertThat(TestShard.rowsOf(threads.await(slow))).containsExactly("10:1");
+    threads.pump();
+    assertThat(repeated).isCompleted();
   }
 }
