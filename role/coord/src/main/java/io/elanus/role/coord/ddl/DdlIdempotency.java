@@ -10,9 +10,11 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Declares how retries of a DDL operation are recognized (rule B-41). A client's idempotency key
@@ -30,22 +32,22 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 ///
-/// @param type the message type under which the original is looked up before validation
+/// @param types the message types that the operation may broadcast; a retry is looked up under each
 /// @param scope maps the catalog and the client's key to the scoped key
 /// @param canonicalRequest the request without the values that may differ between retries, or null
 ///   to compare the whole request
 record DdlIdempotency(
-    MessageType type,
+    List<MessageType> types,
     BiFunction<Catalog, String, IdempotencyKey> scope,
     @Nullable DdlRequest canonicalRequest) {
   static DdlIdempotency inCluster(MessageType type) {
     return new DdlIdempotency(
-        type, (_, key) -> IdempotencyKey.inCluster(key), /* canonicalRequest= */ null);
+        List.of(type), (_, key) -> IdempotencyKey.inCluster(key), /* canonicalRequest= */ null);
   }
 
   static DdlIdempotency inDatabase(MessageType type, String database) {
     return new DdlIdempotency(
-        type,
+        List.of(type),
         (catalog, key) -> {
           DatabaseMeta meta = catalog.database(database);
           return meta == null ? IdempotencyKey.NONE : IdempotencyKey.inDatabase(meta.id(), key);
@@ -60,7 +62,7 @@ record DdlIdempotency(
   static DdlIdempotency inCollection(
       MessageType type, String database, String collection, DdlRequest withoutNames) {
     return new DdlIdempotency(
-        type,
+        List.of(type),
         (catalog, key) -> {
           DatabaseMeta owner = catalog.database(database);
           CollectionMeta meta = owner == null ? null : catalog.resolve(owner, collection);
@@ -70,7 +72,13 @@ record DdlIdempotency(
   }
 
   DdlIdempotency withCanonicalRequest(DdlRequest request) {
-    return new DdlIdempotency(type, scope, request);
+    return new DdlIdempotency(types, scope, request);
+  }
+
+  /// Returns a copy for an operation that may broadcast `type` instead, depending on the catalog.
+  DdlIdempotency withAlternativeType(MessageType type) {
+    return new DdlIdempotency(
+        Stream.concat(types.stream(), Stream.of(type)).toList(), scope, canonicalRequest);
   }
 
   /// Returns the message properties that identify `request`. They are empty if the client sent no

@@ -147,10 +147,11 @@ final class DdlRunner {
     CallContext context = ddl.context();
     Map<String, String> properties = ddl.idempotency().properties(catalog, context, ddl.request());
     if (!properties.isEmpty()) {
-      CompletableFuture<BroadcastResult> original =
-          handle.findOriginal(ddl.idempotency().type(), properties);
-      if (original != null) {
-        return original.thenApply(DdlRunner::responseOf);
+      for (MessageType type : ddl.idempotency().types()) {
+        CompletableFuture<BroadcastResult> original = handle.findOriginal(type, properties);
+        if (original != null) {
+          return original.thenApply(DdlRunner::responseOf);
+        }
       }
     }
     verifyBindings(context.caller());

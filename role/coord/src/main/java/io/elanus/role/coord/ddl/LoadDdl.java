@@ -198,12 +198,17 @@ final class LoadDdl {
   }
 
   CompletableFuture<DdlResponse> release(CallContext context, Release request) {
-    return runner.runOnCollection(
+    DdlIdempotency idempotency =
+        DdlIdempotency.inDatabase(MessageType.DROP_LOAD_CONFIG, request.database());
+    if (!request.partitions().isEmpty()) {
+      // The original altered the load instead of dropping it if other partitions stayed loaded.
+      idempotency = idempotency.withAlternativeType(MessageType.ALTER_LOAD_CONFIG);
+    }
+    return runner.run(
         context,
         request,
-        MessageType.DROP_LOAD_CONFIG,
-        request.database(),
-        request.collection(),
+        DdlLocks.collection(request.database(), request.collection()),
+        idempotency,
         () -> checkRelease(request));
   }
 

@@ -14,10 +14,12 @@ import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -152,5 +154,58 @@ final class IdempotentDdlTest {
 
     assertThat(ddl(instance, "k", create)).isEqualTo(first);
     assertThat(instance.expectFailure(create).getMessage()).contains("already exist");
+  }
+
+  @Test
+  void retriedPartialReleaseKeepsReloadedPartition() {
+    Instance instance = startWithLoadedPartitions();
+    DdlReply first = ddl(instance, "k", releasePartition("p"));
+    assertThat(ddl(instance, "k", releasePartition("p"))).isEqualTo(first);
+    instance.ddl(loadPartition("p"));
+    instance.ddl(releasePartition("_default"));
+
+    Instance next = fixture.start();
+    assertThat(ddl(next, "k", releasePartition("p"))).isEqualTo(first);
+    assertThat(next.coordinator.catalogView().load(next.collection("a").id())).isNotNull();
+  }
+
+  @Test
+  void retriedReleaseOfLastPartitionReturnsOriginal() {
+    Instance instance = startWithLoadedPartitions();
+    instance.ddl(releasePartition("_default"));
+    DdlReply first = ddl(instance, "k", releasePartition("p"));
+    instance.ddl(loadPartition("_default"));
+    instance.ddl(loadPartition("p"));
+
+    assertThat(ddl(instance, "k", releasePartition("p"))).isEqualTo(first);
+  }
+
+  @Test
+  void releaseOfCollectionMayReuseKeyOfLoad() {
+    Instance instance = startWithLoadedPartitions();
+    instance.ddl(releasePartition("p"));
+    ddl(instance, "k", loadPartition("p"));
+
+    ddl(instance, "k", new DdlRequest.Release(DB, "a", List.of()));
+
+    assertThat(instance.coordinator.catalogView().load(instance.collection("a").id())).isNull();
+  }
+
+  private Instance startWithLoadedPartitions() {
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("a"));
+    instance.ddl(new DdlRequest.CreatePartition(DB, "a", "p"));
+    instance.ddl(index("a", "vec", ""));
+    instance.ddl(loadPartition("_default"));
+    instance.ddl(loadPartition("p"));
+    return instance;
+  }
+
+  private static DdlRequest loadPartition(String partition) {
+    return new DdlRequest.Load(DB, "a", List.of(partition), 1, List.of());
+  }
+
+  private static DdlRequest releasePartition(String partition) {
+    return new DdlRequest.Release(DB, "a", List.of(partition));
   }
 }
