@@ -14,7 +14,6 @@ import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
@@ -159,7 +158,7 @@ final class IdempotentDdlTest {
   @Test
   void retriedPartialReleaseKeepsReloadedPartition() {
     Instance instance = startWithLoadedPartitions();
-    DdlReply first = ddl(instance, "k", releasePartition("p"));
+    DdlResponse first = ddl(instance, "k", releasePartition("p"));
     assertThat(ddl(instance, "k", releasePartition("p"))).isEqualTo(first);
     instance.ddl(loadPartition("p"));
     instance.ddl(releasePartition("_default"));
@@ -173,7 +172,7 @@ final class IdempotentDdlTest {
   void retriedReleaseOfLastPartitionReturnsOriginal() {
     Instance instance = startWithLoadedPartitions();
     instance.ddl(releasePartition("_default"));
-    DdlReply first = ddl(instance, "k", releasePartition("p"));
+    DdlResponse first = ddl(instance, "k", releasePartition("p"));
     instance.ddl(loadPartition("_default"));
     instance.ddl(loadPartition("p"));
 

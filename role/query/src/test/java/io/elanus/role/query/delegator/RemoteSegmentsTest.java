@@ -19,7 +19,6 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
-import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
@@ -288,7 +287,7 @@ class RemoteSegmentsTest {
     InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     SegmentMeta meta = serveFrom(remote, new Row(10, 1, 1));
     remote.pause("query");
-    CompletableFuture<ReadReply> slow = shard.query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> slow = shard.query(shard.tail.lastTick());
     threads.pump();
     shard.viewSegments.set(0, new ViewSegment(meta.id(), TestShard.NODE));
     shard.updateView();
