@@ -91,7 +91,7 @@ public final class PropertyKeys {
   /// Returns [#MMAP], falling back to [#MMAP_ALIAS], or null if neither is set.
   public static @Nullable Boolean mmap(Map<String, String> properties) {
     String value = properties.getOrDefault(MMAP, properties.get(MMAP_ALIAS));
-    return value == null ? null : Boolean.valueOf(value);
+    return value == null ? null : Booleans.isTrue(value);
   }
 
   /// Returns whether [#PARTITION_KEY_ISOLATION] is enabled.

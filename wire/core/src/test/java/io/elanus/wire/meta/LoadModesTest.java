@@ -124,6 +124,17 @@ class LoadModesTest {
   }
 
   @Test
+  void readsEveryBooleanSpellingOfMmap() {
+    Map.of("1", true, "t", true, "True", true, "0", false, "f", false, "False", false)
+        .forEach((text, expected) -> {
+          IndexMeta index = index(VECTOR, "HNSW", Map.of("mmap.enabled", text));
+          assertThat(modes(Map.of(), Map.of(), Map.of(), index).of(INDEX).isMapped())
+              .as(text)
+              .isEqualTo(expected);
+        });
+  }
+
+  @Test
   void roundTripsThroughJson() {
     LoadModes modes =
         modes(
