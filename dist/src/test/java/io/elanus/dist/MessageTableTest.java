@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// Checks that the message table in docs/internals/broadcast.md matches
-/// [io.elanus.wire.message.MessageType].
+/// Checks that the message table in docs/internals/broadcast.md matches [MessageType].
 class MessageTableTest {
   @Test
   void documentedTableMatchesMessageTypes() throws IOException {
@@ -48,7 +47,9 @@ class MessageTableTest {
             lock,
             type.targets().toString(),
             acks,
-            type.keys().stream().map(LockPattern::toString).collect(Collectors.joining("; or ")),
+            type.lockPatterns().stream()
+                .map(LockPattern::toString)
+                .collect(Collectors.joining("; or ")),
             type.isReplicable() ? "yes" : "no");
     return "| " + String.join(" | ", cells) + " |\n";
   }

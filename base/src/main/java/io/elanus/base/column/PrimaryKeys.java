@@ -43,9 +43,9 @@ public sealed interface PrimaryKeys {
       char x = a.charAt(i);
       char y = b.charAt(i);
       if (x != y) {
-        boolean sx = Character.isSurrogate(x);
-        boolean sy = Character.isSurrogate(y);
-        return sx == sy ? Character.compare(x, y) : sx ? 1 : -1;
+        boolean xIsSurrogate = Character.isSurrogate(x);
+        boolean yIsSurrogate = Character.isSurrogate(y);
+        return xIsSurrogate == yIsSurrogate ? Character.compare(x, y) : xIsSurrogate ? 1 : -1;
       }
     }
     return Integer.compare(a.length(), b.length());

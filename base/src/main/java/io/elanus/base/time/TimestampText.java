@@ -24,7 +24,7 @@ public final class TimestampText {
               + "(Z|[+-]\\d\\d(?::\\d\\d)?)?");
   private static final int MAX_OFFSET_SECONDS = 14 * 3600;
   private static final int MIN_OFFSET_SECONDS = -12 * 3600;
-  private static final long SECOND = 1_000_000;
+  private static final long MICROS_PER_SECOND = 1_000_000;
   private static final DateTimeFormatter OUTPUT_FORMAT =
       new DateTimeFormatterBuilder()
           .appendPattern("uuuu-MM-dd'T'HH:mm:ss")
@@ -60,7 +60,7 @@ public final class TimestampText {
     long micros = Long.parseLong((fraction + "000000").substring(0, 6));
     String offset = matcher.group(8);
     ZoneId effectiveZone = offset == null ? zone : offset(text, offset);
-    return time.atZone(effectiveZone).toEpochSecond() * SECOND + micros;
+    return time.atZone(effectiveZone).toEpochSecond() * MICROS_PER_SECOND + micros;
   }
 
   private static int number(Matcher matcher, int group) {
@@ -97,8 +97,8 @@ public final class TimestampText {
 
   /// Converts epoch microseconds to the date and time in `zone`.
   public static OffsetDateTime toDateTime(long micros, ZoneId zone) {
-    long seconds = Math.floorDiv(micros, SECOND);
-    return Instant.ofEpochSecond(seconds, Math.floorMod(micros, SECOND) * 1000)
+    long seconds = Math.floorDiv(micros, MICROS_PER_SECOND);
+    return Instant.ofEpochSecond(seconds, Math.floorMod(micros, MICROS_PER_SECOND) * 1000)
         .atZone(zone)
         .toOffsetDateTime();
   }

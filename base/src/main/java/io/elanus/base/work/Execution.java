@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /// One part of a request, such as the read of a shard: schedules its steps and accounts for the
-/// memory that they allocate in the request's [io.elanus.base.memory.Reservation].
+/// memory that they allocate in the request's [Reservation].
 ///
 /// A step waits, without holding a thread, for the bytes that it expects to need. Inside the step,
 /// [WorkScope#reserve] draws on these bytes and takes any excess from the pool without waiting.
@@ -28,16 +28,17 @@ public final class Execution {
   private static final CompletableFuture<Void> GRANTED = CompletableFuture.completedFuture(null);
 
   private final FairPool pool;
-  private final Object key;
+  private final Object fairnessKey;
   private final Cancellation cancellation;
   private final Reservation memory;
   private long usedBytes;
   private long reservedBytes;
 
   /// Creates an execution that shares `pool` fairly with those of other keys.
-  public Execution(FairPool pool, Object key, Cancellation cancellation, Reservation memory) {
+  public Execution(
+      FairPool pool, Object fairnessKey, Cancellation cancellation, Reservation memory) {
     this.pool = pool;
-    this.key = key;
+    this.fairnessKey = fairnessKey;
     this.cancellation = cancellation;
     this.memory = memory;
   }
@@ -57,12 +58,12 @@ public final class Execution {
 
   /// Queues `task` as [FairPool#execute] does, outside any scope.
   public void execute(Runnable task) {
-    pool.execute(key, cancellation, task);
+    pool.execute(fairnessKey, cancellation, task);
   }
 
   /// Runs `task` as [FairPool#executeIfIdle] does, outside any scope.
   public boolean executeIfIdle(Runnable task) {
-    return pool.executeIfIdle(key, task);
+    return pool.executeIfIdle(fairnessKey, task);
   }
 
   /// Runs a step in this execution's scope: on the calling thread if `expectedBytes` are free,
@@ -88,7 +89,7 @@ public final class Execution {
   /// @param inline whether the task runs on the calling thread if there is no wait
   public void whenReserved(
       long expectedBytes, boolean inline, Runnable task, Consumer<? super Throwable> onFailure) {
-    long missing = missing(expectedBytes);
+    long missing = missingBytes(expectedBytes);
     CompletableFuture<Void> granted =
         missing == 0 ? GRANTED : memory.growWhenFree(missing, cancellation);
     if (inline && granted.isDone() && !granted.isCompletedExceptionally()) {
@@ -130,7 +131,7 @@ public final class Execution {
         : Math.clamp((memory.pool().limitBytes() - memory.bytes()) / 3, 0, upperBoundBytes);
   }
 
-  private synchronized long missing(long moreBytes) {
+  private synchronized long missingBytes(long moreBytes) {
     long missing = usedBytes + moreBytes - reservedBytes;
     return missing > ALLOWANCE_BYTES ? missing : 0;
   }
@@ -141,7 +142,7 @@ public final class Execution {
 
   /// Adds `bytes`, which are negative for a release, to the memory in use.
   synchronized void charge(long bytes) {
-    long missing = missing(bytes);
+    long missing = missingBytes(bytes);
     if (missing > 0) {
       if (usedBytes + bytes <= OVERDRAFT_BYTES && memory.bytes() <= 2 * OVERDRAFT_BYTES) {
         memory.force(missing);

@@ -72,8 +72,8 @@ public final class LeaderRouter implements AutoCloseable {
 
   /// Returns a client that follows leader changes.
   ///
-  /// @param service an interface of `wire.service` whose methods take a
-  ///   [io.elanus.wire.service.CallContext] and a request and return a future
+  /// @param service an interface of `wire.service` whose methods take a [CallContext] and a request
+  ///   and return a future
   public <S> S client(Class<S> service) {
     ServiceRegistry<S> registry = members.registry(Role.COORDINATOR, service);
     Object client =

@@ -55,8 +55,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Wires a set of roles to the rest of the cluster. Membership, leadership and channel ownership
-/// come from the metadata store, and remote services from a [io.elanus.server.cluster.Connector].
-/// The class opens no ports, so the simulator runs it too.
+/// come from the metadata store, and remote services from a [Connector]. The class opens no ports,
+/// so the simulator runs it too.
 ///
 /// A coordinator is on standby until it is elected. When [#lost] fails, the process must exit,
 /// because its work is reassigned.
@@ -102,7 +102,7 @@ public final class ClusterProcess implements AutoCloseable {
 
   /// Creates the roles without starting them.
   ///
-  /// @param id a node id from [io.elanus.server.cluster.Session#newNodeId]
+  /// @param id a node id from [Session#newNodeId]
   /// @param ttl the TTL of the session and leadership leases
   public ClusterProcess(
       Host host,
@@ -230,7 +230,7 @@ public final class ClusterProcess implements AutoCloseable {
         register(
             new StreamingNode(
                 new StreamingDeps(
-                    new StreamingDeps.Engines(storage.wal(), storage.meta(), storage.objects()),
+                    new StreamingDeps.Storage(storage.wal(), storage.meta(), storage.objects()),
                     new StreamingDeps.Coordinator(
                         leader.client(TsoService.class),
                         leader.client(DataCoordService.class),

@@ -142,7 +142,7 @@ public final class StandaloneRoles implements AutoCloseable {
     Threads threads = host.threads();
     return new StreamingNode(
         new StreamingDeps(
-            new StreamingDeps.Engines(storage.wal(), storage.meta(), storage.objects()),
+            new StreamingDeps.Storage(storage.wal(), storage.meta(), storage.objects()),
             new StreamingDeps.Coordinator(
                 coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
             new StreamingDeps.Process(

@@ -19,7 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// Encodes the requests and responses of internal RPC. Strings and blobs are length-prefixed, as
-/// written by [io.elanus.base.bytes.ByteWriter].
+/// written by [ByteWriter].
 ///
 /// ```text
 /// request: u8      version (4)

@@ -96,15 +96,15 @@ final class KafkaClientFactory {
   /// Creates a consumer for records that are known to exist. Its fetch wait is short, because
   /// closing or seeking must wait for the prefetch past the end of the log.
   ///
-  /// @param committed whether to use the `read_committed` isolation level
-  KafkaConsumer<byte[], byte[]> consumer(boolean committed) {
-    return consumer(committed, Duration.ofMillis(10));
+  /// @param readCommitted whether to use the `read_committed` isolation level
+  KafkaConsumer<byte[], byte[]> consumer(boolean readCommitted) {
+    return consumer(readCommitted, Duration.ofMillis(10));
   }
 
   /// Creates a consumer whose fetches wait up to `fetchWait` for new records.
-  KafkaConsumer<byte[], byte[]> consumer(boolean committed, Duration fetchWait) {
+  KafkaConsumer<byte[], byte[]> consumer(boolean readCommitted, Duration fetchWait) {
     Map<String, Object> settings = commonSettings();
-    settings.put("isolation.level", committed ? "read_committed" : "read_uncommitted");
+    settings.put("isolation.level", readCommitted ? "read_committed" : "read_uncommitted");
     settings.put("enable.auto.commit", false);
     settings.put("auto.offset.reset", "none");
     settings.put("allow.auto.create.topics", false);

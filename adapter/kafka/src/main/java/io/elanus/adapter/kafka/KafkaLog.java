@@ -262,8 +262,9 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     synchronized (lock) {
       for (Batch head = inFlight.peek(); head != null; head = inFlight.peek()) {
         DbException rejected = failureOf(head);
-        boolean read = head.pendingSends == 0 && head.failure == null && head.last() < this.read;
-        if (rejected == null && !read) {
+        boolean isConfirmed =
+            head.pendingSends == 0 && head.failure == null && head.last() < this.read;
+        if (rejected == null && !isConfirmed) {
           break;
         }
         inFlight.remove();

@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
 /// Not thread-safe.
 final class KafkaLogOpener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaLogOpener.class);
-  private static final byte[] KEY = "epochs".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] EPOCHS_KEY = "epochs".getBytes(StandardCharsets.US_ASCII);
 
-  private static final String MAX_BYTES = "max.message.bytes";
+  private static final String MAX_MESSAGE_BYTES_CONFIG = "max.message.bytes";
 
   /// The number of epochs to retain whose markers precede the log start offset.
   private static final int OLD_EPOCHS = 1;
@@ -109,7 +109,7 @@ final class KafkaLogOpener {
     long number = epochs.isEmpty() ? 1 : epochs.getLast().number() + 1;
     producer.beginTransaction();
     ProducerRecord<byte[], byte[]> marker =
-        new ProducerRecord<>(partition(pchannel).topic(), 0, KEY, new byte[0]);
+        new ProducerRecord<>(partition(pchannel).topic(), 0, EPOCHS_KEY, new byte[0]);
     WriterEpoch.addMarkerHeader(marker.headers(), number);
     RecordMetadata markerMetadata =
         producer.send(marker).get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
@@ -122,7 +122,7 @@ final class KafkaLogOpener {
     epochs.add(new WriterEpoch(number, term, markerMetadata.offset()));
     producer.send(
         new ProducerRecord<>(
-            epochsPartition().topic(), 0, KEY, WriterEpoch.encode(trimmed(epochs))));
+            epochsPartition().topic(), 0, EPOCHS_KEY, WriterEpoch.encode(trimmed(epochs))));
     producer.commitTransaction();
     return epochs;
   }
@@ -168,7 +168,7 @@ final class KafkaLogOpener {
                     "-1",
                     "retention.bytes",
                     "-1",
-                    MAX_BYTES,
+                    MAX_MESSAGE_BYTES_CONFIG,
                     Integer.toString(config.maxMessageBytes()),
                     "message.timestamp.type",
                     "CreateTime")));
@@ -180,7 +180,8 @@ final class KafkaLogOpener {
     long timeoutMs = config.requestTimeout().toMillis();
     ConfigResource topic =
         new ConfigResource(ConfigResource.Type.TOPIC, partition(pchannel).topic());
-    ConfigEntry required = new ConfigEntry(MAX_BYTES, Integer.toString(config.maxMessageBytes()));
+    ConfigEntry required =
+        new ConfigEntry(MAX_MESSAGE_BYTES_CONFIG, Integer.toString(config.maxMessageBytes()));
     try {
       Collection<Config> present =
           admin
@@ -188,7 +189,7 @@ final class KafkaLogOpener {
               .all()
               .get(timeoutMs, TimeUnit.MILLISECONDS)
               .values();
-      if (Integer.parseInt(present.iterator().next().get(MAX_BYTES).value())
+      if (Integer.parseInt(present.iterator().next().get(MAX_MESSAGE_BYTES_CONFIG).value())
           < config.maxMessageBytes()) {
         admin
             .incrementalAlterConfigs(
@@ -199,7 +200,7 @@ final class KafkaLogOpener {
     } catch (ExecutionException e) {
       LOG.atWarn()
           .addKeyValue("topic", topic.name())
-          .addKeyValue(MAX_BYTES, required.value())
+          .addKeyValue(MAX_MESSAGE_BYTES_CONFIG, required.value())
           .setCause(e.getCause())
           .log("failed to raise the topic's message size limit");
     }

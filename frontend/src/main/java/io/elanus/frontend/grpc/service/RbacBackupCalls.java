@@ -58,7 +58,7 @@ final class RbacBackupCalls {
       }
     }
     for (RoleMeta role : access.roles().values()) {
-      if (!RoleMeta.isDefault(role.name())) {
+      if (!RoleMeta.isBuiltIn(role.name())) {
         backup.addRoles(RoleCalls.toEntity(role));
         access.grantsOf(role.name()).forEach(grant -> backup.addGrants(GrantCalls.toEntity(grant)));
       }

@@ -41,7 +41,7 @@ record ChannelDeps(
                 .threads()
                 .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),
             process.rng().split("streaming/flush"),
-            deps.engines().objects(),
+            deps.storage().objects(),
             new FlusherDeps.Coordinator(
                 deps.coordinator().dataCoord(),
                 deps.coordinator().tso(),
@@ -55,8 +55,8 @@ record ChannelDeps(
     return deps.process().threads();
   }
 
-  StreamingDeps.Engines engines() {
-    return deps.engines();
+  StreamingDeps.Storage storage() {
+    return deps.storage();
   }
 
   StreamingConfig config() {

@@ -78,12 +78,12 @@ final class OwnedChannel {
   private record Recovered(Checkpoint stored, ChannelState state) {}
 
   static CompletableFuture<OwnedChannel> open(ChannelDeps node, PChannel pchannel, long term) {
-    RecoveryStore store = new RecoveryStore(node.engines().meta(), pchannel, term);
+    RecoveryStore store = new RecoveryStore(node.storage().meta(), pchannel, term);
     long startNanos = node.threads().clock().nanoTime();
     return store
         .claim()
         .thenCompose(stored ->
-            node.engines()
+            node.storage()
                 .wal()
                 .open(pchannel, term, new WalOpenOptions(stored.state().position()))
                 .thenCompose(log ->

@@ -42,7 +42,7 @@ final class RecoveryCheckpointer {
       PChannelSequencer sequencer,
       ChannelTail tail,
       Flusher flusher,
-      RecoveryStore persist) {}
+      RecoveryStore store) {}
 
   /// Starts the checkpoint timer.
   ///
@@ -59,7 +59,7 @@ final class RecoveryCheckpointer {
     this.sequencer = deps.sequencer();
     this.tail = deps.tail();
     this.flusher = deps.flusher();
-    this.store = deps.persist();
+    this.store = deps.store();
     this.persistedPosition = storedPosition;
     this.loop = loop;
     this.persistedVersion = isStored ? 0 : -1;

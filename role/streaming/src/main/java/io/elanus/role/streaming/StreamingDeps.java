@@ -16,9 +16,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 ///
 /// Immutable.
 public record StreamingDeps(
-    Engines engines, Coordinator coordinator, Process process, StreamingConfig config) {
+    Storage storage, Coordinator coordinator, Process process, StreamingConfig config) {
   /// The storage backends.
-  public record Engines(WalBackend wal, MetaStore meta, ObjectStore objects) {}
+  public record Storage(WalBackend wal, MetaStore meta, ObjectStore objects) {}
 
   /// The coordinator services that the node calls.
   public record Coordinator(

@@ -69,14 +69,14 @@ final class AppendTest {
     RecordingReader reader = harness.readAll(1);
     harness.log.holdCompletions();
 
-    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
 
-    assertThat(reply).isNotDone();
+    assertThat(response).isNotDone();
     assertThat(reader.insertedKeys()).isEmpty();
     harness.log.release();
     harness.threads.pump();
-    assertThat(reply).isCompleted();
+    assertThat(response).isCompleted();
     assertThat(reader.insertedKeys()).containsExactly(1L);
   }
 
@@ -88,7 +88,7 @@ final class AppendTest {
     WalMessage message = insert(1, 1, 1);
     harness.log.holdCompletions();
 
-    CompletableFuture<AppendResponse> reply =
+    CompletableFuture<AppendResponse> response =
         harness.node.append(context, new AppendRequest(vchannel(1), List.of(message), false));
     harness.threads.pump();
 
@@ -96,7 +96,7 @@ final class AppendTest {
     assertThat(write.path()).isEqualTo("client/wal.append/wal.appendimpl");
     assertThat(write.isEnded()).isFalse();
     harness.log.release();
-    AppendResult result = harness.threads.await(reply).results().getFirst();
+    AppendResult result = harness.threads.await(response).results().getFirst();
     assertThat(write.attribute("message.timetick")).isEqualTo(result.timeTick().value());
     assertThat(traces.spans().subList(1, 3)).allMatch(RecordedTraces.RecordedSpan::isEnded);
   }
@@ -107,18 +107,18 @@ final class AppendTest {
     harness.appendOne(insert(1, 0, 1));
     int before = harness.log.appendCount();
     harness.tso.hold();
-    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
-    replies.add(harness.append(false, insert(1, 1, 1)));
+    List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
+    responses.add(harness.append(false, insert(1, 1, 1)));
     harness.threads.pump();
     for (int i = 2; i < 10; i++) {
-      replies.add(harness.append(false, insert(1, i, 1)));
+      responses.add(harness.append(false, insert(1, i, 1)));
     }
 
     harness.threads.pump();
     harness.tso.release();
     harness.threads.pump();
 
-    assertThat(replies).allMatch(CompletableFuture::isDone);
+    assertThat(responses).allMatch(CompletableFuture::isDone);
     assertThat(harness.log.appendCount() - before).isLessThanOrEqualTo(2);
     assertThat(harness.readAll(1).insertedKeys()).hasSize(10);
   }
@@ -127,17 +127,17 @@ final class AppendTest {
   void broadcastsOfDifferentCollectionsShareLogAppends() {
     harness.open();
     harness.tso.hold();
-    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
     for (int id = 1; id <= 16; id++) {
       WalMessage create = StreamingFixtures.create(collection(id));
-      replies.add(harness.append(false, broadcast(id, create)));
-      replies.add(
+      responses.add(harness.append(false, broadcast(id, create)));
+      responses.add(
           harness.append(
               false, broadcast(id, WalMessage.of(PCHANNEL.controlChannel(), create.body()))));
     }
     harness.threads.pump();
     harness.tso.release();
-    replies.forEach(harness.threads::await);
+    responses.forEach(harness.threads::await);
 
     assertThat(harness.log.appendCount()).isBetween(1, 2);
   }
@@ -180,10 +180,10 @@ final class AppendTest {
 
   @Test
   void rejectsAppendToUnopenedChannel() {
-    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
 
-    assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
-    assertThat(((DbException) reply.exceptionNow()).isRetriable()).isTrue();
+    assertThat(codeOf(response)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertThat(((DbException) response.exceptionNow()).isRetriable()).isTrue();
   }
 
   @Test
@@ -287,11 +287,11 @@ final class AppendTest {
     RecordingReader reader = harness.readAll(1);
     harness.wal.open(PCHANNEL, 9, WalOpenOptions.DEFAULT).join();
 
-    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
     CompletableFuture<AppendResponse> next = harness.append(false, insert(1, 1, 1));
 
-    assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertThat(codeOf(response)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(codeOf(next)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(reader.closed).isNotNull();
   }
@@ -316,10 +316,10 @@ final class AppendTest {
     harness.appendOne(insert(1, 1, 1));
     harness.tso.stepBack(1000);
 
-    CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 2, 1));
     harness.threads.pump();
 
-    assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertThat(codeOf(response)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(harness.faults).hasSize(1);
     assertThat(harness.faults.getFirst()).isInstanceOf(InvariantViolation.class);
     harness.faults.clear();
@@ -331,17 +331,17 @@ final class AppendTest {
   void rejectsAppendsWhenQueueIsFull() {
     harness.with("elanus.streaming.maxQueuedAppends", "4").open().createCollection(1);
     harness.log.holdCompletions();
-    List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
+    List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      replies.add(harness.append(false, insert(1, i, 1)));
+      responses.add(harness.append(false, insert(1, i, 1)));
     }
 
-    assertThat(codeOf(replies.get(4))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-    assertThat(((DbException) replies.get(5).exceptionNow()).isRetriable()).isTrue();
+    assertThat(codeOf(responses.get(4))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
+    assertThat(((DbException) responses.get(5).exceptionNow()).isRetriable()).isTrue();
     harness.threads.pump();
     harness.log.release();
     harness.threads.pump();
-    assertThat(replies.subList(0, 4)).allMatch(r -> r.isDone() && !r.isCompletedExceptionally());
+    assertThat(responses.subList(0, 4)).allMatch(r -> r.isDone() && !r.isCompletedExceptionally());
     assertThat(harness.appendOne(insert(1, 7, 1))).isNotNull();
   }
 
@@ -410,11 +410,11 @@ final class AppendTest {
             vchannel(1),
             new Message.DropPartition(new CollectionId(1), StreamingFixtures.OTHER_PARTITION)));
 
-    CompletableFuture<AppendResponse> reply =
+    CompletableFuture<AppendResponse> response =
         harness.append(false, insert(1, StreamingFixtures.OTHER_PARTITION, 1, 3, 1));
     harness.threads.pump();
 
-    assertThat(codeOf(reply)).isEqualTo(ErrorCode.PARTITION_NOT_FOUND);
+    assertThat(codeOf(response)).isEqualTo(ErrorCode.PARTITION_NOT_FOUND);
     assertThat(harness.read(1, MessageId.NONE)).isNotNull();
   }
 }

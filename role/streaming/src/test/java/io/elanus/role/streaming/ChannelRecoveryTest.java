@@ -76,29 +76,32 @@ final class ChannelRecoveryTest {
   private static void randomWork(StreamingHarness harness, Rng rng, int count) {
     TreeSet<Long> alive = new TreeSet<>();
     for (int i = 0; i < count; i++) {
-      long c = 1L + rng.nextInt(3);
-      if (alive.add(c)) {
+      long collectionId = 1L + rng.nextInt(3);
+      if (alive.add(collectionId)) {
         harness.appendOne(
-            broadcast(1000L + i, StreamingFixtures.create(StreamingFixtures.collection(c))));
+            broadcast(
+                1000L + i, StreamingFixtures.create(StreamingFixtures.collection(collectionId))));
         continue;
       }
       switch (rng.nextInt(12)) {
         case 0 -> {
-          harness.appendOne(broadcast(1000L + i, drop(c)));
-          alive.remove(c);
+          harness.appendOne(broadcast(1000L + i, drop(collectionId)));
+          alive.remove(collectionId);
         }
-        case 1 -> harness.appendOne(manualFlush(c));
+        case 1 -> harness.appendOne(manualFlush(collectionId));
         case 2, 3, 4 ->
             harness.appendTxn(
-                delete(c, i),
-                insert(c, 100L * i, 1),
-                insert(c, StreamingFixtures.OTHER_PARTITION, 1, 100L * i + 1, 1));
-        case 5 -> harness.appendOne(delete(c, i));
+                delete(collectionId, i),
+                insert(collectionId, 100L * i, 1),
+                insert(collectionId, StreamingFixtures.OTHER_PARTITION, 1, 100L * i + 1, 1));
+        case 5 -> harness.appendOne(delete(collectionId, i));
         case 6, 7 -> {
           WriteHeader header = new WriteHeader(1 + rng.nextInt(2), i, i - rng.nextInt(9));
-          harness.appendTxn(write(header, delete(c, i)), write(header, insert(c, 100L * i, 1)));
+          harness.appendTxn(
+              write(header, delete(collectionId, i)),
+              write(header, insert(collectionId, 100L * i, 1)));
         }
-        default -> harness.appendOne(insert(c, 100L * i, 1 + rng.nextInt(3)));
+        default -> harness.appendOne(insert(collectionId, 100L * i, 1 + rng.nextInt(3)));
       }
     }
   }
@@ -247,7 +250,7 @@ final class ChannelRecoveryTest {
     StreamingNode node =
         new StreamingNode(
             new StreamingDeps(
-                new StreamingDeps.Engines(prefix(records, 1), harness.meta, harness.objects),
+                new StreamingDeps.Storage(prefix(records, 1), harness.meta, harness.objects),
                 new StreamingDeps.Coordinator(harness.tso, harness.coord, harness.coord),
                 new StreamingDeps.Process(
                     harness.threads,

@@ -48,7 +48,7 @@ final class ConditionalAppendTest {
     return new WriteHeader(writer, 1, 1);
   }
 
-  private HybridTs read() {
+  private HybridTs currentReadTs() {
     return harness.readAll(1).tick;
   }
 
@@ -59,7 +59,7 @@ final class ConditionalAppendTest {
             write(
                 header(writer), delete(1, LongStream.range(firstKey, firstKey + count).toArray())),
             write(header(writer), insert(1, firstKey, count)));
-    CompletableFuture<AppendResponse> reply =
+    CompletableFuture<AppendResponse> response =
         harness.node.append(
             StreamingHarness.CONTEXT,
             new AppendRequest(
@@ -68,23 +68,24 @@ final class ConditionalAppendTest {
                 true,
                 new Precondition(readTs, LEASE.toMillis(), !attempted.add(writer))));
     harness.threads.pump();
-    return reply;
+    return response;
   }
 
-  private CompletableFuture<AppendResponse> plain(long writer, WalMessage message) {
-    CompletableFuture<AppendResponse> reply = harness.append(false, write(header(writer), message));
+  private CompletableFuture<AppendResponse> appendUnconditionally(long writer, WalMessage message) {
+    CompletableFuture<AppendResponse> response =
+        harness.append(false, write(header(writer), message));
     harness.threads.pump();
-    return reply;
+    return response;
   }
 
-  private static void assertConflict(CompletableFuture<AppendResponse> reply) {
-    assertThat(reply).isCompletedExceptionally();
-    assertThat(WireStatus.classify(reply.exceptionNow()).code())
+  private static void assertConflict(CompletableFuture<AppendResponse> response) {
+    assertThat(response).isCompletedExceptionally();
+    assertThat(WireStatus.classify(response.exceptionNow()).code())
         .isEqualTo(ErrorCode.INCONSISTENT_REQUERY);
   }
 
   private void lock(long writer, long key) {
-    HybridTs stale = read();
+    HybridTs stale = currentReadTs();
     harness.appendOne(delete(1, key));
     assertConflict(update(writer, stale, key, 1));
   }
@@ -93,7 +94,7 @@ final class ConditionalAppendTest {
   void conflictsWithLaterWritesOfItsOwnKeysOnly() {
     harness.createCollection(2);
     harness.appendOne(insert(1, 3, 1));
-    HybridTs readTs = read();
+    HybridTs readTs = currentReadTs();
     harness.appendOne(insert(1, 1, 1));
     harness.appendOne(delete(1, 2));
     harness.appendOne(insert(2, 3, 1));
@@ -106,9 +107,9 @@ final class ConditionalAppendTest {
 
   @Test
   void conflictsWithAWriteThatIsNotDurableYet() {
-    HybridTs readTs = read();
+    HybridTs readTs = currentReadTs();
     harness.log.holdCompletions();
-    assertThat(plain(1, delete(1, 1))).isNotDone();
+    assertThat(appendUnconditionally(1, delete(1, 1))).isNotDone();
 
     assertConflict(update(2, readTs, 1, 1));
   }
@@ -116,17 +117,17 @@ final class ConditionalAppendTest {
   @Test
   void conflictsWithATruncationEvenUnderALock() {
     lock(1, 1);
-    HybridTs readTs = read();
+    HybridTs readTs = currentReadTs();
     harness.appendOne(StreamingFixtures.truncate(9, vchannel(1), 1));
 
     assertConflict(update(1, readTs, 1, 1));
     assertConflict(update(2, readTs, 2, 1));
-    assertThat(update(1, read(), 1, 1)).isCompleted();
+    assertThat(update(1, currentReadTs(), 1, 1)).isCompleted();
   }
 
   @Test
   void theNextOwnerRejectsStaleReadsAndRecognizesAppliedWrites() {
-    HybridTs readTs = read();
+    HybridTs readTs = currentReadTs();
     AppendResponse first = update(1, readTs, 1, 1).join();
     harness.crash();
 
@@ -137,19 +138,21 @@ final class ConditionalAppendTest {
 
   @Test
   void evictionRejectsAFirstAttemptButNotItsRetry() {
-    HybridTs first = read();
+    HybridTs first = currentReadTs();
     harness.appendOne(delete(1, 1));
-    flood(100);
+    evictRecentWrites(100);
     assertConflict(update(1, first, 1, 1));
 
-    HybridTs second = read();
-    flood(200);
+    HybridTs second = currentReadTs();
+    evictRecentWrites(200);
     assertThat(update(1, second, 1, 1)).isCompleted();
   }
 
-  private void flood(long firstWriter) {
+  private void evictRecentWrites(long firstWriter) {
     for (int i = 0; i < 4; i++) {
-      assertThat(plain(firstWriter + i, delete(1, LongStream.range(1000, 21_000).toArray())))
+      assertThat(
+              appendUnconditionally(
+                  firstWriter + i, delete(1, LongStream.range(1000, 21_000).toArray())))
           .isCompleted();
     }
   }
@@ -157,15 +160,15 @@ final class ConditionalAppendTest {
   @Test
   void writesOfLockedKeysWaitInOrderOfArrival() {
     lock(1, 1);
-    CompletableFuture<AppendResponse> batch = update(2, read(), 1, 2);
-    CompletableFuture<AppendResponse> behindBatch = plain(3, insert(1, 2, 1));
-    assertThat(plain(4, insert(1, 9, 1))).isCompleted();
+    CompletableFuture<AppendResponse> batch = update(2, currentReadTs(), 1, 2);
+    CompletableFuture<AppendResponse> behindBatch = appendUnconditionally(3, insert(1, 2, 1));
+    assertThat(appendUnconditionally(4, insert(1, 9, 1))).isCompleted();
     assertThat(batch).isNotDone();
 
-    assertThat(update(1, read(), 1, 1)).isCompleted();
+    assertThat(update(1, currentReadTs(), 1, 1)).isCompleted();
     assertConflict(batch);
     assertThat(behindBatch).isNotDone();
-    assertThat(update(2, read(), 1, 2)).isCompleted();
+    assertThat(update(2, currentReadTs(), 1, 2)).isCompleted();
 
     assertThat(behindBatch).isCompleted();
     assertThat(harness.readAll(1).insertedKeys()).containsExactly(9L, 1L, 1L, 2L, 2L);
@@ -174,8 +177,8 @@ final class ConditionalAppendTest {
   @Test
   void expiredLockNeitherBlocksNorProtects() {
     lock(1, 1);
-    HybridTs readTs = read();
-    CompletableFuture<AppendResponse> waiting = plain(2, delete(1, 1));
+    HybridTs readTs = currentReadTs();
+    CompletableFuture<AppendResponse> waiting = appendUnconditionally(2, delete(1, 1));
     assertThat(waiting).isNotDone();
 
     harness.threads.advance(LEASE.plusMillis(1));
@@ -188,8 +191,8 @@ final class ConditionalAppendTest {
   void unlockingAndClosingEndTheWait() {
     lock(1, 1);
     lock(2, 2);
-    CompletableFuture<AppendResponse> first = plain(3, delete(1, 1));
-    CompletableFuture<AppendResponse> second = plain(4, delete(1, 2));
+    CompletableFuture<AppendResponse> first = appendUnconditionally(3, delete(1, 1));
+    CompletableFuture<AppendResponse> second = appendUnconditionally(4, delete(1, 2));
 
     harness.threads.await(
         harness.node.unlockKeys(StreamingHarness.CONTEXT, new UnlockKeys(vchannel(1), header(1))));
@@ -206,12 +209,12 @@ final class ConditionalAppendTest {
 
   @Test
   void lockHolderBypassesMemoryHeldByWaiters() {
-    HybridTs stale = read();
+    HybridTs stale = currentReadTs();
     harness.appendOne(delete(1, 1));
     assertConflict(update(1, stale, 1, 10_000));
-    HybridTs readTs = read();
+    HybridTs readTs = currentReadTs();
     harness.memory.pool(MemoryUse.WAL).open("others").force(64 << 20);
-    CompletableFuture<AppendResponse> waiting = plain(2, insert(1, 1, 10_000));
+    CompletableFuture<AppendResponse> waiting = appendUnconditionally(2, insert(1, 1, 10_000));
     assertThat(waiting).isNotDone();
 
     assertThat(update(1, readTs, 1, 10_000)).isCompleted();

@@ -68,7 +68,7 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
   }
 
   /// Treats the files of the next `count` reports as garbage-collected.
-  synchronized void loseNext(int count) {
+  synchronized void loseFilesOfNextReports(int count) {
     reportsToLose = count;
   }
 

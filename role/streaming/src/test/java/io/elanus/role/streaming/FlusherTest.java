@@ -171,7 +171,7 @@ final class FlusherTest {
       harness.createCollection(1);
       harness.appendOne(insert(1, 1, 3));
       harness.appendOne(delete(1, 9));
-      harness.coord.loseNext(2);
+      harness.coord.loseFilesOfNextReports(2);
       AppendResult flush = harness.appendOne(manualFlush(1));
       harness.threads.pump();
 

@@ -48,7 +48,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
     node =
         new StreamingNode(
             new StreamingDeps(
-                new StreamingDeps.Engines(wal, meta, objects),
+                new StreamingDeps.Storage(wal, meta, objects),
                 new StreamingDeps.Coordinator(tso, coord, coord),
                 new StreamingDeps.Process(
                     threads,

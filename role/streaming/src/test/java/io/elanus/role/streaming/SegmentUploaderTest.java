@@ -14,7 +14,7 @@ final class SegmentUploaderTest {
   @Test
   void rewritesCollectedDeltaLogUnderNewPath() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
-      harness.coord.loseNext(1);
+      harness.coord.loseFilesOfNextReports(1);
       flushDeletes(harness);
       assertThat(harness.objects.list("")).hasSize(2);
     }

@@ -72,7 +72,7 @@ final class StreamingConcurrencyTest {
       node.coord.add(StreamingFixtures.collection(1));
       node.append(false, StreamingFixtures.create(StreamingFixtures.collection(1)))
           .get(30, TimeUnit.SECONDS);
-      List<CompletableFuture<AppendResponse>> replies = new ArrayList<>();
+      List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
       CountDownLatch done = new CountDownLatch(writers);
       for (int w = 0; w < writers; w++) {
         long base = 1000L * w;
@@ -80,22 +80,23 @@ final class StreamingConcurrencyTest {
             .blocking("writer")
             .execute(() -> {
               for (int i = 0; i < writesPerWriter; i++) {
-                var reply =
+                var response =
                     i % 3 == 0
                         ? node.append(true, delete(1, base + i), insert(1, base + i, 1))
                         : node.append(false, insert(1, base + i, 1));
-                synchronized (replies) {
-                  replies.add(reply);
+                synchronized (responses) {
+                  responses.add(response);
                 }
                 if (i % 7 == 0) {
-                  reply.join();
+                  response.join();
                 }
               }
               done.countDown();
             });
       }
       assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
-      CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
+      CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+          .get(60, TimeUnit.SECONDS);
       assertThat(keysOf(node)).hasSize(writers * writesPerWriter).doesNotHaveDuplicates();
     }
     try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, Map.of())) {

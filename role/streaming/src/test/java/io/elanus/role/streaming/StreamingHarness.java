@@ -94,7 +94,7 @@ final class StreamingHarness implements AutoCloseable {
     FaultHandler handler = (_, fault) -> faults.add(fault);
     return new StreamingNode(
         new StreamingDeps(
-            new StreamingDeps.Engines(log, meta, objects),
+            new StreamingDeps.Storage(log, meta, objects),
             new StreamingDeps.Coordinator(tso, coord, coord),
             new StreamingDeps.Process(threads, new Rng(7), handler, meters, memory),
             StreamingConfig.bind(Settings.of(settings))));

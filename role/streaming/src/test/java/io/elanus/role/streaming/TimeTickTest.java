@@ -115,14 +115,14 @@ final class TimeTickTest {
       HybridTs target = harness.tso.now();
       harness.tso.hold();
       harness.node.demandTick(vchannel(1), target);
-      CompletableFuture<AppendResponse> reply = harness.append(false, insert(1, 1, 1));
+      CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
       harness.threads.pump();
 
       harness.tso.release();
       harness.threads.pump();
 
       assertThat(harness.faults).isEmpty();
-      assertThat(reply).isCompleted();
+      assertThat(response).isCompleted();
       assertThat(reader.tick).isGreaterThan(target);
       assertThat(reader.insertedKeys()).containsExactly(1L);
     }
@@ -171,7 +171,7 @@ final class TimeTickTest {
     Seeds.forEach("ticks", 60, TimeTickTest::randomRun);
   }
 
-  private record Sent(WalMessage message, CompletableFuture<AppendResponse> reply) {}
+  private record Sent(WalMessage message, CompletableFuture<AppendResponse> response) {}
 
   private static void randomRun(Rng rng) {
     try (StreamingHarness harness = new StreamingHarness(new MemoryWal(), rng.split("threads"))) {
@@ -194,7 +194,7 @@ final class TimeTickTest {
       harness.log.release();
       harness.threads.pump();
       assertThat(harness.faults).isEmpty();
-      assertThat(sent.stream().filter(s -> !s.reply().isDone()).count()).isZero();
+      assertThat(sent.stream().filter(s -> !s.response().isDone()).count()).isZero();
       HybridTs now = harness.tso.now();
       readers
           .keySet()
@@ -230,9 +230,9 @@ final class TimeTickTest {
 
   private static void send(
       StreamingHarness harness, List<Sent> sent, boolean atomic, WalMessage... messages) {
-    CompletableFuture<AppendResponse> reply = harness.append(atomic, messages);
+    CompletableFuture<AppendResponse> response = harness.append(atomic, messages);
     for (WalMessage message : messages) {
-      sent.add(new Sent(message, reply));
+      sent.add(new Sent(message, response));
     }
   }
 
@@ -243,7 +243,7 @@ final class TimeTickTest {
     for (Sent each : sent) {
       boolean sameChannel = each.message().vchannel().equals(vchannel(collectionId));
       if (sameChannel
-          && !each.reply().isCompletedExceptionally()
+          && !each.response().isCompletedExceptionally()
           && each.message().body() instanceof Message.Insert insert) {
         var keys = Objects.requireNonNull(insert.rows().column(StreamingFixtures.PK));
         for (int i = 0; i < keys.rows(); i++) {

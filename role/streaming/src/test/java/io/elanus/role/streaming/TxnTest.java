@@ -68,10 +68,10 @@ final class TxnTest {
   }
 
   private CompletableFuture<AppendResponse> commit(long txn) {
-    CompletableFuture<AppendResponse> reply =
+    CompletableFuture<AppendResponse> response =
         harness.node.commitTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(1), txn));
     harness.threads.pump();
-    return reply;
+    return response;
   }
 
   private static ErrorCode codeOf(CompletableFuture<?> failed) {
@@ -184,12 +184,12 @@ final class TxnTest {
     harness.appendOne(message);
     List<Integer> committed = new ArrayList<>();
     open.forEach((id, end) -> {
-      CompletableFuture<AppendResponse> reply =
+      CompletableFuture<AppendResponse> response =
           harness.node.commitTxn(StreamingHarness.CONTEXT, end);
-      if (harness.threads.await(reply.handle((_, failure) -> failure == null))) {
+      if (harness.threads.await(response.handle((_, failure) -> failure == null))) {
         committed.add(id);
       } else {
-        assertThat(codeOf(reply)).isEqualTo(ErrorCode.CANCELED);
+        assertThat(codeOf(response)).isEqualTo(ErrorCode.CANCELED);
       }
     });
     return committed;

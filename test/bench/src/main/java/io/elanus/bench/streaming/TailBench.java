@@ -85,7 +85,7 @@ public final class TailBench {
       BenchCluster cluster, BenchStorage stores, SystemThreads threads) {
     return new StreamingNode(
         new StreamingDeps(
-            new StreamingDeps.Engines(
+            new StreamingDeps.Storage(
                 stores.engines().wal(), stores.engines().meta(), stores.engines().objects()),
             new StreamingDeps.Coordinator(
                 cluster.coordinator().tso(),

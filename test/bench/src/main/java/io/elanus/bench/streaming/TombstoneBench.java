@@ -28,9 +28,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Measures a [io.elanus.role.coord.broadcast.Broadcaster] with many tombstones of completed
-/// broadcasts: recovery time, heap per tombstone, and idempotency key lookups. The tombstones are
-/// copies of a real `CreateCollection` tombstone with different IDs and keys.
+/// Measures a [Broadcaster] with many tombstones of completed broadcasts: recovery time, heap per
+/// tombstone, and idempotency key lookups. The tombstones are copies of a real `CreateCollection`
+/// tombstone with different IDs and keys.
 ///
 /// Usage: `TombstoneBench [tombstones]`; the default is 1,000,000.
 public final class TombstoneBench {

@@ -48,7 +48,7 @@ public final class OriginList {
   private static @Nullable URI parseOrigin(String text) {
     try {
       URI uri = new URI(text);
-      return isPlain(uri) && uri.getRawPath().length() <= 1 ? uri : null;
+      return hasHostWithoutUserInfo(uri) && uri.getRawPath().length() <= 1 ? uri : null;
     } catch (URISyntaxException e) {
       return null;
     }
@@ -62,7 +62,7 @@ public final class OriginList {
 
   /// Returns whether the origin of `uri` is listed; false if `uri` has user information.
   public boolean contains(URI uri) {
-    return isPlain(uri)
+    return hasHostWithoutUserInfo(uri)
         && (origins.contains(ANY)
             || origins.contains(origin(uri))
             || origins.contains(prefix(uri) + ANY));
@@ -70,10 +70,12 @@ public final class OriginList {
 
   /// Returns whether both have the same origin and neither has user information.
   public static boolean isSameOrigin(URI first, URI second) {
-    return isPlain(first) && isPlain(second) && origin(first).equals(origin(second));
+    return hasHostWithoutUserInfo(first)
+        && hasHostWithoutUserInfo(second)
+        && origin(first).equals(origin(second));
   }
 
-  private static boolean isPlain(URI uri) {
+  private static boolean hasHostWithoutUserInfo(URI uri) {
     return uri.getScheme() != null && uri.getHost() != null && uri.getRawUserInfo() == null;
   }
 

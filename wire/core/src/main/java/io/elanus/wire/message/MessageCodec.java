@@ -19,8 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The binary encoding of a WAL message, using the little-endian primitives of
-/// [io.elanus.base.bytes.ByteWriter]:
+/// The binary encoding of a WAL message, using the little-endian primitives of [ByteWriter]:
 ///
 /// | part | encoding |
 /// | --- | --- |
@@ -40,16 +39,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | body | encoding |
 /// | --- | --- |
-/// | Insert | collection, partition, segment and schema version as varints; [io.elanus.base.column.ColumnCodec] batch |
-/// | Delete | collection as varint; partition as i64; [io.elanus.base.column.ColumnCodec] keys |
+/// | Insert | collection, partition, segment and schema version as varints; [ColumnCodec] batch |
+/// | Delete | collection as varint; partition as i64; [ColumnCodec] keys |
 /// | BeginTxn, CommitTxn, CreateSegment, Flush | the record components as varints |
 /// | TimeTick, RollbackTxn | empty |
 /// | all others | JSON blob |
 ///
 /// Thread-safe: stateless.
 public final class MessageCodec {
-  private static final int PLAIN = 1;
-  private static final int REPLICATED = 2;
+  private static final int LAYOUT_PLAIN = 1;
+  private static final int LAYOUT_REPLICATED = 2;
 
   private MessageCodec() {}
 
@@ -58,7 +57,7 @@ public final class MessageCodec {
     MessageHeader header = message.header();
     MessageType type = message.type();
     ReplicateHeader replicate = header.replicate();
-    int layout = replicate == null ? PLAIN : REPLICATED;
+    int layout = replicate == null ? LAYOUT_PLAIN : LAYOUT_REPLICATED;
     out.u8(layout | (type.version() - 1) << 4).varint(type.number());
     out.string(header.vchannel().name());
     out.i64(header.timeTick().value()).i64(header.lastConfirmed().value());
@@ -118,7 +117,7 @@ public final class MessageCodec {
   public static WalMessage decode(byte[] bytes, int from, int to) {
     ByteReader in = new ByteReader(bytes, from, to);
     int version = in.u8();
-    boolean replicated = layoutOf(version) == REPLICATED;
+    boolean replicated = layoutOf(version) == LAYOUT_REPLICATED;
     MessageType type = typeOf(Math.toIntExact(in.varint()), 1 + (version >> 4));
     VChannel vchannel = new VChannel(in.string());
     HybridTs tick = new HybridTs(in.i64());
@@ -140,10 +139,10 @@ public final class MessageCodec {
 
   private static int layoutOf(int version) {
     int layout = version & 15;
-    if (layout > REPLICATED) {
-      throw FormatErrors.versionTooNew("WAL message", layout, REPLICATED);
+    if (layout > LAYOUT_REPLICATED) {
+      throw FormatErrors.versionTooNew("WAL message", layout, LAYOUT_REPLICATED);
     }
-    if (layout < PLAIN) {
+    if (layout < LAYOUT_PLAIN) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY, "WAL message version " + layout + " is not known");
     }

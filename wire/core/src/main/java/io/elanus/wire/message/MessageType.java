@@ -102,7 +102,7 @@ public enum MessageType {
   private final Acks acks;
 
   @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
-  private final List<LockPattern> keys;
+  private final List<LockPattern> lockPatterns;
 
   MessageType(int number, int version, Class<? extends Message> body, Scope scope) {
     this(number, version, body, scope, BroadcastTargets.ONE, Acks.FAST);
@@ -114,8 +114,8 @@ public enum MessageType {
       Class<? extends Message.Broadcast> body,
       Scope scope,
       BroadcastTargets targets,
-      LockPattern... keys) {
-    this(number, version, body, scope, targets, Acks.FAST, keys);
+      LockPattern... lockPatterns) {
+    this(number, version, body, scope, targets, Acks.FAST, lockPatterns);
   }
 
   MessageType(
@@ -125,14 +125,14 @@ public enum MessageType {
       Scope scope,
       BroadcastTargets targets,
       Acks acks,
-      LockPattern... keys) {
+      LockPattern... lockPatterns) {
     this.number = number;
     this.version = version;
     this.body = body;
     this.scope = scope;
     this.targets = targets;
     this.acks = acks;
-    this.keys = List.of(keys);
+    this.lockPatterns = List.of(lockPatterns);
   }
 
   /// Returns the type of a concrete body class.
@@ -176,8 +176,8 @@ public enum MessageType {
 
   /// Returns the lock patterns, one of which a broadcast's keys must match; empty for other
   /// messages.
-  public List<LockPattern> keys() {
-    return keys;
+  public List<LockPattern> lockPatterns() {
+    return lockPatterns;
   }
 
   /// Returns whether the message is replicated to secondary clusters, whose sequencers generate the

@@ -14,7 +14,7 @@ public record RoleMeta(String name, String description) {
   public static final String PUBLIC = "public";
 
   /// Returns whether `name` is a built-in role, which cannot be altered or dropped.
-  public static boolean isDefault(String name) {
+  public static boolean isBuiltIn(String name) {
     return name.equals(ADMIN) || name.equals(PUBLIC);
   }
 }

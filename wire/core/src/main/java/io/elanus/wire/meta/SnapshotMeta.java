@@ -92,7 +92,7 @@ public record SnapshotMeta(
     }
 
     public boolean contains(DeltaLogMeta delta) {
-      return deltas.stream().anyMatch(own -> own.id() == delta.id());
+      return deltas.stream().anyMatch(candidate -> candidate.id() == delta.id());
     }
   }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /// Tests the embedded WAL against crashes, I/O errors, torn writes and corruption.
 class EmbeddedWalFaultTest {
   private static final PChannel CHANNEL = new PChannel("p");
-  private static final String FIRST = "p/00000000000000000000.wal";
+  private static final String FIRST_SEGMENT = "p/00000000000000000000.wal";
   private static final String MARK = "p/durable.mark";
 
   private FaultyDirectory disk = new FaultyDirectory();
@@ -112,9 +112,9 @@ class EmbeddedWalFaultTest {
   }
 
   /// Appends records to two segments and collects the acknowledged ones, killing the writer after
-  /// `changes` disk operations. Returns false if it finished first.
-  private boolean appendUntilKilled(int changes, long term, List<String> acknowledged) {
-    int[] left = {changes};
+  /// `diskOperations` disk operations. Returns false if it finished first.
+  private boolean appendUntilKilled(int diskOperations, long term, List<String> acknowledged) {
+    int[] left = {diskOperations};
     disk.beforeChange(() -> {
       if (left[0]-- == 0) {
         throw new SimulatedKill();
@@ -139,19 +139,21 @@ class EmbeddedWalFaultTest {
   /// before a later power failure.
   @Test
   void acknowledgedRecordsSurviveKillThenPowerLoss() {
-    boolean killed = true;
-    for (int kill = 0; killed; kill++) {
-      boolean cut = true;
-      for (int index = 0; cut; index++) {
+    boolean firstKilled = true;
+    for (int firstKillAfter = 0; firstKilled; firstKillAfter++) {
+      boolean secondKilled = true;
+      for (int secondKillAfter = 0; secondKilled; secondKillAfter++) {
         List<String> acknowledged = new ArrayList<>();
         disk = new FaultyDirectory();
         threads = new TestThreads();
-        killed = appendUntilKilled(kill, 1, acknowledged);
+        firstKilled = appendUntilKilled(firstKillAfter, 1, acknowledged);
         crash(Crash.PROCESS);
-        cut = appendUntilKilled(index, 2, acknowledged);
+        secondKilled = appendUntilKilled(secondKillAfter, 2, acknowledged);
         crash(Crash.LOSE_UNSYNCED);
 
-        assertThat(readAll(log(3))).as("%s, %s changes", kill, index).containsAll(acknowledged);
+        assertThat(readAll(log(3)))
+            .as("%s, %s changes", firstKillAfter, secondKillAfter)
+            .containsAll(acknowledged);
       }
     }
   }
@@ -186,11 +188,11 @@ class EmbeddedWalFaultTest {
   void truncatesTornTail() {
     WalLog log = log(1);
     appendDurably(log, "a", "b");
-    byte[] content = disk.content(FIRST);
+    byte[] content = disk.content(FIRST_SEGMENT);
     appendDurably(log, "this one is torn");
-    byte[] longer = disk.content(FIRST);
+    byte[] longer = disk.content(FIRST_SEGMENT);
     for (int size = content.length + 1; size < longer.length; size++) {
-      disk.setContent(FIRST, Arrays.copyOf(longer, size));
+      disk.setContent(FIRST_SEGMENT, Arrays.copyOf(longer, size));
       rewindMark(1);
 
       crash(Crash.PROCESS);
@@ -217,16 +219,16 @@ class EmbeddedWalFaultTest {
   void detectsBitFlipBelowDurableMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    int end = disk.content(FIRST).length;
+    int end = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b");
-    int length = disk.content(FIRST).length;
+    int length = disk.content(FIRST_SEGMENT).length;
     for (int offset = end; offset < length; offset++) {
-      disk.flipBit(FIRST, offset, offset % 8);
+      disk.flipBit(FIRST_SEGMENT, offset, offset % 8);
       crash(Crash.PROCESS);
 
-      assertCorrupt(FIRST);
+      assertCorrupt(FIRST_SEGMENT);
 
-      disk.flipBit(FIRST, offset, offset % 8);
+      disk.flipBit(FIRST_SEGMENT, offset, offset % 8);
     }
     crash(Crash.PROCESS);
     assertThat(readAll(log(1))).containsExactly("a", "b");
@@ -236,17 +238,17 @@ class EmbeddedWalFaultTest {
   void detectsBitFlipBeforeLaterGroupWithoutMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    int offset = disk.content(FIRST).length;
+    int offset = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b");
     appendDurably(log, "c");
     for (int index = offset; index < offset + 25; index++) {
-      disk.flipBit(FIRST, index, index % 8);
+      disk.flipBit(FIRST_SEGMENT, index, index % 8);
       rewindMark(0);
       crash(Crash.PROCESS);
 
-      assertCorrupt(FIRST);
+      assertCorrupt(FIRST_SEGMENT);
 
-      disk.flipBit(FIRST, index, index % 8);
+      disk.flipBit(FIRST_SEGMENT, index, index % 8);
     }
   }
 
@@ -254,9 +256,9 @@ class EmbeddedWalFaultTest {
   void laterRecordOfTheSameGroupDoesNotProveDurability() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    int offset = disk.content(FIRST).length;
+    int offset = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b", "c");
-    disk.flipBit(FIRST, offset + 24, 0);
+    disk.flipBit(FIRST_SEGMENT, offset + 24, 0);
     rewindMark(0);
 
     crash(Crash.PROCESS);
@@ -292,63 +294,63 @@ class EmbeddedWalFaultTest {
   void rejectsSegmentOfNewerVersion() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    setVersion(FIRST, 7);
-    byte[] written = disk.content(FIRST);
+    setVersion(FIRST_SEGMENT, 7);
+    byte[] written = disk.content(FIRST_SEGMENT);
 
     crash(Crash.PROCESS);
 
     assertRejected(
         ErrorCode.OPERATION_UNSUPPORTED,
-        FIRST,
+        FIRST_SEGMENT,
         "format version 7",
         "reads up to 1",
         "start it with the newer version");
-    assertThat(disk.content(FIRST)).isEqualTo(written);
+    assertThat(disk.content(FIRST_SEGMENT)).isEqualTo(written);
   }
 
   @Test
   void rejectsAndKeepsEmptySegmentOfNewerVersion() {
     log(1);
-    setVersion(FIRST, 2);
-    byte[] written = disk.content(FIRST);
+    setVersion(FIRST_SEGMENT, 2);
+    byte[] written = disk.content(FIRST_SEGMENT);
 
     crash(Crash.PROCESS);
 
-    assertRejected(ErrorCode.OPERATION_UNSUPPORTED, FIRST, "format version 2");
-    assertThat(disk.content(FIRST)).isEqualTo(written);
+    assertRejected(ErrorCode.OPERATION_UNSUPPORTED, FIRST_SEGMENT, "format version 2");
+    assertThat(disk.content(FIRST_SEGMENT)).isEqualTo(written);
   }
 
   @Test
   void treatsInvalidVersionAsCorruption() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    setVersion(FIRST, 0);
+    setVersion(FIRST_SEGMENT, 0);
 
     crash(Crash.PROCESS);
 
-    assertRejected(ErrorCode.DATA_INTEGRITY, FIRST);
+    assertRejected(ErrorCode.DATA_INTEGRITY, FIRST_SEGMENT);
   }
 
   @Test
   void detectsLogEndingBeforeDurableMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    int length = disk.content(FIRST).length;
+    int length = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b");
-    disk.truncate(FIRST, length);
+    disk.truncate(FIRST_SEGMENT, length);
 
     crash(Crash.PROCESS);
 
-    assertCorrupt(FIRST);
+    assertCorrupt(FIRST_SEGMENT);
   }
 
   @Test
   void callerHighWaterDetectsLossDespiteStaleMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    int length = disk.content(FIRST).length;
+    int length = disk.content(FIRST_SEGMENT).length;
     MessageId last = appendDurably(log, "b");
-    disk.truncate(FIRST, length);
+    disk.truncate(FIRST_SEGMENT, length);
     rewindMark(0);
     crash(Crash.PROCESS);
 
@@ -363,13 +365,13 @@ class EmbeddedWalFaultTest {
   void persistedHighWaterSurvivesPowerLoss() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    int length = disk.content(FIRST).length;
+    int length = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b");
     threads.await(log.persistHighWater());
     crash(Crash.LOSE_UNSYNCED);
-    disk.truncate(FIRST, length);
+    disk.truncate(FIRST_SEGMENT, length);
 
-    assertCorrupt(FIRST);
+    assertCorrupt(FIRST_SEGMENT);
   }
 
   @Test
@@ -549,7 +551,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void segmentThatCantBeCreatedFailsTheAppendOnly() {
+  void failedSegmentCreationFailsOnlyThatAppend() {
     wal = open(EmbeddedWalOptions.DEFAULT.withSegmentBytes(100));
     WalLog log = log(1);
     appendDurably(log, "a".repeat(50));
@@ -645,7 +647,7 @@ class EmbeddedWalFaultTest {
   void rejectsDirectoryOfAnotherChannel() {
     appendDurably(log(1), "a");
     wal.close();
-    byte[] segment = disk.content(FIRST);
+    byte[] segment = disk.content(FIRST_SEGMENT);
     byte[] mark = disk.content(MARK);
     create("q/00000000000000000000.wal", segment);
     create("q/durable.mark", mark);

@@ -275,7 +275,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void deletingAPrefixLeavesItsNeighbours() {
+  void deletingAPrefixLeavesItsNeighbors() {
     for (String key : List.of("a", "a/", "a/1", "a/2", "a0", "b")) {
       put(key, "1");
     }
@@ -408,7 +408,7 @@ public abstract class MetaStoreContract {
     assertThat(listener.events).isEmpty();
   }
 
-  private Duration tenths(int count) {
+  private Duration tenthsOfTtl(int count) {
     return leaseTtl().multipliedBy(count).dividedBy(10);
   }
 
@@ -420,10 +420,10 @@ public abstract class MetaStoreContract {
     watch("l/", listener);
 
     assertThat(get("l/1").lease()).isEqualTo(lease);
-    advanceTime(tenths(6));
+    advanceTime(tenthsOfTtl(6));
     assertThat(keys(KeyRange.prefix("l/"))).containsExactly("l/1", "l/2");
 
-    advanceTime(tenths(5));
+    advanceTime(tenthsOfTtl(5));
     awaitUntil(() -> keys(KeyRange.prefix("l/")).equals(List.of("l/2")));
     settle("l/", listener);
     assertThat(listener.descriptions()).containsExactly("l/1 deleted");
@@ -436,12 +436,12 @@ public abstract class MetaStoreContract {
     await(store.txn(Txn.builder().put("l", bytes("1"), lease).build()));
 
     for (int i = 0; i < 5; i++) {
-      advanceTime(tenths(6));
+      advanceTime(tenthsOfTtl(6));
       await(store.keepAlive(lease));
     }
 
     assertThat(keys(KeyRange.ALL)).containsExactly("l");
-    advanceTime(tenths(11));
+    advanceTime(tenthsOfTtl(11));
     awaitUntil(() -> keys(KeyRange.ALL).isEmpty());
   }
 

@@ -65,9 +65,9 @@ public record BroadcastMessage(
       throw new IllegalArgumentException(
           "broadcast of " + type + " must target " + type.targets() + ", not " + targets);
     }
-    if (type.keys().stream().noneMatch(shape -> shape.matches(keys))) {
+    if (type.lockPatterns().stream().noneMatch(shape -> shape.matches(keys))) {
       throw new IllegalArgumentException(
-          "broadcast of " + type + " must lock " + type.keys() + ", not " + keys);
+          "broadcast of " + type + " must lock " + type.lockPatterns() + ", not " + keys);
     }
   }
 

@@ -89,7 +89,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
 
   private void checkMutable(String role, String verb) {
     String kind =
-        RoleMeta.isDefault(role) ? "default" : builtInRoles.contains(role) ? "builtin" : "";
+        RoleMeta.isBuiltIn(role) ? "default" : builtInRoles.contains(role) ? "builtin" : "";
     if (!kind.isEmpty()) {
       throw DbException.of(
           ErrorCode.PRIVILEGE_NOT_PERMITTED,

@@ -30,7 +30,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Builds one index of one segment. The file is written atomically and has a checksum for every
-/// section ([VectorIndexFormat], [ScalarIndexFormat]).
+/// section ([io.elanus.engine.index.VectorIndexFormat],
+/// [io.elanus.engine.expr.index.ScalarIndexFormat]).
 ///
 /// Not thread-safe. Methods block the calling thread.
 public final class IndexBuildTask {

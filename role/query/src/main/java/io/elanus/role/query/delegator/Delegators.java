@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Implements [io.elanus.wire.service.DelegatorService] by routing each call to the
-/// [ShardDelegator] of its VChannel. There is one instance per StreamingNode.
+/// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel.
+/// There is one instance per StreamingNode.
 ///
 /// Thread-safe.
 public final class Delegators implements DelegatorService, AutoCloseable {
@@ -39,7 +39,8 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     lagGauges.compute(
         pchannel,
         (_, meter) -> {
-          boolean served = shards.keySet().stream().anyMatch(it -> it.pchannel().equals(pchannel));
+          boolean served =
+              shards.keySet().stream().anyMatch(vchannel -> vchannel.pchannel().equals(pchannel));
           if (served) {
             return meter == null
                 ? deps.metrics().registerLag(pchannel, () -> lagMs(pchannel))

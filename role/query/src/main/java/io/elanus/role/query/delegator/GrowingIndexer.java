@@ -51,13 +51,13 @@ final class GrowingIndexer implements AutoCloseable {
     }
     for (SegmentTarget target : targets) {
       if (target.segment() instanceof GrowingSegment growing) {
-        growing.claimIndexBuilds(field).forEach(part -> submit(growing, part, type, index));
+        growing.claimIndexBuilds(field).forEach(slot -> submit(growing, slot, type, index));
       }
     }
   }
 
   private void submit(
-      GrowingSegment segment, InterimIndexSlot part, IndexType type, IndexMeta index) {
+      GrowingSegment segment, InterimIndexSlot slot, IndexType type, IndexMeta index) {
     if (!segment.retain()) {
       return;
     }
@@ -65,7 +65,7 @@ final class GrowingIndexer implements AutoCloseable {
       builder.execute(() -> {
         Workspace workspace = segment.openIndexWorkspace();
         try {
-          build(part, type, index.buildParams(), workspace);
+          build(slot, type, index.buildParams(), workspace);
         } catch (RuntimeException | Error e) {
           workspace.close();
           (workspace.cancellation().isCancelled() ? log.atDebug() : log.atWarn())
@@ -83,7 +83,7 @@ final class GrowingIndexer implements AutoCloseable {
   }
 
   private static void build(
-      InterimIndexSlot part, IndexType type, Map<String, String> params, Workspace workspace) {
+      InterimIndexSlot slot, IndexType type, Map<String, String> params, Workspace workspace) {
     @Nullable String metric = params.get(IndexParamKeys.METRIC_TYPE);
     if (metric == null) {
       return;
@@ -97,11 +97,11 @@ final class GrowingIndexer implements AutoCloseable {
             requested.nlist(),
             requested.quantization(),
             requested.minHashParams());
-    part.publish(
+    slot.publish(
         VectorIndexBuilder.build(
             build,
             MetricType.ofName(metric),
-            part.vectors(),
+            slot.vectors(),
             new BuildContext(1, Runnable::run, 1, workspace)));
   }
 

@@ -67,7 +67,8 @@ final class SearchRead extends ShardRead {
   @Override
   CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
     CompletableFuture<SegmentHits> call =
-        node.search(context(), new SearchSegments(segments, moment(), search.withFilter(filter())));
+        node.search(
+            context(), new SearchSegments(segments, readSnapshot(), search.withFilter(filter())));
     calls.add(new Call(id, call));
     return call;
   }

@@ -51,7 +51,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
 
   private final ShardDelegator shard;
   private final CallContext context;
-  private final Cancellation caller;
+  private final Cancellation callerCancellation;
   private final Execution execution;
   private final ReadRequest request;
   private final HybridTs requiredTs;
@@ -71,7 +71,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
 
   ShardRead(ShardDelegator shard, CallContext context, ReadRequest request, HybridTs caughtUpAt) {
     this.shard = shard;
-    this.caller = context.cancellation();
+    this.callerCancellation = context.cancellation();
     this.context = context.withCancellation(new Cancellation());
     this.execution = this.context.execution(shard.deps().pool(), request.scope().collectionId());
     this.request = request;
@@ -124,7 +124,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Makes the read cancellable until it completes. Must be called before it waits or is queued.
   final void register() {
     shard.activeReads().add(this);
-    callerRegistration = caller.onCancel(cancellation()::cancel);
+    callerRegistration = callerCancellation.onCancel(cancellation()::cancel);
   }
 
   final ShardReadView view() {
@@ -247,7 +247,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   /// Returns the snapshot that remote nodes must read at.
-  ReadSnapshot moment() {
+  ReadSnapshot readSnapshot() {
     ShardSchema schema = view().schema();
     return new ReadSnapshot(readTs, schema.truncatedTo(readTs), schema.schema(), schema.ttlMs());
   }
@@ -255,7 +255,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Builds the request to query `segments` on a remote node.
   final QuerySegments remoteRequest(List<SegmentId> segments, long limit, boolean countOnly) {
     List<Long> partitions = request.scope().partitions().stream().map(PartitionId::value).toList();
-    return new QuerySegments(segments, moment(), filter, partitions, limit, countOnly);
+    return new QuerySegments(segments, readSnapshot(), filter, partitions, limit, countOnly);
   }
 
   /// Returns the local segments to read, after pruning by partition and filter.
@@ -332,29 +332,29 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       return;
     }
     mergeSpan = context.span().child("Delegator-Merge");
-    CompletableFuture<ReadResponse> reply;
+    CompletableFuture<ReadResponse> response;
     try {
       cancellation().check();
-      reply = merge();
+      response = merge();
     } catch (RuntimeException | Error e) {
       // Even after an Error, the caller must get a response and the view must be unpinned.
-      reply = CompletableFuture.failedFuture(e);
+      response = CompletableFuture.failedFuture(e);
     }
-    completeWith(reply);
+    completeWith(response);
   }
 
-  private void completeWith(CompletableFuture<ReadResponse> reply) {
-    execution.finishAfter(reply, ReadResponse::heapBytes).whenComplete(this::complete);
+  private void completeWith(CompletableFuture<ReadResponse> response) {
+    execution.finishAfter(response, ReadResponse::heapBytes).whenComplete(this::complete);
   }
 
   /// Unpins the view and completes the result.
-  private void complete(@Nullable ReadResponse reply, @Nullable Throwable error) {
+  private void complete(@Nullable ReadResponse response, @Nullable Throwable error) {
     dropIntermediates();
     view().unpin();
     mergeSpan.end();
-    unregister(reply != null);
-    if (reply != null) {
-      result.complete(reply);
+    unregister(response != null);
+    if (response != null) {
+      result.complete(response);
     } else {
       result.completeExceptionally(
           error == null

@@ -50,7 +50,7 @@ final class TermStatsRead extends ShardRead {
   CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
     CompletableFuture<SegmentTerms> call =
         node.countTerms(
-            context(), new QueryNodeService.CountSegmentTerms(segments, moment(), request));
+            context(), new QueryNodeService.CountSegmentTerms(segments, readSnapshot(), request));
     calls.add(call);
     return call;
   }

@@ -126,25 +126,26 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
-  private static List<SegmentTarget> targets(List<LoadedSegment> acquired, ReadSnapshot moment) {
-    ReadPoint readPoint = ReadPoint.of(moment.readTs(), moment.ttlMs()).after(moment.truncatedTo());
+  private static List<SegmentTarget> targets(List<LoadedSegment> acquired, ReadSnapshot snapshot) {
+    ReadPoint readPoint =
+        ReadPoint.of(snapshot.readTs(), snapshot.ttlMs()).after(snapshot.truncatedTo());
     List<SegmentTarget> targets = new ArrayList<>(acquired.size());
     for (LoadedSegment segment : acquired) {
-      segment.segment().updateSchema(moment.schema());
+      segment.segment().updateSchema(snapshot.schema());
       targets.add(new SegmentTarget(segment.id(), segment.segment(), readPoint));
     }
     return targets;
   }
 
   private @Nullable SegmentFilter filter(
-      List<LoadedSegment> acquired, ReadSnapshot moment, String text) {
+      List<LoadedSegment> acquired, ReadSnapshot snapshot, String text) {
     return acquired.isEmpty()
         ? null
-        : filters.get(acquired.get(0).collection(), moment.schema(), text);
+        : filters.get(acquired.get(0).collection(), snapshot.schema(), text);
   }
 
-  private static boolean hasStringKeys(ReadSnapshot moment) {
-    return moment.schema().primaryKey().type() != DataType.INT64;
+  private static boolean hasStringKeys(ReadSnapshot snapshot) {
+    return snapshot.schema().primaryKey().type() != DataType.INT64;
   }
 
   /// Runs a job on the read pool and releases the segments when it completes.

@@ -169,9 +169,9 @@ class DelegatorsTest {
     watch();
     shard.tail.holdTicks(true);
 
-    ReadResponse reply = threads.await(shard.query(new HybridTs(1)));
+    ReadResponse response = threads.await(shard.query(new HybridTs(1)));
 
-    assertThat(reply.cost().readTs()).isEqualTo(shard.tail.lastTick());
+    assertThat(response.cost().readTs()).isEqualTo(shard.tail.lastTick());
   }
 
   @Test
@@ -539,7 +539,7 @@ class DelegatorsTest {
             1,
             TestShard.batch(List.of(new Row(2, 1, 0)))));
 
-    ReadResponse reply =
+    ReadResponse response =
         threads.await(
             shard.delegators.read(
                 CallContext.background("q"),
@@ -554,7 +554,7 @@ class DelegatorsTest {
                     List.of(TestShard.TAG),
                     -1)));
 
-    assertThat(TestShard.rowsOf(reply)).containsExactly("2:1");
+    assertThat(TestShard.rowsOf(response)).containsExactly("2:1");
   }
 
   @Test

@@ -141,13 +141,13 @@ class HandoffStressTest {
     }
   }
 
-  private static void check(Workload workload, ReadResponse reply) {
-    long readTs = reply.cost().readTs().value();
-    if (reply instanceof ReadResponse.Counted counted) {
+  private static void check(Workload workload, ReadResponse response) {
+    long readTs = response.cost().readTs().value();
+    if (response instanceof ReadResponse.Counted counted) {
       // Counts do not deduplicate by key, so they expose duplicated rows.
       assertThat(counted.rows()).isEqualTo(workload.model.rowsAt(readTs).size());
     } else {
-      assertThat(TestShard.rowsOf(reply)).isEqualTo(workload.model.rowsAt(readTs));
+      assertThat(TestShard.rowsOf(response)).isEqualTo(workload.model.rowsAt(readTs));
     }
   }
 

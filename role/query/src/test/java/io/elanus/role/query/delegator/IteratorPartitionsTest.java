@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests that an iterator fails instead of continuing after a partition of its snapshot is removed.
 class IteratorPartitionsTest {
-  private static final PartitionId OTHER = new PartitionId(71);
+  private static final PartitionId OTHER_PARTITION = new PartitionId(71);
 
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
@@ -58,7 +58,7 @@ class IteratorPartitionsTest {
 
   @Test
   void releaseInvalidatesOnlyOlderCollectionWideIterators() {
-    load(TestShard.PARTITION, OTHER);
+    load(TestShard.PARTITION, OTHER_PARTITION);
     HybridTs snapshot = insert(1);
     assertThat(read(snapshot, true)).hasSize(1);
     load(TestShard.PARTITION);
@@ -73,7 +73,7 @@ class IteratorPartitionsTest {
   void dropInvalidatesIteratorOnlyIfPartitionIsLoaded() {
     load(TestShard.PARTITION);
     HybridTs snapshot = insert(1);
-    shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, OTHER));
+    shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, OTHER_PARTITION));
     load(TestShard.PARTITION);
     assertThat(read(snapshot, true)).hasSize(1);
 

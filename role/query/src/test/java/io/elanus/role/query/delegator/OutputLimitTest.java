@@ -24,24 +24,24 @@ import org.junit.jupiter.api.Test;
 
 /// Tests that shard reads enforce `maxOutputSize`.
 class OutputLimitTest {
-  private static final NodeId OTHER = new NodeId(2);
+  private static final NodeId REMOTE_NODE = new NodeId(2);
 
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
-  private final InterceptedQueryNode other = new InterceptedQueryNode(shard.node);
+  private final InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
 
   /// Puts two rows in a remote sealed segment and two in a growing segment.
   @BeforeEach
   void fill() {
-    shard.nodes.put(OTHER, other);
+    shard.nodes.put(REMOTE_NODE, remote);
     threads.await(shard.watch(new MessageId(0)));
     shard.insert(1, new Row(1, 1, 1), new Row(2, 1, 2));
     shard.insert(2, new Row(3, 1, 3), new Row(4, 1, 4));
     SegmentMeta meta = shard.flush(1);
-    threads.await(shard.load(OTHER, meta));
-    shard.viewSegments.add(new ViewSegment(meta.id(), OTHER));
+    threads.await(shard.load(REMOTE_NODE, meta));
+    shard.viewSegments.add(new ViewSegment(meta.id(), REMOTE_NODE));
     threads.await(shard.updateView());
-    other.calls().clear();
+    remote.calls().clear();
   }
 
   private ReadResponse read(ReadRequest request) {
@@ -78,7 +78,7 @@ class OutputLimitTest {
         .isInstanceOf(DbException.class)
         .hasMessage("query results exceed the maxOutputSize Limit 63: invalid parameter");
 
-    assertThat(other.calls()).containsExactly("query");
+    assertThat(remote.calls()).containsExactly("query");
     assertThat(TestShard.rowsOf(read(query.withOutputLimit(64))))
         .containsExactly("1:1", "2:1", "3:1", "4:1");
   }
@@ -111,7 +111,7 @@ class OutputLimitTest {
             "number of result entries is too large: 100 vectors with up to 2 hits each, at most 199"
                 + " hits fit the maxOutputSize Limit 6399: invalid parameter");
 
-    assertThat(other.calls()).isEmpty();
+    assertThat(remote.calls()).isEmpty();
     assertThat(((ReadResponse.Hits) read(search(100, 2).withOutputLimit(6400))).counts())
         .containsOnly(2);
   }

@@ -54,7 +54,7 @@ class ReadControlTest {
   }
 
   private CompletableFuture<ReadResponse> query(HybridTs guarantee) {
-    CompletableFuture<ReadResponse> reply =
+    CompletableFuture<ReadResponse> response =
         shard.delegators.read(
             context,
             new ReadRequest.Query(
@@ -64,7 +64,7 @@ class ReadControlTest {
                 List.of(TestShard.TAG, TestShard.TERMS),
                 -1));
     threads.pump();
-    return reply;
+    return response;
   }
 
   private Reservation exhaustPool() {
@@ -73,8 +73,8 @@ class ReadControlTest {
     return other;
   }
 
-  private void assertFails(CompletableFuture<ReadResponse> reply, ErrorCode code) {
-    assertThatThrownBy(() -> threads.await(reply)).extracting("code").isEqualTo(code);
+  private void assertFails(CompletableFuture<ReadResponse> response, ErrorCode code) {
+    assertThatThrownBy(() -> threads.await(response)).extracting("code").isEqualTo(code);
     assertThat(context.memory().bytes()).isZero();
     assertThat(pool.waiters()).isZero();
   }
@@ -82,24 +82,24 @@ class ReadControlTest {
   @Test
   void cancellationEndsTheWaitForAGuarantee() {
     shard.tail.holdTicks(true);
-    CompletableFuture<ReadResponse> reply =
+    CompletableFuture<ReadResponse> response =
         query(HybridTs.of(threads.clock().wallMs() + 3_600_000, 0));
-    assertThat(reply).isNotDone();
+    assertThat(response).isNotDone();
 
     context.cancellation().cancel(reason);
 
-    assertFails(reply, ErrorCode.CANCELED);
+    assertFails(response, ErrorCode.CANCELED);
   }
 
   @Test
   void largeReadWaitsForMemoryAndKeepsOnlyItsResultReserved() {
     Reservation other = exhaustPool();
-    CompletableFuture<ReadResponse> reply = query(shard.tail.lastTick());
-    assertThat(reply).isNotDone();
+    CompletableFuture<ReadResponse> response = query(shard.tail.lastTick());
+    assertThat(response).isNotDone();
 
     other.close();
 
-    ReadResponse.Rows rows = (ReadResponse.Rows) threads.await(reply);
+    ReadResponse.Rows rows = (ReadResponse.Rows) threads.await(response);
     assertThat(rows.keys().size()).isEqualTo(ROWS);
     assertThat(context.memory().bytes()).isEqualTo(rows.heapBytes());
   }
@@ -119,23 +119,23 @@ class ReadControlTest {
   @Test
   void cancellationEndsTheWaitForMemoryAndUnpinsTheView() {
     exhaustPool();
-    CompletableFuture<ReadResponse> reply = query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> response = query(shard.tail.lastTick());
 
     context.cancellation().cancel(reason);
 
-    assertFails(reply, ErrorCode.CANCELED);
+    assertFails(response, ErrorCode.CANCELED);
     threads.await(shard.updateView());
   }
 
   @Test
   void releaseStopsReadsInProgress() {
     exhaustPool();
-    CompletableFuture<ReadResponse> reply = query(shard.tail.lastTick());
+    CompletableFuture<ReadResponse> response = query(shard.tail.lastTick());
 
     shard.delegators.unwatch(
         CallContext.background("release"), new DelegatorService.UnwatchShard(TestShard.VCHANNEL));
 
-    assertFails(reply, ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertFails(response, ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(context.cancellation().isCancelled()).as("the request may retry").isFalse();
   }
 
@@ -149,7 +149,7 @@ class ReadControlTest {
         new ReadRequest.Search.Target(
             TestShard.VECTOR, MetricType.L2, vectors.build(), 16_384, Map.of());
 
-    CompletableFuture<ReadResponse> reply =
+    CompletableFuture<ReadResponse> response =
         shard.delegators.read(
             context,
             new ReadRequest.Search(
@@ -159,8 +159,8 @@ class ReadControlTest {
                 target,
                 List.of()));
 
-    assertFails(reply, ErrorCode.MEMORY_LIMIT_EXCEEDED);
-    assertThatThrownBy(reply::join).hasMessageContaining(MemoryBudget.SETTING);
+    assertFails(response, ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    assertThatThrownBy(response::join).hasMessageContaining(MemoryBudget.SETTING);
   }
 
   @Test

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests reads and delete forwarding for sealed segments on other nodes.
 class RemoteSegmentsTest {
-  private static final NodeId OTHER = new NodeId(2);
+  private static final NodeId REMOTE_NODE = new NodeId(2);
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
 
@@ -43,14 +43,15 @@ class RemoteSegmentsTest {
     return TestShard.rowsOf(threads.await(shard.query(shard.tail.lastTick())));
   }
 
-  /// Watches a shard whose only segment is sealed and loaded on `node`, registered as [#OTHER].
+  /// Watches a shard whose only segment is sealed and loaded on `node`, registered as
+  /// [#REMOTE_NODE].
   private SegmentMeta serveFrom(InterceptedQueryNode node, Row... rows) {
-    shard.nodes.put(OTHER, node);
+    shard.nodes.put(REMOTE_NODE, node);
     watch();
     shard.insert(1, rows);
     SegmentMeta meta = shard.flush(1);
-    threads.await(shard.load(OTHER, meta));
-    shard.viewSegments.add(new ViewSegment(meta.id(), OTHER));
+    threads.await(shard.load(REMOTE_NODE, meta));
+    shard.viewSegments.add(new ViewSegment(meta.id(), REMOTE_NODE));
     threads.await(shard.updateView());
     return meta;
   }
@@ -64,14 +65,14 @@ class RemoteSegmentsTest {
   @Test
   void remoteSegmentsBehaveLikeLocalSegments() {
     InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
-    shard.nodes.put(OTHER, remote);
+    shard.nodes.put(REMOTE_NODE, remote);
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     shard.insert(2, new Row(12, 2, 3));
     shard.delete(11);
     SegmentMeta meta = shard.flush(1);
-    threads.await(shard.load(OTHER, meta));
-    shard.viewSegments.add(new ViewSegment(meta.id(), OTHER));
+    threads.await(shard.load(REMOTE_NODE, meta));
+    shard.viewSegments.add(new ViewSegment(meta.id(), REMOTE_NODE));
     threads.await(shard.updateView());
     shard.append(List.of(10L), 2, new Row(10, 3, 4));
     shard.insert(1000, new Row(20, 1, 9));
@@ -169,17 +170,17 @@ class RemoteSegmentsTest {
 
   @Test
   void appliesDeletesToAllLocalCopies() {
-    shard.nodes.put(OTHER, shard.newQueryNode());
+    shard.nodes.put(REMOTE_NODE, shard.newQueryNode());
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5), new Row(12, 1, 6));
     SegmentMeta meta = shard.flush(1);
     threads.await(shard.load(TestShard.NODE, meta));
-    threads.await(shard.load(OTHER, meta));
+    threads.await(shard.load(REMOTE_NODE, meta));
     shard.viewSegments.add(new ViewSegment(meta.id(), TestShard.NODE));
     threads.await(shard.updateView());
     shard.delete(10);
 
-    shard.viewSegments.set(0, new ViewSegment(meta.id(), OTHER));
+    shard.viewSegments.set(0, new ViewSegment(meta.id(), REMOTE_NODE));
     threads.await(shard.updateView());
     assertThat(rows()).containsExactly("11:1", "12:1");
     shard.viewSegments.add(new ViewSegment(meta.id(), TestShard.NODE));
@@ -197,10 +198,10 @@ class RemoteSegmentsTest {
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     SegmentMeta meta = shard.flush(1);
-    shard.nodes.put(OTHER, new InterceptedQueryNode(shard.newQueryNode()));
-    threads.await(shard.load(OTHER, meta));
+    shard.nodes.put(REMOTE_NODE, new InterceptedQueryNode(shard.newQueryNode()));
+    threads.await(shard.load(REMOTE_NODE, meta));
     shard.viewSegments.add(new ViewSegment(meta.id(), new NodeId(3)));
-    shard.viewSegments.add(new ViewSegment(meta.id(), OTHER));
+    shard.viewSegments.add(new ViewSegment(meta.id(), REMOTE_NODE));
 
     threads.await(shard.updateView());
     HybridTs tick = shard.delete(10);
@@ -216,12 +217,12 @@ class RemoteSegmentsTest {
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     SegmentMeta meta = shard.flush(1);
-    shard.nodes.put(OTHER, remote);
-    threads.await(shard.load(OTHER, meta));
-    shard.nodes.remove(OTHER);
-    shard.newNodes.put(OTHER, remote);
+    shard.nodes.put(REMOTE_NODE, remote);
+    threads.await(shard.load(REMOTE_NODE, meta));
+    shard.nodes.remove(REMOTE_NODE);
+    shard.newNodes.put(REMOTE_NODE, remote);
     shard.delete(10);
-    shard.viewSegments.add(new ViewSegment(meta.id(), OTHER));
+    shard.viewSegments.add(new ViewSegment(meta.id(), REMOTE_NODE));
 
     threads.await(shard.updateView());
 
@@ -236,7 +237,7 @@ class RemoteSegmentsTest {
     remote.pause("applyDeletes");
     HybridTs tick = shard.delete(10);
     threads.pump();
-    shard.nodes.remove(OTHER);
+    shard.nodes.remove(REMOTE_NODE);
     remote.failPaused();
     threads.advance(Duration.ofMillis(150));
 

@@ -421,8 +421,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   }
 
   /// Formats the rows of a query response as `key:tag`.
-  static List<String> rowsOf(ReadResponse reply) {
-    ReadResponse.Rows rows = (ReadResponse.Rows) reply;
+  static List<String> rowsOf(ReadResponse response) {
+    ReadResponse.Rows rows = (ReadResponse.Rows) response;
     Column tags = Objects.requireNonNull(rows.fields().column(TAG));
     List<String> found = new ArrayList<>();
     for (int i = 0; i < rows.keys().size(); i++) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests row visibility before and after TruncateCollection.
 class TruncationTest {
-  private static final NodeId OTHER = new NodeId(2);
+  private static final NodeId REMOTE_NODE = new NodeId(2);
 
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
@@ -29,13 +29,13 @@ class TruncationTest {
   /// Creates a local sealed segment, a remote sealed segment and a growing segment.
   @BeforeEach
   void fill() {
-    shard.nodes.put(OTHER, new InterceptedQueryNode(shard.node));
+    shard.nodes.put(REMOTE_NODE, new InterceptedQueryNode(shard.node));
     threads.await(shard.watch(new MessageId(0)));
     shard.insert(1, new Row(1, 1, 0));
     shard.insert(2, new Row(2, 1, 0));
     shard.insert(3, new Row(3, 1, 0));
     handOff(1, TestShard.NODE);
-    handOff(2, OTHER);
+    handOff(2, REMOTE_NODE);
   }
 
   private void handOff(long segment, NodeId node) {

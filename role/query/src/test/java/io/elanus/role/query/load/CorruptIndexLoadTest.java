@@ -1,12 +1,12 @@
 package io.elanus.role.query.load;
 
-import static io.elanus.role.query.load.QueryNodeFixture.CALL;
-import static io.elanus.role.query.load.QueryNodeFixture.DOWN;
-import static io.elanus.role.query.load.QueryNodeFixture.DOWN_INDEX;
-import static io.elanus.role.query.load.QueryNodeFixture.REBUILT;
+import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING;
+import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.CONTEXT;
+import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING;
+import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.REBUILT_INDEX;
 import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
-import static io.elanus.role.query.load.QueryNodeFixture.UP;
-import static io.elanus.role.query.load.QueryNodeFixture.UP_INDEX;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +26,7 @@ class CorruptIndexLoadTest {
   private final QueryNodeFixture fixture = new QueryNodeFixture(0);
 
   private void assertLoadFailsWithIndexPath(SegmentMeta segment, String corruption) {
-    assertThatThrownBy(() -> fixture.load(segment, UP_INDEX, DOWN_INDEX))
+    assertThatThrownBy(() -> fixture.load(segment, ASCENDING_INDEX, DESCENDING_INDEX))
         .as(corruption)
         .isInstanceOfSatisfying(
             DbException.class,
@@ -34,24 +34,24 @@ class CorruptIndexLoadTest {
               assertThat(e.code()).isEqualTo(ErrorCode.SEGMENT_LOAD_FAILED);
               assertThat(e.isRetriable()).isFalse();
             })
-        .hasMessageContaining(DOWN_INDEX.path())
-        .hasMessageNotContaining(UP_INDEX.path());
+        .hasMessageContaining(DESCENDING_INDEX.path())
+        .hasMessageNotContaining(ASCENDING_INDEX.path());
   }
 
   /// Returns named ways to corrupt the index file.
   private Map<String, Runnable> corruptions() {
-    byte[] good = fixture.store.get(DOWN_INDEX.path());
+    byte[] good = fixture.store.get(DESCENDING_INDEX.path());
     Map<String, Runnable> corruptions = new TreeMap<>();
     corruptions.put("flipped", () -> put(flipped(good, good.length / 2)));
     corruptions.put("magic", () -> put(flipped(good, 0)));
     corruptions.put("cut", () -> put(Arrays.copyOf(good, good.length / 2)));
     corruptions.put("empty", () -> put(new byte[0]));
-    corruptions.put("missing", () -> fixture.store.delete(DOWN_INDEX.path()));
+    corruptions.put("missing", () -> fixture.store.delete(DESCENDING_INDEX.path()));
     return corruptions;
   }
 
   private void put(byte[] bytes) {
-    fixture.store.put(DOWN_INDEX.path(), bytes);
+    fixture.store.put(DESCENDING_INDEX.path(), bytes);
   }
 
   private static byte[] flipped(byte[] good, int offset) {
@@ -71,34 +71,35 @@ class CorruptIndexLoadTest {
           assertLoadFailsWithIndexPath(segment, corruption);
           assertThat(fixture.node.acquire(SEGMENT)).isNull();
 
-          fixture.load(segment, UP_INDEX);
+          fixture.load(segment, ASCENDING_INDEX);
 
-          assertThat(fixture.indexOf(UP)).isNotNull();
-          assertThat(fixture.indexOf(DOWN)).isNull();
+          assertThat(fixture.indexOf(ASCENDING)).isNotNull();
+          assertThat(fixture.indexOf(DESCENDING)).isNull();
           fixture.assertBothFieldsSearchable();
-          fixture.threads.await(fixture.node.release(CALL, new ReleaseSegments(List.of(SEGMENT))));
+          fixture.threads.await(
+              fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT))));
         });
   }
 
   @Test
   void corruptIndexLeavesLoadedSegmentUnchanged() {
     SegmentMeta segment = fixture.write();
-    fixture.load(segment, UP_INDEX);
-    VectorIndex up = fixture.indexOf(UP);
+    fixture.load(segment, ASCENDING_INDEX);
+    VectorIndex intactIndex = fixture.indexOf(ASCENDING);
     corruptions()
         .forEach((corruption, corrupt) -> {
           corrupt.run();
           assertLoadFailsWithIndexPath(segment, corruption);
 
-          assertThat(fixture.indexOf(UP)).isNotNull().isSameAs(up);
-          assertThat(fixture.indexOf(DOWN)).isNull();
+          assertThat(fixture.indexOf(ASCENDING)).isNotNull().isSameAs(intactIndex);
+          assertThat(fixture.indexOf(DESCENDING)).isNull();
         });
     fixture.assertBothFieldsSearchable();
 
-    fixture.load(segment, UP_INDEX, REBUILT);
+    fixture.load(segment, ASCENDING_INDEX, REBUILT_INDEX);
 
-    assertThat(fixture.indexOf(UP)).isSameAs(up);
-    assertThat(fixture.indexOf(DOWN)).isNotNull();
+    assertThat(fixture.indexOf(ASCENDING)).isSameAs(intactIndex);
+    assertThat(fixture.indexOf(DESCENDING)).isNotNull();
     fixture.assertBothFieldsSearchable();
   }
 }

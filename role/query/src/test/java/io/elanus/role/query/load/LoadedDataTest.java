@@ -1,12 +1,12 @@
 package io.elanus.role.query.load;
 
-import static io.elanus.role.query.load.QueryNodeFixture.CALL;
-import static io.elanus.role.query.load.QueryNodeFixture.DOWN;
-import static io.elanus.role.query.load.QueryNodeFixture.DOWN_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING;
+import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.CONTEXT;
+import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING;
+import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING_INDEX;
 import static io.elanus.role.query.load.QueryNodeFixture.PATH;
 import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
-import static io.elanus.role.query.load.QueryNodeFixture.UP;
-import static io.elanus.role.query.load.QueryNodeFixture.UP_INDEX;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,27 +31,28 @@ import org.junit.jupiter.api.Test;
 
 /// Tests memory accounting and corruption detection under each mmap and warm-up setting.
 class LoadedDataTest {
-  private static final long PLENTY = 1L << 30;
+  private static final long LARGE_LIMIT_BYTES = 1L << 30;
 
   /// Returns the same mode for all fields and both indexes.
   private static LoadModes uniformModes(boolean isMapped, WarmupPolicy warmup) {
     LoadMode mode = new LoadMode(isMapped, warmup);
     Map<Long, LoadMode> fields = new TreeMap<>();
-    for (long field = 0; field <= DOWN.value(); field++) {
+    for (long field = 0; field <= DESCENDING.value(); field++) {
       fields.put(field, mode);
     }
     return new LoadModes(
-        fields, Map.of(UP_INDEX.indexId().value(), mode, DOWN_INDEX.indexId().value(), mode));
+        fields,
+        Map.of(ASCENDING_INDEX.indexId().value(), mode, DESCENDING_INDEX.indexId().value(), mode));
   }
 
   private static CompletableFuture<SegmentLoaded> load(
       QueryNodeFixture fixture, SegmentMeta segment, LoadModes modes, SegmentIndexMeta... indexes) {
     return fixture.node.load(
-        CALL, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of(), modes));
+        CONTEXT, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of(), modes));
   }
 
   private static void release(QueryNodeFixture fixture) {
-    fixture.threads.await(fixture.node.release(CALL, new ReleaseSegments(List.of(SEGMENT))));
+    fixture.threads.await(fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT))));
   }
 
   private static long residentBytes(QueryNodeFixture fixture) {
@@ -68,23 +69,28 @@ class LoadedDataTest {
       bytes += file.key().endsWith("manifest") ? 0 : file.sizeBytes();
     }
     return bytes
-        + fixture.store.size(UP_INDEX.path()).orElseThrow()
-        + fixture.store.size(DOWN_INDEX.path()).orElseThrow();
+        + fixture.store.size(ASCENDING_INDEX.path()).orElseThrow()
+        + fixture.store.size(DESCENDING_INDEX.path()).orElseThrow();
   }
 
   @Test
   void searchesAndReleasesMemoryInEveryLoadMode() {
-    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
     for (WarmupPolicy warmup : WarmupPolicy.values()) {
       for (boolean isMapped : new boolean[] {true, false}) {
         fixture.threads.await(
-            load(fixture, segment, uniformModes(isMapped, warmup), UP_INDEX, DOWN_INDEX));
+            load(
+                fixture,
+                segment,
+                uniformModes(isMapped, warmup),
+                ASCENDING_INDEX,
+                DESCENDING_INDEX));
 
         assertThat(residentBytes(fixture)).isEqualTo(isMapped ? 0 : storedBytes(fixture));
         assertThat(mappedBytes(fixture)).isEqualTo(isMapped ? storedBytes(fixture) : 0);
         fixture.assertBothFieldsSearchable();
-        assertThat(fixture.indexOf(UP)).isNotNull();
+        assertThat(fixture.indexOf(ASCENDING)).isNotNull();
         release(fixture);
         assertThat(residentBytes(fixture)).isZero();
         assertThat(mappedBytes(fixture)).isZero();
@@ -99,14 +105,15 @@ class LoadedDataTest {
 
     assertThatThrownBy(() ->
             fixture.threads.await(
-                load(fixture, segment, uniformModes(false, WarmupPolicy.SYNC), UP_INDEX)))
+                load(fixture, segment, uniformModes(false, WarmupPolicy.SYNC), ASCENDING_INDEX)))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED))
         .hasMessageContaining("limit(MB)");
 
     assertThat(residentBytes(fixture)).isZero();
-    fixture.threads.await(load(fixture, segment, uniformModes(true, WarmupPolicy.SYNC), UP_INDEX));
-    assertThat(fixture.nearest(UP, 7)).isEqualTo(7);
+    fixture.threads.await(
+        load(fixture, segment, uniformModes(true, WarmupPolicy.SYNC), ASCENDING_INDEX));
+    assertThat(fixture.nearest(ASCENDING, 7)).isEqualTo(7);
   }
 
   @Test
@@ -115,37 +122,38 @@ class LoadedDataTest {
     SegmentMeta segment = fixture.write();
     LoadModes modes =
         new LoadModes(
-            Map.of(), Map.of(UP_INDEX.indexId().value(), new LoadMode(false, WarmupPolicy.SYNC)));
+            Map.of(),
+            Map.of(ASCENDING_INDEX.indexId().value(), new LoadMode(false, WarmupPolicy.SYNC)));
     fixture.threads.await(load(fixture, segment, modes));
 
-    assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, UP_INDEX)))
+    assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX)))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED));
 
-    assertThat(fixture.indexOf(UP)).isNull();
-    assertThat(fixture.nearest(UP, 7)).isEqualTo(7);
+    assertThat(fixture.indexOf(ASCENDING)).isNull();
+    assertThat(fixture.nearest(ASCENDING, 7)).isEqualTo(7);
   }
 
   @Test
   void releasesMemoryOfUnreadableIndex() {
-    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
     LoadModes modes = uniformModes(false, WarmupPolicy.SYNC);
-    fixture.threads.await(load(fixture, segment, modes, UP_INDEX));
+    fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX));
     long before = residentBytes(fixture);
-    fixture.store.put(DOWN_INDEX.path(), new byte[1000]);
+    fixture.store.put(DESCENDING_INDEX.path(), new byte[1000]);
 
-    assertThatThrownBy(
-            () -> fixture.threads.await(load(fixture, segment, modes, UP_INDEX, DOWN_INDEX)))
-        .hasMessageContaining(DOWN_INDEX.path());
+    assertThatThrownBy(() ->
+            fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX, DESCENDING_INDEX)))
+        .hasMessageContaining(DESCENDING_INDEX.path());
 
     assertThat(residentBytes(fixture)).isEqualTo(before);
   }
 
   /// Flips one bit in the column file of `UP`.
   private static void corruptVectors(QueryNodeFixture fixture) {
-    String key = PATH + "/f" + UP.value() + ".col";
+    String key = PATH + "/f" + ASCENDING.value() + ".col";
     byte[] bytes = fixture.store.get(key);
     bytes[bytes.length / 2] ^= 1;
     fixture.store.put(key, bytes);
@@ -153,7 +161,7 @@ class LoadedDataTest {
 
   @Test
   void eagerLoadDetectsCorruption() {
-    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
     corruptVectors(fixture);
 
@@ -169,14 +177,14 @@ class LoadedDataTest {
   @Test
   void lazyLoadDetectsCorruptionOnFirstUse() {
     for (WarmupPolicy warmup : List.of(WarmupPolicy.ASYNC, WarmupPolicy.DISABLE)) {
-      QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+      QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
       SegmentMeta segment = fixture.write();
       corruptVectors(fixture);
 
       fixture.threads.await(load(fixture, segment, uniformModes(true, warmup)));
 
-      assertThat(fixture.nearest(DOWN, 7)).isEqualTo(QueryNodeFixture.ROWS - 7);
-      assertThatThrownBy(() -> fixture.nearest(UP, 7))
+      assertThat(fixture.nearest(DESCENDING, 7)).isEqualTo(QueryNodeFixture.ROWS - 7);
+      assertThatThrownBy(() -> fixture.nearest(ASCENDING, 7))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
           .hasMessageContaining(PATH);
@@ -191,10 +199,10 @@ class LoadedDataTest {
   }
 
   private static String indexOpenedAt(WarmupPolicy warmup) {
-    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
     CompletableFuture<SegmentLoaded> load =
-        load(fixture, segment, uniformModes(true, warmup), UP_INDEX);
+        load(fixture, segment, uniformModes(true, warmup), ASCENDING_INDEX);
     while (!load.isDone()) {
       fixture.threads.step();
     }
@@ -205,7 +213,7 @@ class LoadedDataTest {
     if (isIndexOpen(fixture)) {
       return "background";
     }
-    fixture.nearest(UP, 7);
+    fixture.nearest(ASCENDING, 7);
     return isIndexOpen(fixture) ? "first use" : "never";
   }
 
@@ -220,10 +228,10 @@ class LoadedDataTest {
 
   @Test
   void skipsWarmupAfterRelease() {
-    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
 
-    var load = load(fixture, segment, uniformModes(true, WarmupPolicy.ASYNC), UP_INDEX);
+    var load = load(fixture, segment, uniformModes(true, WarmupPolicy.ASYNC), ASCENDING_INDEX);
     release(fixture); // Runs after the load but before its background warm-up.
 
     assertThat(load).isCompleted();
@@ -232,17 +240,22 @@ class LoadedDataTest {
 
   @Test
   void fallsBackToScanWhenLazyIndexIsCorrupt() {
-    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
-    byte[] bytes = fixture.store.get(UP_INDEX.path());
+    byte[] bytes = fixture.store.get(ASCENDING_INDEX.path());
     bytes[bytes.length / 2] ^= 1;
-    fixture.store.put(UP_INDEX.path(), bytes);
+    fixture.store.put(ASCENDING_INDEX.path(), bytes);
 
     fixture.threads.await(
-        load(fixture, segment, uniformModes(true, WarmupPolicy.DISABLE), UP_INDEX, DOWN_INDEX));
+        load(
+            fixture,
+            segment,
+            uniformModes(true, WarmupPolicy.DISABLE),
+            ASCENDING_INDEX,
+            DESCENDING_INDEX));
 
     fixture.assertBothFieldsSearchable();
-    assertThat(fixture.indexOf(UP)).isNull();
-    assertThat(fixture.indexOf(DOWN)).isNotNull();
+    assertThat(fixture.indexOf(ASCENDING)).isNull();
+    assertThat(fixture.indexOf(DESCENDING)).isNotNull();
   }
 }

@@ -53,18 +53,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class QueryNodeFixture {
-  static final CallContext CALL = CallContext.background("test");
+  static final CallContext CONTEXT = CallContext.background("test");
   private static final CollectionId COLLECTION = new CollectionId(7);
   private static final VChannel VCHANNEL = new VChannel("by-dev-rootcoord-dml_0_7v0");
   private static final PartitionId PARTITION = new PartitionId(70);
   static final SegmentId SEGMENT = new SegmentId(3);
   static final String PATH = "segments/7/70/3";
   static final FieldId KEY = new FieldId(100);
-  static final FieldId UP = new FieldId(101);
-  static final FieldId DOWN = new FieldId(102);
-  static final SegmentIndexMeta UP_INDEX = indexMeta(1, UP, "indexes/7/3/1-9");
-  static final SegmentIndexMeta DOWN_INDEX = indexMeta(2, DOWN, "indexes/7/3/2-9");
-  static final SegmentIndexMeta REBUILT = indexMeta(2, DOWN, "indexes/7/3/2-10");
+  static final FieldId ASCENDING = new FieldId(101);
+  static final FieldId DESCENDING = new FieldId(102);
+  static final SegmentIndexMeta ASCENDING_INDEX = indexMeta(1, ASCENDING, "indexes/7/3/1-9");
+  static final SegmentIndexMeta DESCENDING_INDEX = indexMeta(2, DESCENDING, "indexes/7/3/2-9");
+  static final SegmentIndexMeta REBUILT_INDEX = indexMeta(2, DESCENDING, "indexes/7/3/2-10");
   static final int ROWS = 1500;
 
   final TestThreads threads = new TestThreads();
@@ -93,35 +93,36 @@ final class QueryNodeFixture {
   private static CollectionSchema schema() {
     FieldSchema key =
         FieldSchema.of(KEY.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
-    FieldSchema up =
-        FieldSchema.of(UP.value(), "up", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
-    FieldSchema down =
-        FieldSchema.of(DOWN.value(), "down", DataType.FLOAT_VECTOR)
+    FieldSchema ascending =
+        FieldSchema.of(ASCENDING.value(), "up", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "2"));
-    return new CollectionSchema("c", "", false, 1, List.of(key, up, down));
+    FieldSchema descending =
+        FieldSchema.of(DESCENDING.value(), "down", DataType.FLOAT_VECTOR)
+            .withTypeParams(Map.of("dim", "2"));
+    return new CollectionSchema("c", "", false, 1, List.of(key, ascending, descending));
   }
 
-  /// Writes the segment and its indexes. For each key below `ROWS`, `up` is `(key, 0)` and `down`
-  /// is `(ROWS - key, 0)`.
+  /// Writes the segment and its indexes. For each key below `ROWS`, `ascending` is `(key, 0)` and
+  /// `descending` is `(ROWS - key, 0)`.
   SegmentMeta write() {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
-    ColumnBuilder up = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
-    ColumnBuilder down = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
+    ColumnBuilder ascending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
+    ColumnBuilder descending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
     for (int i = 0; i < ROWS; i++) {
       keys.addInteger(i);
-      up.addFloatVector(new float[] {i, 0}, 0);
-      down.addFloatVector(new float[] {ROWS - i, 0}, 0);
+      ascending.addFloatVector(new float[] {i, 0}, 0);
+      descending.addFloatVector(new float[] {ROWS - i, 0}, 0);
     }
     Map<FieldId, Column> columns = new TreeMap<>();
     columns.put(KEY, keys.build());
-    columns.put(UP, up.build());
-    columns.put(DOWN, down.build());
+    columns.put(ASCENDING, ascending.build());
+    columns.put(DESCENDING, descending.build());
     SegmentWriter writer = new SegmentWriter(store, PATH, schema());
     writer.add(new ColumnBatch(ROWS, columns), new HybridTs(5));
     SegmentStats written = writer.finish();
-    build(columns, UP_INDEX);
-    build(columns, DOWN_INDEX);
-    build(columns, REBUILT);
+    build(columns, ASCENDING_INDEX);
+    build(columns, DESCENDING_INDEX);
+    build(columns, REBUILT_INDEX);
     return SegmentMeta.flushed(
         SEGMENT, new SegmentMeta.Location(COLLECTION, PARTITION, VCHANNEL), PATH, written);
   }
@@ -136,7 +137,7 @@ final class QueryNodeFixture {
 
   void load(SegmentMeta segment, SegmentIndexMeta... indexes) {
     threads.await(
-        node.load(CALL, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of())));
+        node.load(CONTEXT, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of())));
   }
 
   @Nullable VectorIndex indexOf(FieldId field) {
@@ -155,7 +156,7 @@ final class QueryNodeFixture {
     SegmentHits hits =
         threads.await(
             node.search(
-                CALL,
+                CONTEXT,
                 new SearchSegments(
                     List.of(SEGMENT),
                     new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), 0),
@@ -172,8 +173,8 @@ final class QueryNodeFixture {
 
   void assertBothFieldsSearchable() {
     for (int key = 0; key < ROWS; key += 97) {
-      assertThat(nearest(UP, key)).isEqualTo(key);
-      assertThat(nearest(DOWN, ROWS - key)).isEqualTo(key);
+      assertThat(nearest(ASCENDING, key)).isEqualTo(key);
+      assertThat(nearest(DESCENDING, ROWS - key)).isEqualTo(key);
     }
   }
 

@@ -59,7 +59,7 @@ final class DeltaBuffer {
   }
 
   /// Returns the heap needed to write the deletes: as arrays, encoded, and as the object's content.
-  long writeBytes() {
+  long heapBytesToWrite() {
     return 3 * bytes;
   }
 
@@ -71,8 +71,7 @@ final class DeltaBuffer {
     return parts.isEmpty();
   }
 
-  /// Returns the log position of the oldest delete, or [io.elanus.base.id.MessageId#NONE] if the
-  /// buffer is empty.
+  /// Returns the log position of the oldest delete, or [MessageId#NONE] if the buffer is empty.
   MessageId firstPosition() {
     return firstPosition;
   }

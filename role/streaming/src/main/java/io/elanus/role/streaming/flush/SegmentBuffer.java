@@ -51,8 +51,7 @@ final class SegmentBuffer implements AutoCloseable {
     memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }
 
-  /// Returns the log position of the first row, or [io.elanus.base.id.MessageId#NONE] if the buffer
-  /// is empty.
+  /// Returns the log position of the first row, or [MessageId#NONE] if the buffer is empty.
   MessageId firstPosition() {
     return firstPosition;
   }
@@ -66,7 +65,7 @@ final class SegmentBuffer implements AutoCloseable {
   }
 
   /// Returns the heap needed to write the segment's files.
-  long writeBytes() {
+  long heapBytesToWrite() {
     return Math.min(WRITER_BYTES, WRITER_BYTES / 4 + bytes)
         + (long) WalMemory.WRITE_BYTES_PER_ROW * rows;
   }

@@ -81,7 +81,7 @@ final class SegmentUploader {
   private CompletableFuture<Void> uploadSegment(
       ShardFlushState shard, SegmentBuffer buffer, long startedNanos, int rewrites) {
     String name = "segment " + buffer.id();
-    return write(shard, name, buffer.writeBytes(), () -> files.write(shard, buffer, rewrites))
+    return write(shard, name, buffer.heapBytesToWrite(), () -> files.write(shard, buffer, rewrites))
         .thenCompose(meta ->
             report(
                 name,
@@ -98,7 +98,11 @@ final class SegmentUploader {
             _ -> false,
             context -> tso.allocId(context, new AllocId(1)))
         .thenCompose(ids ->
-            write(shard, name, deltas.writeBytes(), () -> files.write(shard, deltas, ids.first())))
+            write(
+                shard,
+                name,
+                deltas.heapBytesToWrite(),
+                () -> files.write(shard, deltas, ids.first())))
         .thenCompose(meta ->
             report(
                 name,

@@ -33,7 +33,7 @@ final class AppendBatch {
   private boolean barrier;
   private boolean excludesAll;
   private HybridTs lastTick = HybridTs.ZERO;
-  private @Nullable HybridTs granted;
+  private @Nullable HybridTs grantedTick;
   private boolean done;
   private @Nullable List<MessageId> ids;
   private @Nullable Throwable failure;
@@ -96,12 +96,12 @@ final class AppendBatch {
   }
 
   void grant(HybridTs tick) {
-    granted = tick;
+    grantedTick = tick;
     lastTick = tick;
   }
 
-  @Nullable HybridTs granted() {
-    return granted;
+  @Nullable HybridTs grantedTick() {
+    return grantedTick;
   }
 
   /// Returns the highest tick that is confirmed with this batch.
@@ -193,7 +193,7 @@ final class AppendBatch {
         HybridTs tick = caller.append.isTxn() ? caller.tick : record.timeTick();
         results.add(new AppendResult(record.vchannel(), recordIds.get(i), tick, sealedBy(record)));
       }
-      caller.append.reply().complete(new AppendResponse(List.copyOf(results)));
+      caller.append.response().complete(new AppendResponse(List.copyOf(results)));
     }
   }
 

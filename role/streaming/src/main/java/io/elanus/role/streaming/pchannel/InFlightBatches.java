@@ -77,7 +77,7 @@ final class InFlightBatches {
   void abandon(Throwable error) {
     for (AppendBatch batch : batches) {
       for (PendingAppend append : batch.appends()) {
-        append.reply().completeExceptionally(error);
+        append.response().completeExceptionally(error);
       }
     }
     batches.clear();

@@ -153,23 +153,24 @@ public final class PChannelSequencer {
   /// Queues an append and completes once it is durable. See
   /// [io.elanus.wire.service.StreamingService#append] for the errors.
   public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
-    CompletableFuture<AppendResponse> reply = new CompletableFuture<>();
+    CompletableFuture<AppendResponse> response = new CompletableFuture<>();
     PendingAppend append =
-        new PendingAppend(context, request, reply, PendingAppend.sizeOf(request), clock.nanoTime());
+        new PendingAppend(
+            context, request, response, PendingAppend.sizeOf(request), clock.nanoTime());
     try {
       AppendValidator.checkShape(request);
       Throwable reason = closeReason;
       DbException rejected = reason != null ? notAvailable(reason) : queue.offer(append);
       if (rejected != null) {
-        reply.completeExceptionally(rejected);
-        return reply;
+        response.completeExceptionally(rejected);
+        return response;
       }
     } catch (DbException e) {
-      reply.completeExceptionally(e);
-      return reply;
+      response.completeExceptionally(e);
+      return response;
     }
     requestPump();
-    return reply;
+    return response;
   }
 
   /// Releases the key locks that `write` holds for its retry, if any.
@@ -321,7 +322,8 @@ public final class PChannelSequencer {
 
   /// Returns whether `append` is a retry of an append that is stamped but not yet durable.
   private boolean duplicatesInFlight(PendingAppend append) {
-    return working.findReply(append.first()) != null && confirmed.findReply(append.first()) == null;
+    return working.findResponse(append.first()) != null
+        && confirmed.findResponse(append.first()) == null;
   }
 
   /// Completes an expired, duplicate or stale append. Returns false if it has to be written.
@@ -330,10 +332,10 @@ public final class PChannelSequencer {
       reject(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append timed out in the queue"));
       return true;
     }
-    AppendResponse first = confirmed.findReply(append.first());
+    AppendResponse first = confirmed.findResponse(append.first());
     if (first != null) {
       queue.release();
-      append.reply().complete(first);
+      append.response().complete(first);
       return true;
     }
     if (working.isSettled(append.first())) {
@@ -503,7 +505,7 @@ public final class PChannelSequencer {
       shutDown(failure);
       return;
     }
-    HybridTs granted = batch.granted();
+    HybridTs granted = batch.grantedTick();
     if (granted != null) {
       publisher.publishTick(granted);
     }
@@ -570,7 +572,7 @@ public final class PChannelSequencer {
 
   private void reject(PendingAppend append, Throwable error) {
     queue.release();
-    append.reply().completeExceptionally(error);
+    append.response().completeExceptionally(error);
   }
 
   private DbException notAvailable(Throwable reason) {
@@ -616,7 +618,7 @@ public final class PChannelSequencer {
     } catch (RejectedExecutionException e) {
       // The mailbox is far larger than the number of possible tasks, so the loop must be closed.
       pumpQueued.set(false);
-      queue.drainInbox(append -> append.reply().completeExceptionally(notAvailable(e)));
+      queue.drainInbox(append -> append.response().completeExceptionally(notAvailable(e)));
     }
   }
 

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 record PendingAppend(
     CallContext context,
     AppendRequest request,
-    CompletableFuture<AppendResponse> reply,
+    CompletableFuture<AppendResponse> response,
     long bytes,
     long arrivedNanos) {
   private static final long HEADER_BYTES = 256;

@@ -83,7 +83,7 @@ final class WriteConflicts {
       }
       return true;
     }
-    WriteKeyHashes cached = requeuedKeys.remove(append.reply());
+    WriteKeyHashes cached = requeuedKeys.remove(append.response());
     WriteKeyHashes keys = cached != null ? cached : WriteKeyHashes.of(append, shard);
     Owner owner = Owner.of(write);
     KeyLock held = locks.get(owner);
@@ -184,7 +184,7 @@ final class WriteConflicts {
     if (unlocked) {
       unlocked = false;
       for (Waiter waiter : waiters.reversed()) {
-        requeuedKeys.put(waiter.append().reply(), waiter.keys());
+        requeuedKeys.put(waiter.append().response(), waiter.keys());
         queue.pushFront(waiter.append());
       }
       waiters.clear();

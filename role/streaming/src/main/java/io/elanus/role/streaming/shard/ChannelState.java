@@ -175,7 +175,7 @@ public final class ChannelState {
 
   /// Returns the original reply if the append that starts with `first` duplicates a broadcast copy
   /// or client write, and null otherwise.
-  public @Nullable AppendResponse findReply(WalMessage first) {
+  public @Nullable AppendResponse findResponse(WalMessage first) {
     BroadcastHeader broadcast = first.header().broadcast();
     if (broadcast != null) {
       Appended copy = broadcasts.get(new BroadcastKey(broadcast.id(), first.vchannel()));

@@ -27,7 +27,7 @@ public final class ShardState {
   private CollectionMeta collection;
   private final TreeSet<PartitionId> partitions = new TreeSet<>();
   private final TreeMap<SegmentId, GrowingSegmentState> growing = new TreeMap<>();
-  private final TreeMap<PartitionId, SegmentId> current = new TreeMap<>();
+  private final TreeMap<PartitionId, SegmentId> activeSegments = new TreeMap<>();
   private long growingBytes;
 
   ShardState(VChannel vchannel, MessageId createdAt, CollectionMeta collection) {
@@ -98,7 +98,7 @@ public final class ShardState {
 
   /// Returns the segment that receives the inserts of `partition`, or null if there is none.
   public @Nullable GrowingSegmentState segmentOf(PartitionId partition) {
-    SegmentId id = current.get(partition);
+    SegmentId id = activeSegments.get(partition);
     return id == null ? null : growing.get(id);
   }
 
@@ -126,7 +126,7 @@ public final class ShardState {
   private void put(GrowingSegmentState segment) {
     GrowingSegmentState before = growing.put(segment.id(), segment);
     growingBytes += segment.bytes() - (before == null ? 0 : before.bytes());
-    current.put(segment.partitionId(), segment.id());
+    activeSegments.put(segment.partitionId(), segment.id());
   }
 
   void insert(Message.Insert insert, HybridTs tick) {
@@ -149,7 +149,7 @@ public final class ShardState {
       throw new InvariantViolation("segment " + id + " is sealed twice on " + vchannel);
     }
     growingBytes -= sealed.bytes();
-    current.remove(sealed.partitionId(), id);
+    activeSegments.remove(sealed.partitionId(), id);
   }
 
   void alter(CollectionMeta after) {

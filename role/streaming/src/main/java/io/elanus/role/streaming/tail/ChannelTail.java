@@ -383,7 +383,7 @@ public final class ChannelTail {
       }
       Map.Entry<Long, Entry> found = entries.ceilingEntry(next.value());
       boolean gap = found == null || !next.isAfter(found.getValue().after());
-      if (gap && cursor.hasMissed()) {
+      if (gap && cursor.hasMissedUnits()) {
         return new Slice.Behind(end);
       }
       if (found == null) {

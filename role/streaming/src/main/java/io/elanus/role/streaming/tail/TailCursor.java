@@ -94,7 +94,7 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   /// Returns false if only other VChannels' units were evicted, which this reader can skip.
-  boolean hasMissed() {
+  boolean hasMissedUnits() {
     return !next.isAfter(lastEvicted);
   }
 

@@ -43,9 +43,9 @@ final class WriterStateTest {
       last = write(1, i, new HybridTs(i));
     }
 
-    assertThat(state.findReply(first)).isNull();
+    assertThat(state.findResponse(first)).isNull();
     assertThat(state.isSettled(first)).isTrue();
-    assertThat(state.findReply(last)).isNotNull();
+    assertThat(state.findResponse(last)).isNotNull();
     assertThat(state.snapshot().writers().getFirst().writes()).hasSizeLessThan(20_000);
   }
 
@@ -68,11 +68,11 @@ final class WriterStateTest {
     WalMessage busy = write(2, 1, start.plus(1));
     HybridTs later = HybridTs.of(start.physicalMs() + Duration.ofMinutes(11).toMillis(), 0);
     write(2, 2, later);
-    assertThat(state.findReply(silent)).isNotNull();
+    assertThat(state.findResponse(silent)).isNotNull();
 
     write(3, 1, later.plus(1));
 
-    assertThat(state.findReply(silent)).isNull();
-    assertThat(state.findReply(busy)).isNotNull();
+    assertThat(state.findResponse(silent)).isNull();
+    assertThat(state.findResponse(busy)).isNotNull();
   }
 }

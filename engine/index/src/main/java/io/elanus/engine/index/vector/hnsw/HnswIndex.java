@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// Nearest Neighbor Search Using Hierarchical Navigable Small World Graphs" (2016).
 ///
 /// An unfiltered search is a best-first traversal with `ef` candidates. It ranks them by the
-/// original vectors, by [NeighbourCodes] or by [QuantizedVectors]. Candidates ranked by codes are
-/// rescored, so the returned scores are always exact.
+/// original vectors, by [NeighbourCodes] or by
+/// [io.elanus.engine.index.vector.dense.QuantizedVectors]. Candidates ranked by codes are rescored,
+/// so the returned scores are always exact.
 ///
 /// For a filtered search, [FilterPlanner] chooses a scan, a two-hop search or a traversal that
 /// collects the accepted rows. A range search traverses until it leaves the range; under IP it
