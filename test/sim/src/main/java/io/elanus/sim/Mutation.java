@@ -25,7 +25,7 @@ import java.util.List;
 enum Mutation {
   NONE("", 0),
   /// Appends are acknowledged, and the time tick advances past them, before they are written.
-  WAL_ACKS_BEFORE_WRITE("W-03", 1),
+  WAL_ACKS_BEFORE_WRITE("W-03", 4),
   /// The embedded WAL acknowledges appends without an fsync, so a power failure loses records.
   WAL_ACKS_BEFORE_FSYNC("W-11", 3),
   /// The WAL occasionally drops an acknowledged batch.
@@ -35,7 +35,7 @@ enum Mutation {
   /// The WAL occasionally reorders batches.
   WAL_SWAPS_BATCHES("W-04", 2),
   /// A previous owner of a channel can still append to it.
-  OLD_OWNERS_ARE_NOT_FENCED("W-01", 7),
+  OLD_OWNERS_ARE_NOT_FENCED("W-01", 10),
   /// A channel treats a retried write as a new one.
   WRITES_ARE_NOT_DEDUPLICATED("W-12", 23),
   /// A channel applies a partial update without checking its precondition.
@@ -43,11 +43,11 @@ enum Mutation {
   /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
   /// A broadcast is appended without first persisting its task.
-  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 42),
+  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 9),
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
   /// The metadata store accepts writes from a deposed coordinator.
-  TERM_IS_NOT_COMPARED("B-33", 5),
+  TERM_IS_NOT_COMPARED("B-33", 4),
   /// Dead processes remain cluster members, so no failover happens.
   LEASES_NEVER_EXPIRE("R-20", 1),
   /// Watch events for channel assignments are never delivered.
@@ -61,7 +61,7 @@ enum Mutation {
   /// Deletes do not reach sealed segments on other nodes.
   DELETES_ARE_NOT_FORWARDED("C-05", 1),
   /// Delta logs are not reported to the coordinator.
-  DELTAS_ARE_NOT_REPORTED("C-05", 2),
+  DELTAS_ARE_NOT_REPORTED("C-05", 1),
   /// Segments are loaded without their delta logs.
   SEGMENTS_LACK_DELTAS("C-05", 4),
   /// Flushed segments are not reported to the coordinator.

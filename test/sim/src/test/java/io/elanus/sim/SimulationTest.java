@@ -32,7 +32,7 @@ class SimulationTest {
 
   /// Also the control for [Mutation#OLD_OWNERS_ARE_NOT_FENCED], which runs this scenario.
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 7})
+  @ValueSource(longs = {1, 2, 7, 10})
   @Tag("full")
   void lateAppendsOfADeposedOwnerAreFenced(long seed) {
     assertThat(Simulation.run(seed, Mutation.NONE, Simulation.Scenario.DEPOSED_OWNER).violations())
