@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
 final class ClusterStorage {
   /// The configuration records that only cluster processes read.
   static final List<Class<? extends Record>> CONFIG_TYPES =
-      List.of(StoresConfig.class, EtcdConfig.class, KafkaConfig.class, S3Config.class);
+      List.of(ClusterStorageConfig.class, EtcdConfig.class, KafkaConfig.class, S3Config.class);
 
-  private final StoresConfig stores;
+  private final ClusterStorageConfig stores;
   private final EtcdConfig etcd;
   private final KafkaConfig kafka;
   private final S3Config s3;
 
   ClusterStorage(Settings settings) {
-    this.stores = ConfigBinder.bind(StoresConfig.class, settings);
+    this.stores = ConfigBinder.bind(ClusterStorageConfig.class, settings);
     this.etcd = ConfigBinder.bind(EtcdConfig.class, settings);
     this.kafka = ConfigBinder.bind(KafkaConfig.class, settings);
     this.s3 = ConfigBinder.bind(S3Config.class, settings);
@@ -67,17 +67,17 @@ final class ClusterStorage {
   }
 
   StorageBackends open(Threads threads) {
-    return new Opened(threads);
+    return new LazyBackends(threads);
   }
 
   /// Confined to the startup thread.
-  private final class Opened implements StorageBackends {
+  private final class LazyBackends implements StorageBackends {
     private final Threads threads;
     private @Nullable MetaStore meta;
     private @Nullable WalBackend wal;
     private @Nullable ObjectStore objects;
 
-    Opened(Threads threads) {
+    LazyBackends(Threads threads) {
       this.threads = threads;
     }
 

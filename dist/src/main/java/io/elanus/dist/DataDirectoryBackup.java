@@ -60,7 +60,7 @@ final class DataDirectoryBackup {
       rejectForeignDirectory();
       PrivateDirectory.create(directory);
       PrivateDirectory.create(files);
-      write(incompleteMarker, Map.of());
+      writeChecksums(incompleteMarker, Map.of());
       Files.deleteIfExists(checksumFile);
       Map<String, String> checksums = new TreeMap<>();
       for (String name : names) {
@@ -71,7 +71,7 @@ final class DataDirectoryBackup {
           Files.delete(files.resolve(name));
         }
       }
-      write(checksumFile, checksums);
+      writeChecksums(checksumFile, checksums);
       Files.delete(incompleteMarker);
       return "%s has %d files, %d of them new".formatted(directory, names.size(), copier.copied());
     }
@@ -93,7 +93,7 @@ final class DataDirectoryBackup {
     if (Files.exists(data.resolve(FORMAT))) {
       throw new IOException(data + " already contains data; choose another directory");
     }
-    Map<String, String> all = read(checksumFile);
+    Map<String, String> all = readChecksums(checksumFile);
     rejectUnexpectedFiles(data, all.keySet());
     PrivateDirectory.create(data);
     List<String> names = new ArrayList<>(all.keySet());
@@ -117,7 +117,8 @@ final class DataDirectoryBackup {
   /// Protects an unrelated directory named `files` from being overwritten. A SHA256SUMS file alone
   /// does not identify a backup, because other tools write one too.
   private void rejectForeignDirectory() throws IOException {
-    boolean isBackup = read(checksumFile).containsKey(FORMAT) || Files.exists(incompleteMarker);
+    boolean isBackup =
+        readChecksums(checksumFile).containsKey(FORMAT) || Files.exists(incompleteMarker);
     if (!isBackup && Files.exists(files) && !list(files).isEmpty()) {
       throw new IOException(
           files + " holds files, but " + directory + " is not a backup; choose another directory");
@@ -172,10 +173,10 @@ final class DataDirectoryBackup {
 
   // Each line has the form `<checksum>  files/<name>`.
 
-  private static Map<String, String> read(Path list) throws IOException {
+  private static Map<String, String> readChecksums(Path path) throws IOException {
     Map<String, String> found = new TreeMap<>();
-    if (Files.exists(list)) {
-      for (String line : Files.readAllLines(list)) {
+    if (Files.exists(path)) {
+      for (String line : Files.readAllLines(path)) {
         String[] parts = line.split("  files/", 2);
         if (parts.length == 2) {
           found.put(parts[1], parts[0]);
@@ -185,8 +186,8 @@ final class DataDirectoryBackup {
     return found;
   }
 
-  private static void write(Path list, Map<String, String> entries) throws IOException {
-    Path part = list.resolveSibling(list.getFileName() + ".new");
+  private static void writeChecksums(Path path, Map<String, String> entries) throws IOException {
+    Path part = path.resolveSibling(path.getFileName() + ".new");
     StringBuilder text = new StringBuilder();
     entries.forEach((name, checksum) -> text.append(line(name, checksum)));
     Files.writeString(
@@ -196,7 +197,7 @@ final class DataDirectoryBackup {
         StandardOpenOption.TRUNCATE_EXISTING,
         StandardOpenOption.WRITE,
         StandardOpenOption.SYNC);
-    FileCopier.moveDurably(part, list);
+    FileCopier.moveDurably(part, path);
   }
 
   private static String line(String name, String checksum) {

@@ -46,8 +46,8 @@ final class FileCopier {
   /// Copies `from` unless `to` has the same content, and returns its SHA-256 in hexadecimal.
   String copy(Path from, Path to) throws IOException {
     if (Files.exists(to) && Files.size(to) == Files.size(from)) {
-      String checksum = read(from, OutputStream.nullOutputStream());
-      if (checksum.equals(read(to, OutputStream.nullOutputStream()))) {
+      String checksum = transferAndHash(from, OutputStream.nullOutputStream());
+      if (checksum.equals(transferAndHash(to, OutputStream.nullOutputStream()))) {
         reportProgress(Files.size(from));
         return checksum;
       }
@@ -56,7 +56,7 @@ final class FileCopier {
     Path part = to.resolveSibling(to.getFileName() + PART);
     String checksum;
     try (OutputStream out = Files.newOutputStream(part)) {
-      checksum = read(from, out);
+      checksum = transferAndHash(from, out);
     }
     try (FileChannel file = FileChannel.open(part, StandardOpenOption.WRITE)) {
       file.force(true);
@@ -77,7 +77,7 @@ final class FileCopier {
     return LocalDirectory.openOrCreate(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
-  private static String read(Path from, OutputStream to) throws IOException {
+  private static String transferAndHash(Path from, OutputStream to) throws IOException {
     MessageDigest digest = sha256();
     byte[] buffer = new byte[BUFFER_BYTES];
     try (InputStream in = Files.newInputStream(from)) {

@@ -38,8 +38,7 @@ final class Logging {
 
   private Logging() {}
 
-  /// Suppresses the INFO messages of the temporary server in a
-  /// [io.elanus.server.node.StandbyWarmup].
+  /// Suppresses the INFO messages of the temporary server in a [StandbyWarmup].
   private static final class WarmupFilter extends TurboFilter {
     @Override
     public FilterReply decide(

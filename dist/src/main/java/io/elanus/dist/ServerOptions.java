@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param data the data directory; used only by a standalone server
 /// @param config a YAML configuration file, or null
-/// @param set settings from `--set` and from shorthand options such as `--port`
-record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) {
+/// @param overrides settings from `--set` and from shorthand options such as `--port`
+record ServerOptions(Path data, @Nullable Path config, Map<String, String> overrides) {
   /// Maps each shorthand option to its setting.
   private static final Map<String, String> SHORTHANDS =
       Map.of(
@@ -36,7 +36,7 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
           "proxy.bind");
 
   ServerOptions {
-    set = Map.copyOf(set);
+    overrides = Map.copyOf(overrides);
   }
 
   private static Options options(ServerKind kind) {
@@ -89,19 +89,19 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
       throw new UsageException(
           "unexpected argument '" + line.getArgList().getFirst() + "'", kind.command());
     }
-    Map<String, String> set = new LinkedHashMap<>();
+    Map<String, String> overrides = new LinkedHashMap<>();
     String[] pairs = line.getOptionValues("set");
     for (String pair : pairs == null ? new String[0] : pairs) {
       int equals = pair.indexOf('=');
       if (equals < 1) {
         throw new UsageException("--set needs KEY=VALUE, got '" + pair + "'", kind.command());
       }
-      set.put(pair.substring(0, equals), pair.substring(equals + 1));
+      overrides.put(pair.substring(0, equals), pair.substring(equals + 1));
     }
     SHORTHANDS.forEach((option, key) -> {
       String value = line.getOptionValue(option);
       if (value != null) {
-        set.put(key, value);
+        overrides.put(key, value);
       }
     });
     String config = line.getOptionValue("config");
@@ -109,7 +109,7 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
         new ServerOptions(
             Path.of(line.getOptionValue("data", "./elanus-data")),
             config == null ? null : Path.of(config),
-            set));
+            overrides));
   }
 
   static void printHelp(ServerKind kind) {

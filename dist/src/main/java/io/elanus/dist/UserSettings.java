@@ -45,7 +45,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
     Set<String> known = ConfigBinder.knownKeys(configTypes(additional));
     Settings fromFile =
         options.config() == null ? Settings.EMPTY : ConfigFile.read(options.config());
-    Set<String> unknown = Settings.of(options.set()).unknownKeys(known);
+    Set<String> unknown = Settings.of(options.overrides()).unknownKeys(known);
     if (!unknown.isEmpty()) {
       throw new StartupException(
           "unknown setting "
@@ -64,7 +64,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
               + String.join(", ", shown)
               + (others > 0 ? " and " + others + " more (all are in the log)" : ""));
     }
-    Settings settings = fromFile.with(options.set());
+    Settings settings = fromFile.with(options.overrides());
     if (ConfigBinder.bind(MemoryConfig.class, settings).isHeapOversized()) {
       Main.printMessage(
           "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "

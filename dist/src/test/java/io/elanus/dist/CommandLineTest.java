@@ -67,7 +67,7 @@ class CommandLineTest {
   }
 
   @Test
-  void portInUseIsNamed() throws IOException {
+  void reportsPortInUse() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertOneLine(
           standalone("--port", Integer.toString(taken.getLocalPort())),
@@ -95,7 +95,7 @@ class CommandLineTest {
   }
 
   @Test
-  void missingConfigFileIsNamed() {
+  void reportsMissingConfigFile() {
     assertOneLine(standalone("--config", directory.resolve("none.yaml").toString()), "none.yaml");
   }
 
@@ -160,7 +160,7 @@ class CommandLineTest {
   }
 
   @Test
-  void brokenYamlIsNamedWithLineAndColumn() throws IOException {
+  void reportsLineAndColumnOfInvalidYaml() throws IOException {
     Path config = Files.writeString(directory.resolve("c.yaml"), "proxy:\n  port: [1\n  x: 2\n");
 
     assertOneLine(standalone("--config", config.toString()), "c.yaml", "line 3", "column");

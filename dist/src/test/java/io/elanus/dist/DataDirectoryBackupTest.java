@@ -17,12 +17,12 @@ class DataDirectoryBackupTest {
   @TempDir Path temp = Path.of("unset");
 
   private Path data = Path.of("unset");
-  private Path copy = Path.of("unset");
+  private Path backupDirectory = Path.of("unset");
 
   @BeforeEach
   void makeData() throws Exception {
     data = temp.resolve("data");
-    copy = temp.resolve("copy");
+    backupDirectory = temp.resolve("copy");
     DataDirectory.open(data).close();
     write(data, "wal/a/1.wal", "one");
     write(data, "objects/segments/1/manifest", "two");
@@ -36,7 +36,7 @@ class DataDirectoryBackupTest {
   }
 
   private DataDirectoryBackup backup() {
-    return new DataDirectoryBackup(copy);
+    return new DataDirectoryBackup(backupDirectory);
   }
 
   @Test
@@ -55,12 +55,12 @@ class DataDirectoryBackupTest {
 
   @Test
   void rejectsTargetWithUnrelatedFiles() throws Exception {
-    write(copy, "files/thesis.txt", "mine");
-    write(copy, "SHA256SUMS", "0a  files/thesis.txt\n");
+    write(backupDirectory, "files/thesis.txt", "mine");
+    write(backupDirectory, "SHA256SUMS", "0a  files/thesis.txt\n");
 
     assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is not a backup");
 
-    assertThat(copy.resolve("files/thesis.txt")).hasContent("mine");
+    assertThat(backupDirectory.resolve("files/thesis.txt")).hasContent("mine");
   }
 
   @Test
@@ -71,14 +71,15 @@ class DataDirectoryBackupTest {
 
     assertThat(backup().create(data)).endsWith("2 files, 1 of them new");
 
-    assertThat(copy.resolve("files/wal/a/1.wal")).hasContent("ONE");
-    assertThat(copy.resolve("files/objects/segments/1/manifest")).doesNotExist();
+    assertThat(backupDirectory.resolve("files/wal/a/1.wal")).hasContent("ONE");
+    assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).doesNotExist();
   }
 
   @Test
   void resumesInterruptedBackupAndRestore() throws Exception {
     backup().create(data);
-    Files.move(copy.resolve("SHA256SUMS"), copy.resolve("SHA256SUMS.unfinished"));
+    Files.move(
+        backupDirectory.resolve("SHA256SUMS"), backupDirectory.resolve("SHA256SUMS.unfinished"));
     Path restored = temp.resolve("restored");
     assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("is not complete");
     assertThat(backup().create(data)).endsWith("3 files, 0 of them new");
@@ -90,21 +91,21 @@ class DataDirectoryBackupTest {
   }
 
   @Test
-  void linksAreFollowed() throws Exception {
+  void followsSymbolicLinks() throws Exception {
     Path disk = temp.resolve("disk");
     Files.move(data.resolve("objects"), disk);
     Files.createSymbolicLink(data.resolve("objects"), disk);
-    Path connection = Files.createSymbolicLink(temp.resolve("link"), data);
+    Path link = Files.createSymbolicLink(temp.resolve("link"), data);
 
-    assertThat(backup().create(connection)).endsWith("3 files, 3 of them new");
-    assertThat(copy.resolve("files/objects/segments/1/manifest")).hasContent("two");
-    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(connection))
+    assertThat(backup().create(link)).endsWith("3 files, 3 of them new");
+    assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).hasContent("two");
+    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(link))
         .hasMessageContaining("within");
 
     Files.move(disk, temp.resolve("away"));
-    assertThatThrownBy(() -> backup().create(connection)).hasMessageContaining("objects");
-    assertThat(copy.resolve("files/objects/segments/1/manifest")).hasContent("two");
-    assertThat(copy.resolve("SHA256SUMS")).exists();
+    assertThatThrownBy(() -> backup().create(link)).hasMessageContaining("objects");
+    assertThat(backupDirectory.resolve("files/objects/segments/1/manifest")).hasContent("two");
+    assertThat(backupDirectory.resolve("SHA256SUMS")).exists();
   }
 
   @Test
@@ -124,7 +125,7 @@ class DataDirectoryBackupTest {
   }
 
   @Test
-  void theTargetMayBeARelativePath() throws Exception {
+  void restoresToRelativePath() throws Exception {
     backup().create(data);
     Path here = Path.of("").toAbsolutePath().relativize(temp.toAbsolutePath());
 
@@ -135,7 +136,7 @@ class DataDirectoryBackupTest {
   @Test
   void detectsCorruptionBeforeWritingFormatFile() throws Exception {
     backup().create(data);
-    write(copy, "files/wal/a/1.wal", "0ne");
+    write(backupDirectory, "files/wal/a/1.wal", "0ne");
     Path restored = temp.resolve("restored");
 
     assertThatThrownBy(() -> backup().restore(restored))
@@ -165,7 +166,8 @@ class DataDirectoryBackupTest {
     backup().create(data);
     backup().restore(restored);
 
-    for (Path directory : List.of(data, copy, copy.resolve("files"), restored)) {
+    for (Path directory :
+        List.of(data, backupDirectory, backupDirectory.resolve("files"), restored)) {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
           .as("%s", directory)
           .isEqualTo("rwx------");

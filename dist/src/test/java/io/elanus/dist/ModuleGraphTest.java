@@ -117,9 +117,9 @@ class ModuleGraphTest {
                   "adapter/s3",
                   "server")));
 
-  private static Set<String> roleDependencies(String... storage) {
+  private static Set<String> roleDependencies(String... additional) {
     Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core", "common/ingest"));
-    allowed.addAll(List.of(storage));
+    allowed.addAll(List.of(additional));
     return allowed;
   }
 
@@ -193,7 +193,7 @@ class ModuleGraphTest {
 
   @Test
   void librariesAreConfinedToTheirPackages() {
-    Map<String, List<String>> fences =
+    Map<String, List<String>> allowedPackages =
         Map.ofEntries(
             Map.entry("io.netty", List.of("io.elanus.server.transport", "io.elanus.server.rpc")),
             Map.entry("org.bouncycastle", List.of("io.elanus.server.transport")),
@@ -230,11 +230,11 @@ class ModuleGraphTest {
       for (JavaClass source : classesOf(module)) {
         for (Dependency dependency : source.getDirectDependenciesFromSelf()) {
           String target = dependency.getTargetClass().getPackageName();
-          for (Map.Entry<String, List<String>> fence : fences.entrySet()) {
-            boolean fenced = (target + ".").startsWith(fence.getKey() + ".");
+          for (Map.Entry<String, List<String>> library : allowedPackages.entrySet()) {
+            boolean usesLibrary = (target + ".").startsWith(library.getKey() + ".");
             boolean inside =
-                fence.getValue().stream().anyMatch(source.getPackageName()::startsWith);
-            if (fenced && !inside) {
+                library.getValue().stream().anyMatch(source.getPackageName()::startsWith);
+            if (usesLibrary && !inside) {
               violations.add(source.getName() + " uses " + target);
             }
           }

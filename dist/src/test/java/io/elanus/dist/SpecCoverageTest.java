@@ -78,7 +78,7 @@ class SpecCoverageTest {
   void linksToSourceFilesResolve() throws IOException {
     for (Path page : files(ROOT.resolve("docs/internals"), ".md")) {
       assertThat(findAll(SOURCE_LINK, Files.readString(page)))
-          .filteredOn(connection -> !Files.exists(page.resolveSibling(connection)))
+          .filteredOn(link -> !Files.exists(page.resolveSibling(link)))
           .as("broken links in %s", page)
           .isEmpty();
     }

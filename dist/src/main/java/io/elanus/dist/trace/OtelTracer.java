@@ -18,8 +18,8 @@ import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A [io.elanus.base.trace.Tracer] backed by the OpenTelemetry SDK. Spans are exported in the
-/// background and dropped if the collector falls behind. Unsampled requests get the no-op span.
+/// A [Tracer] backed by the OpenTelemetry SDK. Spans are exported in the background and dropped if
+/// the collector falls behind. Unsampled requests get the no-op span.
 ///
 /// Thread-safe.
 final class OtelTracer implements Tracer {

@@ -39,10 +39,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class OtelTracerTest {
-  private static final String CLIENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+  private static final String CLIENT_TRACEPARENT =
+      "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
 
   private final List<SpanData> exported = new CopyOnWriteArrayList<>();
-  private final SpanExporter memory =
+  private final SpanExporter recordingExporter =
       new SpanExporter() {
         @Override
         public CompletableResultCode export(Collection<SpanData> spans) {
@@ -71,8 +72,8 @@ final class OtelTracerTest {
 
   @Test
   void propagatesClientTraceContext() {
-    OtelTracer tracer = OtelTracer.open(memory, 0, "elanus-test");
-    Span request = tracer.begin("Proxy-Search", CLIENT);
+    OtelTracer tracer = OtelTracer.open(recordingExporter, 0, "elanus-test");
+    Span request = tracer.begin("Proxy-Search", CLIENT_TRACEPARENT);
     Span write = tracer.resume(request.traceparent()).child("wal.append").with("tick", 7);
     write.failed(new IllegalStateException("disk full")).end();
     request.end();
@@ -89,10 +90,10 @@ final class OtelTracerTest {
 
   @Test
   void returnsNoOpSpanWhenNotSampled() {
-    try (OtelTracer tracer = OtelTracer.open(memory, 0, "elanus-test")) {
+    try (OtelTracer tracer = OtelTracer.open(recordingExporter, 0, "elanus-test")) {
       assertThat(tracer.begin("Proxy-Search", null)).isSameAs(Span.NONE);
-      String declined = CLIENT.substring(0, CLIENT.length() - 2) + "00";
-      assertThat(tracer.begin("Proxy-Search", declined)).isSameAs(Span.NONE);
+      String unsampled = CLIENT_TRACEPARENT.substring(0, CLIENT_TRACEPARENT.length() - 2) + "00";
+      assertThat(tracer.begin("Proxy-Search", unsampled)).isSameAs(Span.NONE);
       assertThat(tracer.resume("")).isSameAs(Span.NONE);
       assertThat(tracer.resume("nonsense")).isSameAs(Span.NONE);
     }

@@ -67,10 +67,10 @@ public record MemoryConfig(
 
   /// Creates the memory pools for this budget and the JVM's maximum heap size.
   public MemoryBudget newBudget() {
-    return divide(totalBytes(), Runtime.getRuntime().maxMemory());
+    return splitBudget(totalBytes(), Runtime.getRuntime().maxMemory());
   }
 
-  static MemoryBudget divide(long totalBytes, long maxHeapBytes) {
+  static MemoryBudget splitBudget(long totalBytes, long maxHeapBytes) {
     // A heap that would take nearly all of the budget is shared with an application or oversized.
     long heap = isOversized(maxHeapBytes, totalBytes) ? totalBytes / 2 : maxHeapBytes;
     long rest = totalBytes - heap;

@@ -50,7 +50,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
   /// Settings of the coordinator.
   public record Coord(
       CoordConfig coord, DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
-    public Coordinator.Options parts() {
+    public Coordinator.Options options() {
       return new Coordinator.Options(segments, loads, imports);
     }
   }

@@ -55,7 +55,7 @@ public final class Elanus implements AutoCloseable {
     Objects.requireNonNull(directory, "directory");
     try {
       ClassPathCheck.check();
-      return new Elanus(StandaloneNode.start(directory, withLibraryDefaults(settings)));
+      return new Elanus(StandaloneNode.start(directory, withEmbeddedDefaults(settings)));
     } catch (StartupException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -75,18 +75,18 @@ public final class Elanus implements AutoCloseable {
   public static Elanus inMemory(Map<String, String> settings) {
     try {
       ClassPathCheck.check();
-      return new Elanus(StandaloneNode.startInMemory(withLibraryDefaults(settings)));
+      return new Elanus(StandaloneNode.startInMemory(withEmbeddedDefaults(settings)));
     } catch (StartupException e) {
       throw new UncheckedIOException(new IOException(e.getMessage(), e));
     }
   }
 
-  private static Settings withLibraryDefaults(Map<String, String> settings) {
-    Map<String, String> chosen = new TreeMap<>();
-    chosen.put("proxy.port", "0");
-    chosen.put("common.http.managementPort", "-1");
-    chosen.put(MemoryBudget.SETTING, Long.toString(MemoryConfig.embeddedBudgetMb()));
-    return Settings.of(chosen).with(settings);
+  private static Settings withEmbeddedDefaults(Map<String, String> settings) {
+    Map<String, String> defaults = new TreeMap<>();
+    defaults.put("proxy.port", "0");
+    defaults.put("common.http.managementPort", "-1");
+    defaults.put(MemoryBudget.SETTING, Long.toString(MemoryConfig.embeddedBudgetMb()));
+    return Settings.of(defaults).with(settings);
   }
 
   /// Returns the URI for gRPC and REST clients, such as `http://127.0.0.1:40123`.

@@ -56,16 +56,16 @@ final class ExplainPage {
       return CompletableFuture.completedFuture(HttpReply.html(Html.end(html)));
     }
     return rest.handle(toRestCall(call))
-        .thenApply(reply -> {
-          appendResult(html, summary(reply));
+        .thenApply(response -> {
+          appendResult(html, summary(response));
           return HttpReply.html(Html.end(html));
         });
   }
 
   /// Returns the response with its rows, which can be large, replaced by their count.
-  private static JsonNode summary(HttpReply reply) {
+  private static JsonNode summary(HttpReply response) {
     ObjectNode summary = JSON.createObjectNode();
-    try (JsonParser parser = JSON.createParser(reply.openBody())) {
+    try (JsonParser parser = JSON.createParser(response.openBody())) {
       parser.nextToken();
       for (String name = parser.nextName(); name != null; name = parser.nextName()) {
         if (parser.nextToken() == JsonToken.START_ARRAY && name.equals("data")) {
@@ -143,15 +143,17 @@ final class ExplainPage {
     return JSON.getNodeFactory().stringNode(text);
   }
 
-  private static void appendResult(StringBuilder html, JsonNode reply) {
-    JsonNode steps = reply.get("explain");
+  private static void appendResult(StringBuilder html, JsonNode response) {
+    JsonNode steps = response.get("explain");
     if (steps == null) {
-      html.append("<h2>Rejected</h2>\n<p>").append(escape(text(reply, "message"))).append("</p>\n");
+      html.append("<h2>Rejected</h2>\n<p>")
+          .append(escape(text(response, "message")))
+          .append("</p>\n");
       return;
     }
     long totalUs = Math.max(1, number(steps, "us"));
     html.append("<h2>")
-        .append(reply.path("rows").asInt(0))
+        .append(response.path("rows").asInt(0))
         .append(" rows in ")
         .append(milliseconds(totalUs))
         .append("</h2>\n<div><table>\n")

@@ -31,12 +31,12 @@ public final class ManagementAuthentication implements HttpHandler {
           403, "this page requires the admin role or a grant on all collections of all databases");
 
   private final Authenticator authenticator;
-  private final RestAuthenticator login;
+  private final RestAuthenticator restAuthenticator;
   private final HttpHandler next;
 
   public ManagementAuthentication(Authenticator authenticator, HttpHandler next) {
     this.authenticator = authenticator;
-    this.login = new RestAuthenticator(authenticator);
+    this.restAuthenticator = new RestAuthenticator(authenticator);
     this.next = next;
   }
 
@@ -45,7 +45,7 @@ public final class ManagementAuthentication implements HttpHandler {
     if (!authenticator.isAuthenticationRequired() || OPEN_PATHS.contains(call.path())) {
       return next.handle(call);
     }
-    return login
+    return restAuthenticator
         .authenticate(call)
         .thenCompose(user ->
             call.path().equals("/explain")
@@ -57,7 +57,7 @@ public final class ManagementAuthentication implements HttpHandler {
           }
           return permitted ? next.handle(call) : CompletableFuture.completedFuture(FORBIDDEN);
         })
-        .thenCompose(reply -> reply);
+        .thenCompose(response -> response);
   }
 
   private static HttpReply rejection(DbException error) {

@@ -123,8 +123,8 @@ public final class ManagementHandler implements HttpHandler {
         : query.apply(cluster).thenApply(value -> HttpReply.json(200, WireJson.write(value)));
   }
 
-  private static CompletableFuture<HttpReply> completed(Supplier<HttpReply> reply) {
-    return CompletableFuture.completedFuture(reply.get());
+  private static CompletableFuture<HttpReply> completed(Supplier<HttpReply> response) {
+    return CompletableFuture.completedFuture(response.get());
   }
 
   private HttpReply health(HttpCall call) {

@@ -38,56 +38,58 @@ final class StatusPage {
 
   static HttpReply render(NodeState state) {
     StringBuilder html = Html.begin("Elanus", REFRESH_SECONDS).append(LINKS);
-    server(html, state.server());
-    collections(html, state.collections());
-    broadcasts(html, state.broadcasts());
-    waiting(html, state.waiting());
-    locks(html, state.locks());
+    appendServer(html, state.server());
+    appendCollections(html, state.collections());
+    appendBroadcasts(html, state.broadcasts());
+    appendLockWaits(html, state.waiting());
+    appendLocks(html, state.locks());
     channels(html, state.channels());
     return HttpReply.html(Html.end(html));
   }
 
-  private static void server(StringBuilder html, Server server) {
+  private static void appendServer(StringBuilder html, Server server) {
     Memory memory = server.memory();
     String resident = memory.resident() == null ? "" : ", process " + mebibytes(memory.resident());
-    begin(html, "Server");
-    row(html, "state", server.state());
-    row(html, "roles", String.join(", ", server.roles()) + " (node " + server.nodeId() + ")");
-    row(html, "version", server.version() + " (Milvus contract " + server.contract() + ")");
+    beginTable(html, "Server");
+    appendRow(html, "state", server.state());
+    appendRow(html, "roles", String.join(", ", server.roles()) + " (node " + server.nodeId() + ")");
+    appendRow(html, "version", server.version() + " (Milvus contract " + server.contract() + ")");
     if (!server.clients().isEmpty()) {
-      row(html, "clients", server.clients());
+      appendRow(html, "clients", server.clients());
     }
-    row(html, "data", server.data());
-    row(html, "up for", duration(server.uptimeSeconds()));
-    row(
+    appendRow(html, "data", server.data());
+    appendRow(html, "up for", duration(server.uptimeSeconds()));
+    appendRow(
         html,
         "memory",
         "heap " + mebibytes(memory.heapUsed()) + " of " + mebibytes(memory.heapMax()) + resident);
     if (server.coordinatorTerm() > 0) {
-      row(html, "coordinator term", Long.toString(server.coordinatorTerm()));
+      appendRow(html, "coordinator term", Long.toString(server.coordinatorTerm()));
     }
-    end(html);
+    endTable(html);
   }
 
-  private static void collections(StringBuilder html, List<Collection> collections) {
-    begin(html, "Collections (" + collections.size() + ")");
+  private static void appendCollections(StringBuilder html, List<Collection> collections) {
+    beginTable(html, "Collections (" + collections.size() + ")");
     html.append("<tr><th>name</th><th>load</th><th>rows</th><th>indexes</th><th>fields</th>")
         .append("<th>partitions</th><th>shards</th></tr>\n");
     for (Collection collection :
         collections.subList(0, Math.min(MAX_COLLECTIONS, collections.size()))) {
       html.append("<tr>");
-      cell(html, collection.database() + "." + collection.name());
-      cell(html, load(collection));
-      number(html, collection.rows());
-      cell(
+      appendCell(html, collection.database() + "." + collection.name());
+      appendCell(html, formatLoad(collection));
+      appendNumber(html, collection.rows());
+      appendCell(
           html,
-          collection.indexes().stream().map(StatusPage::index).collect(Collectors.joining("; ")));
-      number(html, collection.fields());
-      number(html, collection.partitions());
-      number(html, collection.shards());
+          collection.indexes().stream()
+              .map(StatusPage::formatIndex)
+              .collect(Collectors.joining("; ")));
+      appendNumber(html, collection.fields());
+      appendNumber(html, collection.partitions());
+      appendNumber(html, collection.shards());
       html.append("</tr>\n");
     }
-    end(html);
+    endTable(html);
     if (collections.size() > MAX_COLLECTIONS) {
       html.append("<p>and ")
           .append(collections.size() - MAX_COLLECTIONS)
@@ -95,13 +97,13 @@ final class StatusPage {
     }
   }
 
-  private static String load(Collection collection) {
+  private static String formatLoad(Collection collection) {
     return collection.load().equals("loading")
         ? "loading " + collection.loadedPercent() + " %"
         : collection.load();
   }
 
-  private static String index(Index index) {
+  private static String formatIndex(Index index) {
     String progress =
         index.state().equals("in progress")
             ? " " + index.indexedRows() + " of " + index.totalRows() + " rows"
@@ -110,29 +112,29 @@ final class StatusPage {
     return index.name() + " " + index.type() + " " + index.state() + progress + reason;
   }
 
-  private static void broadcasts(StringBuilder html, List<Broadcast> broadcasts) {
+  private static void appendBroadcasts(StringBuilder html, List<Broadcast> broadcasts) {
     if (broadcasts.isEmpty()) {
       return;
     }
-    begin(html, "DDL in progress");
+    beginTable(html, "DDL in progress");
     html.append("<tr><th>type</th><th>request</th><th>state</th><th>for</th><th>holds</th>")
         .append("<th>not appended</th><th>not acknowledged</th><th>retries</th>")
         .append("<th>last error</th></tr>\n");
     for (Broadcast broadcast : broadcasts) {
       html.append("<tr>");
-      cell(html, broadcast.type());
-      cell(html, broadcast.request());
-      cell(html, broadcast.state());
-      cell(html, broadcast.ageMs() + " ms");
-      cell(html, String.join(", ", broadcast.keys()));
+      appendCell(html, broadcast.type());
+      appendCell(html, broadcast.request());
+      appendCell(html, broadcast.state());
+      appendCell(html, broadcast.ageMs() + " ms");
+      appendCell(html, String.join(", ", broadcast.keys()));
       Progress progress = broadcast.progress();
-      cell(html, channels(progress, copy -> !copy.appended()));
-      cell(html, channels(progress, copy -> !copy.acked()));
-      number(html, progress.appendRetries() + progress.callbackRetries());
-      cell(html, progress.lastError());
+      appendCell(html, channels(progress, copy -> !copy.appended()));
+      appendCell(html, channels(progress, copy -> !copy.acked()));
+      appendNumber(html, progress.appendRetries() + progress.callbackRetries());
+      appendCell(html, progress.lastError());
       html.append("</tr>\n");
     }
-    end(html);
+    endTable(html);
   }
 
   private static String channels(Progress progress, Predicate<Copy> filter) {
@@ -142,78 +144,78 @@ final class StatusPage {
         .collect(Collectors.joining(", "));
   }
 
-  private static void waiting(StringBuilder html, List<Waiting> waiting) {
+  private static void appendLockWaits(StringBuilder html, List<Waiting> waiting) {
     if (waiting.isEmpty()) {
       return;
     }
-    begin(html, "DDL waiting for locks");
+    beginTable(html, "DDL waiting for locks");
     html.append("<tr><th>request</th><th>for</th><th>waits for</th><th>holds</th></tr>\n");
     for (Waiting request : waiting) {
       html.append("<tr>");
-      cell(html, request.request());
-      cell(html, request.ageMs() + " ms");
-      cell(html, request.waitsFor());
-      cell(html, String.join(", ", request.holds()));
+      appendCell(html, request.request());
+      appendCell(html, request.ageMs() + " ms");
+      appendCell(html, request.waitsFor());
+      appendCell(html, String.join(", ", request.holds()));
       html.append("</tr>\n");
     }
-    end(html);
+    endTable(html);
   }
 
   /// Lists only contended locks. The JSON endpoint lists all of them.
-  private static void locks(StringBuilder html, List<Lock> locks) {
+  private static void appendLocks(StringBuilder html, List<Lock> locks) {
     List<Lock> contended = locks.stream().filter(lock -> !lock.waitedForBy().isEmpty()).toList();
     if (contended.isEmpty()) {
       return;
     }
-    begin(html, "Contended locks");
+    beginTable(html, "Contended locks");
     for (Lock lock : contended) {
       String holders =
           "held by "
               + String.join(", ", lock.heldBy())
               + "; waiting: "
               + String.join(", ", lock.waitedForBy());
-      row(html, lock.key(), holders);
+      appendRow(html, lock.key(), holders);
     }
-    end(html);
+    endTable(html);
   }
 
   private static void channels(StringBuilder html, List<Channel> channels) {
-    begin(html, "Channels");
+    beginTable(html, "Channels");
     html.append("<tr><th>name</th><th>state</th><th>node</th><th>term</th><th>last tick</th>")
         .append("<th>shards</th><th>ServiceTime lag</th></tr>\n");
     for (Channel channel : channels) {
       html.append("<tr>");
-      cell(html, channel.name());
-      cell(html, channel.open() ? "open" : "not open");
-      cell(html, channel.node() == null ? "" : channel.node().toString());
-      number(html, channel.term());
-      cell(html, channel.lastTick() == null ? "" : channel.lastTick());
-      number(html, channel.shards().size());
-      cell(html, channel.lagMs() == null ? "" : channel.lagMs() + " ms");
+      appendCell(html, channel.name());
+      appendCell(html, channel.open() ? "open" : "not open");
+      appendCell(html, channel.node() == null ? "" : channel.node().toString());
+      appendNumber(html, channel.term());
+      appendCell(html, channel.lastTick() == null ? "" : channel.lastTick());
+      appendNumber(html, channel.shards().size());
+      appendCell(html, channel.lagMs() == null ? "" : channel.lagMs() + " ms");
       html.append("</tr>\n");
     }
-    end(html);
+    endTable(html);
   }
 
-  private static void begin(StringBuilder html, String title) {
+  private static void beginTable(StringBuilder html, String title) {
     html.append("<h2>").append(escape(title)).append("</h2>\n<div><table>\n");
   }
 
-  private static void end(StringBuilder html) {
+  private static void endTable(StringBuilder html) {
     html.append("</table></div>\n");
   }
 
-  private static void row(StringBuilder html, String label, String value) {
+  private static void appendRow(StringBuilder html, String label, String value) {
     html.append("<tr><th>").append(escape(label)).append("</th>");
-    cell(html, value);
+    appendCell(html, value);
     html.append("</tr>\n");
   }
 
-  private static void cell(StringBuilder html, String text) {
+  private static void appendCell(StringBuilder html, String text) {
     html.append("<td>").append(escape(text)).append("</td>");
   }
 
-  private static void number(StringBuilder html, long value) {
+  private static void appendNumber(StringBuilder html, long value) {
     html.append("<td class=\"n\">").append(value).append("</td>");
   }
 

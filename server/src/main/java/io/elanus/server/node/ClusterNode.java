@@ -116,7 +116,7 @@ public final class ClusterNode implements AutoCloseable {
                 cluster.sessionTtl()));
     this.process = process;
     connector.setLocalServices(process.services());
-    int port = openInternal(cluster, auth, threads, process);
+    int port = openInternalPort(cluster, auth, threads, process);
     internalAddress = cluster.advertisedHost() + ":" + port;
     runtime.register(process::leave);
     process.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
@@ -154,7 +154,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private void checkAddresses(ClusterConfig cluster) throws StartupException {
     runtime.checkAddresses(roles.contains(Role.PROXY));
-    internal(cluster).check();
+    internalListenAddress(cluster).check();
     String host = cluster.advertisedHost();
     if (host.equals("0.0.0.0") || host.equals("::")) {
       throw new StartupException(
@@ -168,7 +168,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private InternalAuth internalAuth(ClusterConfig cluster) throws StartupException {
     InternalAuthConfig config = settings.frontend().security().internal();
-    if (!config.isEnabled() && !internal(cluster).isLoopback()) {
+    if (!config.isEnabled() && !internalListenAddress(cluster).isLoopback()) {
       throw new StartupException(
           "elanus.cluster.bind is "
               + cluster.bind()
@@ -183,7 +183,7 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  private static ListenAddress internal(ClusterConfig cluster) {
+  private static ListenAddress internalListenAddress(ClusterConfig cluster) {
     return new ListenAddress(
         "cluster",
         cluster.bind(),
@@ -193,7 +193,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /// Opens the internal RPC port and returns its number.
-  private int openInternal(
+  private int openInternalPort(
       ClusterConfig cluster, InternalAuth auth, SystemThreads threads, ClusterProcess process)
       throws StartupException {
     PortConfig clients = settings.frontend().port();
@@ -221,7 +221,7 @@ public final class ClusterNode implements AutoCloseable {
                   null));
       return server.port();
     } catch (IOException e) {
-      throw internal(cluster).bindFailure(e);
+      throw internalListenAddress(cluster).bindFailure(e);
     }
   }
 

@@ -196,7 +196,7 @@ public final class ClusterProcess implements AutoCloseable {
                     router,
                     leadership,
                     settings.coord().coord()),
-                settings.coord().parts().withMemoryBudget(host.memory())));
+                settings.coord().options().withMemoryBudget(host.memory())));
     serveAsLeader(TsoService.class, built.tso());
     serveAsLeader(CatalogService.class, built.catalog());
     serveAsLeader(DataCoordService.class, built.dataCoord());

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// @param purpose the port's name in error messages, such as `client`
 /// @param host a host name or IP address
 /// @param port 0 selects a free port
-/// @param option the command-line option that sets the port
+/// @param portOption the command-line option that sets the port
 /// @param hostOption the command-line option that sets the host
-record ListenAddress(String purpose, String host, int port, String option, String hostOption) {
+record ListenAddress(String purpose, String host, int port, String portOption, String hostOption) {
 
   /// Binds and releases the port. Another process can still bind it before the server does.
   ///
@@ -77,14 +77,14 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
       return new StartupException(
           description
               + " requires privileges that this user does not have; choose another with "
-              + option,
+              + portOption,
           cause);
     }
     if (cause instanceof BindException || message.contains("in use")) {
       return new StartupException(
           description
               + " is in use (is another server running?); stop it or choose another with "
-              + option,
+              + portOption,
           cause);
     }
     return new StartupException(description + " can't be opened: " + cause.getMessage(), cause);

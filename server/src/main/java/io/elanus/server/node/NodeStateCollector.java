@@ -75,11 +75,11 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   public List<ComponentHealth> health() {
     boolean healthy = node.runtime().health().healthy();
     return node.roles().stream()
-        .map(role -> new ComponentHealth(role.label(), code(role, healthy)))
+        .map(role -> new ComponentHealth(role.label(), healthCode(role, healthy)))
         .toList();
   }
 
-  private String code(Role role, boolean healthy) {
+  private String healthCode(Role role, boolean healthy) {
     if (!healthy) {
       return "Abnormal";
     }
@@ -144,11 +144,11 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private static Memory memory() {
     Runtime runtime = Runtime.getRuntime();
     return new Memory(
-        runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory(), resident());
+        runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory(), residentBytes());
   }
 
   /// Returns the resident set size in bytes, parsed from a line such as `VmRSS: 123456 kB`.
-  private static @Nullable Long resident() {
+  private static @Nullable Long residentBytes() {
     try {
       for (String line : Files.readAllLines(PROCESS_STATUS)) {
         if (line.startsWith("VmRSS:")) {

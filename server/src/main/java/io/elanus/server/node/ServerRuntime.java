@@ -63,7 +63,7 @@ final class ServerRuntime implements AutoCloseable {
   private static final Duration WAL_PROBE_INTERVAL = Duration.ofSeconds(5);
 
   /// Capacity of the access log's queue, in lines.
-  private static final int ACCESS_LINES = 10_000;
+  private static final int ACCESS_LOG_QUEUE_CAPACITY = 10_000;
 
   /// The interval between checks for renewed certificates.
   private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(10);
@@ -171,8 +171,8 @@ final class ServerRuntime implements AutoCloseable {
     return memory;
   }
 
-  Admission admission(Executor large) {
-    return new Admission(threads().clock(), rng, memory, large);
+  Admission admission(Executor largeRequestExecutor) {
+    return new Admission(threads().clock(), rng, memory, largeRequestExecutor);
   }
 
   Rng rng() {
@@ -198,7 +198,7 @@ final class ServerRuntime implements AutoCloseable {
           register(
               new AccessLogWriter(
                   config.output(),
-                  threads().blockingLoop("proxy/access-log", ACCESS_LINES),
+                  threads().blockingLoop("proxy/access-log", ACCESS_LOG_QUEUE_CAPACITY),
                   threads().clock())));
     } catch (IOException e) {
       throw new StartupException("the access log can't be written: " + e, e);
@@ -211,10 +211,10 @@ final class ServerRuntime implements AutoCloseable {
   void openClientPort(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
     PortConfig config = settings.frontend().port();
     EventLoops network = loops();
-    Executor large = threads().pool("proxy/large", 2, 1024);
+    Executor largeRequestExecutor = threads().pool("proxy/large", 2, 1024);
     HealthStatusManager health = new HealthStatusManager();
     health.setStatus("", ServingStatus.SERVING);
-    ProxyInfo facts =
+    ProxyInfo info =
         new ProxyInfo(
             CONTRACT_VERSION,
             BuildVersion.PRODUCT,
@@ -225,7 +225,7 @@ final class ServerRuntime implements AutoCloseable {
     AccessLog accessLog = accessLog();
     ServerServiceDefinition milvus =
         ServerInterceptors.interceptForward(
-            new MilvusServiceHandler(proxy, facts),
+            new MilvusServiceHandler(proxy, info),
             new CallContextInterceptor(
                 threads().clock(),
                 rng,
@@ -234,15 +234,15 @@ final class ServerRuntime implements AutoCloseable {
             new AccessLogInterceptor(accessLog, threads().clock()),
             new AuthenticationInterceptor(proxy.authenticator()),
             new CallerInterceptor(proxy));
-    RestHandler restCalls =
+    RestHandler restHandler =
         new RestHandler(
             proxy,
             tracer,
             threads().clock(),
-            large,
+            largeRequestExecutor,
             accessLog,
             settings.frontend().proxy().rest().int64AsNumber());
-    rest = restCalls;
+    rest = restHandler;
     TlsIdentity identity = tls;
     if (identity != null) {
       register(
@@ -259,8 +259,8 @@ final class ServerRuntime implements AutoCloseable {
                   identity,
                   network,
                   List.of(milvus, health.getHealthService().bindService()),
-                  guarded(clients, restCalls),
-                  admission(large),
+                  withBrowserGuard(clients, restHandler),
+                  admission(largeRequestExecutor),
                   settings.frontend().proxy().timing().defaultTimeout()));
       port = server.port();
     } catch (IOException e) {
@@ -278,7 +278,8 @@ final class ServerRuntime implements AutoCloseable {
     EventLoops network = loops();
     ManagementHandler pages =
         new ManagementHandler(sources, rest, metrics, threads().blocking("server/management"));
-    HttpHandler handler = guarded(management, new ManagementAuthentication(authenticator, pages));
+    HttpHandler handler =
+        withBrowserGuard(management, new ManagementAuthentication(authenticator, pages));
     try {
       HttpPort http =
           register(
@@ -294,7 +295,8 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  private HttpHandler guarded(ListenAddress address, HttpHandler handler) throws StartupException {
+  private HttpHandler withBrowserGuard(ListenAddress address, HttpHandler handler)
+      throws StartupException {
     return new BrowserGuard(
         settings.frontend().security().browsers(), address.host(), address.isLoopback(), handler);
   }
@@ -320,11 +322,11 @@ final class ServerRuntime implements AutoCloseable {
   /// Reports the process as unhealthy permanently after a component fails, and temporarily while
   /// the WAL is unreachable.
   ProxyInfo.Health health() {
-    Throwable found = fault.get();
-    found = found == null ? walFailure : found;
-    return found == null
+    Throwable failure = fault.get();
+    failure = failure == null ? walFailure : failure;
+    return failure == null
         ? new ProxyInfo.Health(true, List.of())
-        : new ProxyInfo.Health(false, List.of(String.valueOf(found.getMessage())));
+        : new ProxyInfo.Health(false, List.of(String.valueOf(failure.getMessage())));
   }
 
   /// Returns the address that the client port listens on.

@@ -51,7 +51,7 @@ public final class StandaloneRoles implements AutoCloseable {
       MeterRegistry metrics,
       Tracer tracer,
       MemoryBudget memory) {
-    private CoordinatorDeps.Environment seams() {
+    private CoordinatorDeps.Environment coordinatorEnvironment() {
       return new CoordinatorDeps.Environment(threads, threads.clock(), rng, metrics, tracer);
     }
   }
@@ -64,7 +64,7 @@ public final class StandaloneRoles implements AutoCloseable {
   private final InferenceRuntime models;
   private final DataNode dataNode;
   private final ProxyNode proxy;
-  private final FileResourceCache.Registration fileReading;
+  private final FileResourceCache.Registration fileResourceRegistration;
 
   /// Creates the roles without starting them. The caller keeps ownership of `storage`.
   public StandaloneRoles(Host host, OpenStorageBackends storage, NodeSettings settings) {
@@ -75,12 +75,12 @@ public final class StandaloneRoles implements AutoCloseable {
     LocalServiceRegistry<DataNodeService> dataRegistry = new LocalServiceRegistry<>();
     LocalServiceRegistry<ProxyCacheService> proxyRegistry = new LocalServiceRegistry<>();
     LateBoundStreamingService wal = new LateBoundStreamingService();
-    fileReading = FileResourceCache.register(storage.objects()::get);
+    fileResourceRegistration = FileResourceCache.register(storage.objects()::get);
 
     coordinator =
         new Coordinator(
             new CoordinatorDeps(
-                host.seams(),
+                host.coordinatorEnvironment(),
                 new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
                 new CoordinatorDeps.Nodes(
                     streamingRegistry,
@@ -90,7 +90,7 @@ public final class StandaloneRoles implements AutoCloseable {
                     proxyRegistry),
                 wal,
                 settings.coord().coord()),
-            settings.coord().parts().withMemoryBudget(host.memory()));
+            settings.coord().options().withMemoryBudget(host.memory()));
     // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
     streaming = streamingNode(host, storage, coordinator, settings);
@@ -98,13 +98,14 @@ public final class StandaloneRoles implements AutoCloseable {
     wal.forwardTo(streaming);
     streamingRegistry.add(NODE, walFailures);
 
-    FairPool readPool = readPool(threads);
+    FairPool searchPool = searchPool(threads);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
     SegmentLoader loader =
         settings.workers().segmentLoader(storage.objects(), host.memory(), queryMetrics);
     for (int i = 0; i < settings.frontend().server().queryNodes(); i++) {
-      add(new QueryNode(loader, threads, readPool, filters, queryMetrics), queryRegistry);
+      addQueryNode(
+          new QueryNode(loader, threads, searchPool, filters, queryMetrics), queryRegistry);
     }
     delegators =
         new Delegators(
@@ -112,7 +113,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 streaming,
                 queryRegistry,
                 threads,
-                readPool,
+                searchPool,
                 filters,
                 settings.workers().query(),
                 queryMetrics,
@@ -161,12 +162,12 @@ public final class StandaloneRoles implements AutoCloseable {
         threads, objects, settings.workers().data(), models.embeddings()::completeImported, memory);
   }
 
-  private static FairPool readPool(Threads threads) {
+  private static FairPool searchPool(Threads threads) {
     int cores = Runtime.getRuntime().availableProcessors();
     return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY);
   }
 
-  private void add(QueryNode node, LocalServiceRegistry<QueryNodeService> registry) {
+  private void addQueryNode(QueryNode node, LocalServiceRegistry<QueryNodeService> registry) {
     registry.add(new NodeId(NODE.value() + queryNodes.size()), node);
     queryNodes.add(node);
   }
@@ -198,6 +199,6 @@ public final class StandaloneRoles implements AutoCloseable {
     dataNode.close();
     models.close();
     streaming.close();
-    fileReading.close();
+    fileResourceRegistration.close();
   }
 }

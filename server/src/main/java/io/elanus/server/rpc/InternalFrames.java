@@ -39,14 +39,14 @@ import java.util.Map;
 /// Thread-safe: stateless.
 final class InternalFrames {
   private static final int VERSION = 4;
-  private static final int INPUT = 1;
-  private static final int RETRIABLE = 2;
+  private static final int FLAG_INPUT_ERROR = 1;
+  private static final int FLAG_RETRIABLE = 2;
 
   private InternalFrames() {}
 
   record Request<Q>(CallContext context, Q body) {}
 
-  static byte[] request(CallContext context, Object body, Class<?> type, Clock clock) {
+  static byte[] writeRequest(CallContext context, Object body, Class<?> type, Clock clock) {
     long remaining =
         context.deadline().isNone() ? -1 : context.deadline().remaining(clock).toNanos();
     byte[] json = InternalJson.write(body, type);
@@ -104,15 +104,16 @@ final class InternalFrames {
         body instanceof DdlRequest ? context.withCaller(readCaller(in)) : context, body);
   }
 
-  static byte[] response(Object body, Class<?> type) {
+  static byte[] writeResponse(Object body, Class<?> type) {
     byte[] json = InternalJson.write(body, type);
     return new ByteWriter(json.length + 8).u8(0).blob(json).toArray();
   }
 
-  static byte[] failure(Throwable fault) {
+  static byte[] writeFailure(Throwable fault) {
     DbException error = WireStatus.classify(fault);
     int flags =
-        (error.type() == ErrorType.INPUT ? INPUT : 0) | (error.isRetriable() ? RETRIABLE : 0);
+        (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
+            | (error.isRetriable() ? FLAG_RETRIABLE : 0);
     return new ByteWriter(128)
         .u8(1)
         .varint(error.code().number())
@@ -126,16 +127,16 @@ final class InternalFrames {
     if (in.u8() == 0) {
       return InternalJson.read(in.blob(), type);
     }
-    ErrorCode code = ofNumber(Math.toIntExact(in.varint()));
+    ErrorCode code = errorCodeOf(Math.toIntExact(in.varint()));
     int flags = in.u8();
     DbException failure = DbException.verbatim(code, in.string());
-    if ((flags & INPUT) != 0) {
+    if ((flags & FLAG_INPUT_ERROR) != 0) {
       throw failure.asInput();
     }
-    throw (flags & RETRIABLE) != 0 ? failure.asRetriable() : failure.asNonRetriable();
+    throw (flags & FLAG_RETRIABLE) != 0 ? failure.asRetriable() : failure.asNonRetriable();
   }
 
-  private static ErrorCode ofNumber(int number) {
+  private static ErrorCode errorCodeOf(int number) {
     for (ErrorCode code : ErrorCode.values()) {
       if (code.number() == number) {
         return code;

@@ -31,7 +31,7 @@ final class InternalJson {
   private InternalJson() {}
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
-  private interface Kinds {}
+  private interface TypeTagMixin {}
 
   private static JsonMapper build() {
     SimpleModule messages = new SimpleModule("elanus-internal");
@@ -53,20 +53,20 @@ final class InternalJson {
           }
         });
     JsonMapper.Builder builder = WireJson.builder().addModule(messages);
-    for (Class<?> family : List.of(DdlRequest.class, ReadRequest.class, ReadResponse.class)) {
-      builder.addMixIn(family, Kinds.class);
-      register(builder, family);
+    for (Class<?> sealedType : List.of(DdlRequest.class, ReadRequest.class, ReadResponse.class)) {
+      builder.addMixIn(sealedType, TypeTagMixin.class);
+      register(builder, sealedType);
     }
     return builder.build();
   }
 
   /// Registers the subtypes of a sealed type recursively.
-  private static void register(JsonMapper.Builder builder, Class<?> family) {
-    for (Class<?> member : family.getPermittedSubclasses()) {
-      if (member.isSealed()) {
-        register(builder, member);
+  private static void register(JsonMapper.Builder builder, Class<?> sealedType) {
+    for (Class<?> subtype : sealedType.getPermittedSubclasses()) {
+      if (subtype.isSealed()) {
+        register(builder, subtype);
       } else {
-        builder.registerSubtypes(new NamedType(member, member.getSimpleName()));
+        builder.registerSubtypes(new NamedType(subtype, subtype.getSimpleName()));
       }
     }
   }

@@ -104,10 +104,10 @@ public final class InternalServer {
         return;
       }
       invoke(received)
-          .whenComplete((reply, fault) -> {
+          .whenComplete((response, fault) -> {
             try {
               if (!cancellation.isCancelled()) {
-                send(call, encodeResponse(endpoint, reply, fault));
+                send(call, encodeResponse(endpoint, response, fault));
               }
             } finally {
               closed.thenRun(memory::close);
@@ -143,13 +143,13 @@ public final class InternalServer {
           return result;
         }
         stopWaitingBefore(context.deadline());
-        return result.thenCompose(reply -> {
+        return result.thenCompose(response -> {
           // A finished read leaves just the size of its result reserved.
           CompletableFuture<Void> granted =
               context.reserve(ENCODING_FACTOR * Math.max(0, memory.bytes() - requestBytes));
           return granted.isDone()
-              ? granted.thenApply(_ -> reply)
-              : granted.thenApplyAsync(_ -> reply, loops.group());
+              ? granted.thenApply(_ -> response)
+              : granted.thenApplyAsync(_ -> response, loops.group());
         });
       } catch (RuntimeException e) {
         return CompletableFuture.failedFuture(e);
@@ -174,16 +174,16 @@ public final class InternalServer {
 
   /// Never throws, because a caller without a deadline would wait forever.
   private static <R> byte[] encodeResponse(
-      Endpoint<?, ?, R> endpoint, @Nullable R reply, @Nullable Throwable fault) {
+      Endpoint<?, ?, R> endpoint, @Nullable R response, @Nullable Throwable fault) {
     if (fault != null) {
-      return InternalFrames.failure(fault);
+      return InternalFrames.writeFailure(fault);
     }
     try {
-      return InternalFrames.response(
-          Objects.requireNonNull(reply, () -> endpoint.name() + " returned null"),
+      return InternalFrames.writeResponse(
+          Objects.requireNonNull(response, () -> endpoint.name() + " returned null"),
           endpoint.response());
     } catch (RuntimeException e) {
-      return InternalFrames.failure(
+      return InternalFrames.writeFailure(
           DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));
     }
   }

@@ -93,7 +93,7 @@ public final class RpcConnection implements AutoCloseable {
   <Q, R> CompletableFuture<R> call(Endpoint<?, Q, R> endpoint, CallContext context, Q request) {
     byte[] frame;
     try {
-      frame = InternalFrames.request(context, request, endpoint.request(), clock);
+      frame = InternalFrames.writeRequest(context, request, endpoint.request(), clock);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(
           DbException.unexpected(endpoint.name() + ": cannot serialize the request: " + e, e));
@@ -105,23 +105,23 @@ public final class RpcConnection implements AutoCloseable {
           options.withDeadlineAfter(
               context.deadline().remaining(clock).toNanos(), TimeUnit.NANOSECONDS);
     }
-    CompletableFuture<R> reply = new CompletableFuture<>();
-    CompletableFuture<byte[]> response = new CompletableFuture<>();
-    response.whenComplete((received, error) -> {
+    CompletableFuture<R> decoded = new CompletableFuture<>();
+    CompletableFuture<byte[]> responseFrame = new CompletableFuture<>();
+    responseFrame.whenComplete((received, error) -> {
       if (error != null) {
-        reply.completeExceptionally(error);
+        decoded.completeExceptionally(error);
       } else if (endpoint.isRead()) {
-        decodeWhenFree(endpoint, context, received, reply);
+        reserveAndDecode(endpoint, context, received, decoded);
       } else {
         try {
-          reply.complete(InternalFrames.readResponse(received, endpoint.response()));
+          decoded.complete(InternalFrames.readResponse(received, endpoint.response()));
         } catch (RuntimeException e) {
-          reply.completeExceptionally(e);
+          decoded.completeExceptionally(e);
         }
       }
     });
     ClientCall<byte[], byte[]> call = newCall(endpoint, options);
-    call.start(new ResponseListener(endpoint, tracker, response), new Metadata());
+    call.start(new ResponseListener(endpoint, tracker, responseFrame), new Metadata());
     call.request(1);
     call.sendMessage(frame);
     call.halfClose();
@@ -130,18 +130,18 @@ public final class RpcConnection implements AutoCloseable {
           context
               .cancellation()
               .onCancel(reason -> {
-                if (response.completeExceptionally(reason)) {
+                if (responseFrame.completeExceptionally(reason)) {
                   call.cancel("the request was cancelled", null);
                 }
               });
-      response.whenComplete((_, _) -> registration.close());
+      responseFrame.whenComplete((_, _) -> registration.close());
     }
-    return reply;
+    return decoded;
   }
 
   /// Decodes the result of a read within the request's memory, where its size stays reserved.
-  private <R> void decodeWhenFree(
-      Endpoint<?, ?, R> endpoint, CallContext context, byte[] frame, CompletableFuture<R> reply) {
+  private <R> void reserveAndDecode(
+      Endpoint<?, ?, R> endpoint, CallContext context, byte[] frame, CompletableFuture<R> decoded) {
     Reservation memory = context.memory();
     memory.force(frame.length);
     long peakBytes = (1 + DECODING_FACTOR) * frame.length;
@@ -150,17 +150,17 @@ public final class RpcConnection implements AutoCloseable {
         (_, failure) -> {
           if (failure != null) {
             memory.shrink(frame.length);
-            reply.completeExceptionally(failure);
+            decoded.completeExceptionally(failure);
             return;
           }
           try {
             R result = InternalFrames.readResponse(frame, endpoint.response());
             memory.force(result instanceof ReadResponse read ? read.heapBytes() : frame.length);
             memory.shrink(peakBytes);
-            reply.complete(result);
+            decoded.complete(result);
           } catch (RuntimeException e) {
             memory.shrink(peakBytes);
-            reply.completeExceptionally(e);
+            decoded.completeExceptionally(e);
           }
         },
         granted.isDone() ? Runnable::run : executor);
@@ -196,14 +196,14 @@ public final class RpcConnection implements AutoCloseable {
   private static final class ResponseListener extends ClientCall.Listener<byte[]> {
     private final Endpoint<?, ?, ?> endpoint;
     private final SendTracker tracker;
-    private final CompletableFuture<byte[]> reply;
+    private final CompletableFuture<byte[]> responseFrame;
     private byte @Nullable [] frame;
 
     ResponseListener(
-        Endpoint<?, ?, ?> endpoint, SendTracker tracker, CompletableFuture<byte[]> reply) {
+        Endpoint<?, ?, ?> endpoint, SendTracker tracker, CompletableFuture<byte[]> responseFrame) {
       this.endpoint = endpoint;
       this.tracker = tracker;
-      this.reply = reply;
+      this.responseFrame = responseFrame;
     }
 
     @Override
@@ -215,9 +215,9 @@ public final class RpcConnection implements AutoCloseable {
     public void onClose(Status status, Metadata trailers) {
       byte[] received = frame;
       if (status.isOk() && received != null) {
-        reply.complete(received);
+        responseFrame.complete(received);
       } else {
-        reply.completeExceptionally(toException(status));
+        responseFrame.completeExceptionally(toException(status));
       }
     }
 

@@ -9,5 +9,5 @@ import java.util.concurrent.Executor;
 ///
 /// Thread-safe.
 ///
-/// @param large parses and starts requests that are too large for an event loop
-public record Admission(Clock clock, Rng rng, MemoryBudget budget, Executor large) {}
+/// @param largeRequestExecutor parses and starts requests that are too large for an event loop
+public record Admission(Clock clock, Rng rng, MemoryBudget budget, Executor largeRequestExecutor) {}

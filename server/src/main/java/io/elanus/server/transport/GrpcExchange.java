@@ -80,7 +80,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
 
   Listener<Q> start(Metadata headers, ServerCallHandler<Q, R> next) {
     stream.divertTo(this);
-    scope.watch(() -> 0);
+    scope.monitorTransfer(() -> 0);
     encoding = headers.get(ENCODING);
     try {
       scope.heap().grow(CALL_BYTES + heapBytes(headers));
@@ -89,7 +89,11 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
       return service;
     }
     Context context =
-        new CallResources(scope.cancellation(), scope.heap(), scope.network(), admission.large())
+        new CallResources(
+                scope.cancellation(),
+                scope.heap(),
+                scope.network(),
+                admission.largeRequestExecutor())
             .bind();
     service = Contexts.interceptCall(context, this, headers, next);
     return new Listener<>() {
@@ -196,7 +200,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
           CompletableFuture.completedFuture(message)
               .thenComposeAsync(
                   isCompressed() ? this::inflate : this::admit,
-                  inline ? Runnable::run : admission.large())
+                  inline ? Runnable::run : admission.largeRequestExecutor())
               .whenComplete((_, error) -> {
                 if (error != null) {
                   fail(error);
@@ -214,7 +218,8 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     return scope
         .heap()
         .growWhenFree(size, scope.cancellation())
-        .thenComposeAsync(_ -> admit(Gzip.inflate(compressed, size)), admission.large());
+        .thenComposeAsync(
+            _ -> admit(Gzip.inflate(compressed, size)), admission.largeRequestExecutor());
   }
 
   private CompletableFuture<Void> admit(byte[] message) {
@@ -230,7 +235,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
           service.onMessage(MethodMessages.parse(getMethodDescriptor(), message));
           service.onHalfClose();
         },
-        granted.isDone() ? Runnable::run : admission.large());
+        granted.isDone() ? Runnable::run : admission.largeRequestExecutor());
   }
 
   private void fail(Throwable error) {
@@ -276,7 +281,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
         if (streamClosed) {
           scope.close();
         } else {
-          scope.watch(stream::sendPosition);
+          scope.monitorTransfer(stream::sendPosition);
         }
       });
     }

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /// Confined to its channel's event loop.
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
-  private static final int IDLE_S = 300;
+  private static final int IDLE_TIMEOUT_SECONDS = 300;
 
   /// The estimated size of a decoded request head or body chunk, without its content.
   private static final long PART_BYTES = 1024;
@@ -47,7 +47,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   static void install(ChannelPipeline pipeline, Shared shared) {
-    pipeline.addLast(new IdleStateHandler(0, 0, IDLE_S));
+    pipeline.addLast(new IdleStateHandler(0, 0, IDLE_TIMEOUT_SECONDS));
     pipeline.addLast(
         new HttpServerCodec(
             new HttpDecoderConfig()

@@ -195,12 +195,12 @@ final class HttpExchange {
     return new HttpCall(head.method().name(), uri.path(), query, headers, content, context);
   }
 
-  private static Duration timeoutOf(HttpRequest head, Duration otherwise) {
+  private static Duration timeoutOf(HttpRequest head, Duration defaultTimeout) {
     try {
       long seconds = Long.parseLong(head.headers().get("request-timeout", "0").strip());
-      return seconds > 0 ? Duration.ofSeconds(seconds) : otherwise;
+      return seconds > 0 ? Duration.ofSeconds(seconds) : defaultTimeout;
     } catch (NumberFormatException e) {
-      return otherwise; // Milvus ignores a malformed value too.
+      return defaultTimeout; // Milvus ignores a malformed value too.
     }
   }
 
@@ -216,18 +216,18 @@ final class HttpExchange {
       HttpUtil.setTransferEncodingChunked(response, true);
     }
     scope.network().force(reply.body().length);
-    scope.watch(() -> sentBytes);
+    scope.monitorTransfer(() -> sentBytes);
     channel.write(response);
     write(Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
   }
 
-  private void write(ByteBuf remainder, Iterator<byte[]> more) {
+  private void write(ByteBuf remainder, Iterator<byte[]> remainingChunks) {
     ByteBuf chunk;
     try {
       chunk =
-          remainder.isReadable() || !more.hasNext()
+          remainder.isReadable() || !remainingChunks.hasNext()
               ? remainder
-              : Unpooled.wrappedBuffer(more.next());
+              : Unpooled.wrappedBuffer(remainingChunks.next());
     } catch (RuntimeException e) {
       // The status is already sent. Omitting the last chunk tells the client that data is missing.
       log.atError().setCause(e).log("HTTP response failed");
@@ -237,7 +237,7 @@ final class HttpExchange {
     }
     ByteBuf slice = chunk.readRetainedSlice(Math.min(SLICE_BYTES, chunk.readableBytes()));
     sentBytes += slice.readableBytes();
-    boolean last = !chunk.isReadable() && !more.hasNext();
+    boolean last = !chunk.isReadable() && !remainingChunks.hasNext();
     channel
         .writeAndFlush(last ? new DefaultLastHttpContent(slice) : new DefaultHttpContent(slice))
         .addListener(written -> {
@@ -248,7 +248,9 @@ final class HttpExchange {
             finish();
           } else {
             // Unlike execute(), schedule() lets the loop poll its other connections first.
-            channel.executor().schedule(() -> write(chunk, more), 0, TimeUnit.NANOSECONDS);
+            channel
+                .executor()
+                .schedule(() -> write(chunk, remainingChunks), 0, TimeUnit.NANOSECONDS);
           }
         });
   }

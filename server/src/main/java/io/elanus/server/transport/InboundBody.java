@@ -45,7 +45,7 @@ final class InboundBody {
     this.allocator = allocator;
     this.length = length;
     this.resume = resume;
-    scope.watch(this::received);
+    scope.monitorTransfer(this::received);
   }
 
   int received() {
@@ -90,7 +90,7 @@ final class InboundBody {
   byte[] take() {
     byte[] body = requireNonNull(bytes);
     bytes = null;
-    scope.watch(null);
+    scope.monitorTransfer(null);
     scope.heap().shrink(reservedBytes - length);
     return body;
   }
@@ -122,13 +122,13 @@ final class InboundBody {
       return;
     }
     waiting = true;
-    scope.watch(null);
+    scope.monitorTransfer(null);
     granted.whenComplete((_, error) -> scope.execute(() -> waitEnded(error)));
   }
 
   private void waitEnded(@Nullable Throwable error) {
     waiting = false;
-    scope.watch(this::received);
+    scope.monitorTransfer(this::received);
     if (error != null) {
       discard(WireStatus.classify(error));
     } else if (!closed) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the connection's event loop, except for the accessors and [#execute].
 final class RequestScope {
-  static final Duration STALL_CHECK = Duration.ofSeconds(5);
+  static final Duration STALL_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   /// A transfer that moves less between two checks is aborted when others need its memory.
   private static final int MIN_PROGRESS_BYTES = 64 * 1024;
@@ -56,9 +56,9 @@ final class RequestScope {
     this.deadline = Deadline.after(clock, timeout);
     this.heap = admission.budget().pool(MemoryUse.REQUESTS).open("the request");
     this.network = admission.budget().pool(MemoryUse.NETWORK).open("the transfer");
-    long leftNanos = deadline.remaining(clock).toNanos();
-    this.marginNanos = Math.min(MAX_MARGIN_NANOS, leftNanos / 5);
-    this.timer = schedule(leftNanos - marginNanos);
+    long remainingNanos = deadline.remaining(clock).toNanos();
+    this.marginNanos = Math.min(MAX_MARGIN_NANOS, remainingNanos / 5);
+    this.timer = schedule(remainingNanos - marginNanos);
   }
 
   Deadline deadline() {
@@ -90,7 +90,7 @@ final class RequestScope {
   /// Starts or stops watching a transfer whose speed the client determines.
   ///
   /// @param position returns a counter of the bytes transferred; null while the server is working
-  void watch(@Nullable LongSupplier position) {
+  void monitorTransfer(@Nullable LongSupplier position) {
     transfer = position;
     sampled = false;
     idleChecks = 0;
@@ -99,7 +99,7 @@ final class RequestScope {
   /// Cancels the request after its client has disconnected. Its memory stays reserved until
   /// [#close].
   void disconnected() {
-    watch(null);
+    monitorTransfer(null);
     cancellation.cancel(DbException.of(ErrorCode.CANCELED));
   }
 
@@ -111,23 +111,23 @@ final class RequestScope {
   }
 
   private ScheduledFuture<?> schedule(long delayNanos) {
-    boolean fullPeriod = delayNanos >= STALL_CHECK.toNanos();
+    boolean fullPeriod = delayNanos >= STALL_CHECK_INTERVAL.toNanos();
     return loop.schedule(
         () -> onTimer(fullPeriod),
-        Math.min(delayNanos, STALL_CHECK.toNanos()),
+        Math.min(delayNanos, STALL_CHECK_INTERVAL.toNanos()),
         TimeUnit.NANOSECONDS);
   }
 
   private void onTimer(boolean fullPeriod) {
-    long leftNanos = deadline.remaining(clock).toNanos();
-    if (leftNanos > marginNanos) {
-      timer = schedule(leftNanos - marginNanos);
+    long remainingNanos = deadline.remaining(clock).toNanos();
+    if (remainingNanos > marginNanos) {
+      timer = schedule(remainingNanos - marginNanos);
     } else {
-      timer = schedule(leftNanos > 0 ? leftNanos : Long.MAX_VALUE);
+      timer = schedule(remainingNanos > 0 ? remainingNanos : Long.MAX_VALUE);
       heap.stopWaiting();
       network.stopWaiting();
     }
-    if (leftNanos == 0) {
+    if (remainingNanos == 0) {
       cancellation.cancel(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
     }
     if (fullPeriod && isStalled()) {

@@ -64,7 +64,7 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
 
   private final class Sniffer extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
-    private @Nullable ProtocolNegotiationEvent held;
+    private @Nullable ProtocolNegotiationEvent pendingEvent;
     private @Nullable ScheduledFuture<?> timeout;
 
     Sniffer(GrpcHttp2ConnectionHandler grpc) {
@@ -83,7 +83,7 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
     public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
       if (event instanceof ProtocolNegotiationEvent negotiation) {
         // gRPC's own handler must see this event, but only once it is in the pipeline.
-        held = negotiation;
+        pendingEvent = negotiation;
         timeout =
             context
                 .executor()
@@ -95,16 +95,18 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-      ProtocolNegotiationEvent event = held;
+      ProtocolNegotiationEvent event = pendingEvent;
       if (in.readableBytes() < 3 || event == null) {
         return;
       }
       if (timeout != null) {
         timeout.cancel(false);
       }
-      int at = in.readerIndex();
+      int offset = in.readerIndex();
       boolean http2 =
-          in.getByte(at) == 'P' && in.getByte(at + 1) == 'R' && in.getByte(at + 2) == 'I';
+          in.getByte(offset) == 'P'
+              && in.getByte(offset + 1) == 'R'
+              && in.getByte(offset + 2) == 'I';
       ChannelPipeline pipeline = context.pipeline();
       if (http2) {
         prepareGrpc.accept(grpc);

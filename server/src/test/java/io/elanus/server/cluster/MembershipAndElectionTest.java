@@ -72,10 +72,10 @@ final class MembershipAndElectionTest {
 
   @Test
   void allocatesDistinctNodeIdsConcurrently() {
-    CompletableFuture<NodeId> one = Session.newNodeId(meta);
-    CompletableFuture<NodeId> other = Session.newNodeId(meta);
+    CompletableFuture<NodeId> first = Session.newNodeId(meta);
+    CompletableFuture<NodeId> second = Session.newNodeId(meta);
 
-    assertThat(List.of(threads.await(one), threads.await(other)))
+    assertThat(List.of(threads.await(first), threads.await(second)))
         .containsExactlyInAnyOrder(new NodeId(1), new NodeId(2));
   }
 
@@ -226,15 +226,16 @@ final class MembershipAndElectionTest {
 
   @Test
   void refreshFindsMembersAheadOfTheWatch() {
-    TestThreads own = new TestThreads();
-    Membership members = new Membership(meta, own, own.loop("members", 1_000), connector);
-    own.await(members.start());
+    TestThreads observerThreads = new TestThreads();
+    Membership members =
+        new Membership(meta, observerThreads, observerThreads.loop("members", 1_000), connector);
+    observerThreads.await(members.start());
     register(7, Role.PROXY);
     ServiceRegistry<ProxyCacheService> proxies =
         members.registry(Role.PROXY, ProxyCacheService.class);
     assertThat(proxies.nodes()).isEmpty();
 
-    own.await(proxies.refresh());
+    observerThreads.await(proxies.refresh());
 
     assertThat(proxies.nodes()).containsExactly(new NodeId(7));
   }

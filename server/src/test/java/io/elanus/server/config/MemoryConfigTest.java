@@ -10,7 +10,7 @@ class MemoryConfigTest {
   private static final long GB = 1L << 30;
 
   @Test
-  void theBudgetIsTheSettingOrElseBoundedByContainerAndHeap() {
+  void derivesDefaultBudgetFromContainerAndHeap() {
     assertThat(new MemoryConfig(1024).totalBytes(64 * GB, 16 * GB)).isEqualTo(GB);
     assertThat(new MemoryConfig(0).totalBytes(64 * GB, GB)).isEqualTo(2 * GB);
     assertThat(new MemoryConfig(0).totalBytes(10 * GB, 8 * GB)).isEqualTo(9 * GB);
@@ -18,10 +18,10 @@ class MemoryConfigTest {
   }
 
   @Test
-  void requestsAreBoundedByBothTheBudgetAndTheHeap() {
-    assertThat(MemoryConfig.divide(GB, 16 * GB).pool(MemoryUse.REQUESTS).limitBytes())
+  void limitsRequestPoolByBudgetAndHeap() {
+    assertThat(MemoryConfig.splitBudget(GB, 16 * GB).pool(MemoryUse.REQUESTS).limitBytes())
         .isBetween(GB / 8, GB / 4);
-    assertThat(MemoryConfig.divide(16 * GB, GB).pool(MemoryUse.REQUESTS).limitBytes())
+    assertThat(MemoryConfig.splitBudget(16 * GB, GB).pool(MemoryUse.REQUESTS).limitBytes())
         .isBetween(GB / 4, GB / 2);
   }
 }

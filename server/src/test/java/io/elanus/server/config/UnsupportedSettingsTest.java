@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class UnsupportedSettingsTest {
   @Test
-  void missingProtectionsPreventTheStart() {
+  void rejectsUnsupportedSecuritySettings() {
     Map.of(
             "cipherPlugin.soPathGo",
             "cipher.so",
@@ -25,7 +25,7 @@ class UnsupportedSettingsTest {
   }
 
   @Test
-  void theDefaultsOfMilvusAreAccepted() {
+  void acceptsMilvusDefaults() {
     Settings stock =
         Settings.of(
             Map.of("proxy.http.enabled", "true", "kafka.ssl.enabled", "False", "proxy.soPath", ""));
@@ -34,7 +34,7 @@ class UnsupportedSettingsTest {
   }
 
   @Test
-  void noImplementedSettingIsRejected() {
+  void listsNoImplementedSetting() {
     assertThat(ConfigBinder.knownKeys(NodeSettings.configTypes()))
         .doesNotContainAnyElementsOf(UnsupportedSettings.keys());
   }

@@ -41,7 +41,7 @@ class ExplainPageTest {
   }
 
   @Test
-  void showsTheStepsOfARead() {
+  void rendersExecutionSteps() {
     String response =
         """
         {"code":0,"data":[{},{}],"explain":{"step":"Read","startUs":0,"us":2000,"steps":[

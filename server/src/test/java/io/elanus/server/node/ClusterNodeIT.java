@@ -22,7 +22,7 @@ import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.NodeState.Channel;
-import io.elanus.server.rpc.Loopback;
+import io.elanus.server.rpc.LoopbackNetwork;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -74,7 +74,7 @@ class ClusterNodeIT {
   private final List<AutoCloseable> open = new ArrayList<>();
   private final HttpClient client = HttpClient.newHttpClient();
   private final RecordedTraces traces = new RecordedTraces();
-  private String base = "";
+  private String baseUri = "";
 
   /// Runs the in-memory replacements for etcd, Kafka and S3.
   private final SystemThreads storeThreads =
@@ -137,10 +137,10 @@ class ClusterNodeIT {
     start(Role.STREAMING_NODE);
     queryNode = start(Role.QUERY_NODE);
     start(Role.DATA_NODE);
-    base = base(start(Role.PROXY).port());
+    baseUri = baseUri(start(Role.PROXY).port());
   }
 
-  private static String base(int port) {
+  private static String baseUri(int port) {
     return "http://127.0.0.1:" + port + "/v2/vectordb/";
   }
 
@@ -154,16 +154,16 @@ class ClusterNodeIT {
 
   private JsonNode post(String route, String body) throws Exception {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create(base + route))
+        HttpRequest.newBuilder(URI.create(baseUri + route))
             .POST(HttpRequest.BodyPublishers.ofString(body))
             .build();
     return JSON.readTree(client.send(request, HttpResponse.BodyHandlers.ofString()).body());
   }
 
   private JsonNode ok(String route, String body) throws Exception {
-    JsonNode reply = post(route, body);
-    assertThat(reply.get("code").asInt()).as("%s: %s", route, reply).isZero();
-    return reply.path("data");
+    JsonNode response = post(route, body);
+    assertThat(response.get("code").asInt()).as("%s: %s", route, response).isZero();
+    return response.path("data");
   }
 
   private long count(String filter) throws Exception {
@@ -213,16 +213,18 @@ class ClusterNodeIT {
   }
 
   private void awaitIndexed(int rows) throws Exception {
-    long until = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    long deadlineNanos = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     JsonNode index;
     do {
-      assertThat(SystemClock.INSTANCE.nanoTime()).as("indexed within a minute").isLessThan(until);
+      assertThat(SystemClock.INSTANCE.nanoTime())
+          .as("indexed within a minute")
+          .isLessThan(deadlineNanos);
       index = ok("indexes/describe", "{\"collectionName\":\"c\",\"indexName\":\"v\"}").get(0);
     } while (index.get("indexedRows").asLong() < rows);
   }
 
   /// Waits until all rows are read from sealed segments on the query node.
-  private void awaitHandedOver(long rows) throws Exception {
+  private void awaitHandoff(long rows) throws Exception {
     Coordinator leader = Objects.requireNonNull(activeCoordinator().process().coordinatorOrNull());
     QueryCoordService loads = leader.queryCoord();
     CallContext context = CallContext.background("test");
@@ -233,10 +235,12 @@ class ClusterNodeIT {
             .get(10, TimeUnit.SECONDS)
             .meta()
             .id();
-    long until = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    long deadlineNanos = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     List<QueryCoordService.LoadedSegment> loaded;
     do {
-      assertThat(SystemClock.INSTANCE.nanoTime()).as("loaded within a minute").isLessThan(until);
+      assertThat(SystemClock.INSTANCE.nanoTime())
+          .as("loaded within a minute")
+          .isLessThan(deadlineNanos);
       loaded =
           loads
               .loadedSegments(context, new QueryCoordService.ListLoadedSegments(id))
@@ -302,17 +306,19 @@ class ClusterNodeIT {
   }
 
   private void awaitLoaded() throws Exception {
-    long until = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    long deadlineNanos = SystemClock.INSTANCE.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     JsonNode state;
     do {
-      assertThat(SystemClock.INSTANCE.nanoTime()).as("loaded within a minute").isLessThan(until);
+      assertThat(SystemClock.INSTANCE.nanoTime())
+          .as("loaded within a minute")
+          .isLessThan(deadlineNanos);
       state = ok("collections/get_load_state", "{\"collectionName\":\"c\"}");
     } while (!state.get("loadState").asString().equals("LoadStateLoaded"));
   }
 
   @Test
   void clusterPassesClientScenario() throws Exception {
-    runClientScenario(() -> awaitHandedOver(ROWS));
+    runClientScenario(() -> awaitHandoff(ROWS));
   }
 
   private List<String> paths(String name) {
@@ -337,7 +343,7 @@ class ClusterNodeIT {
   }
 
   @Test
-  void theCoordinatorShowsTheChannelsOfOtherNodes() throws Exception {
+  void coordinatorReportsRemoteChannels() throws Exception {
     create();
     ok("entities/insert", rows(0, 10, 0));
     awaitLoaded();
@@ -359,7 +365,7 @@ class ClusterNodeIT {
   @Test
   void standalonePassesClientScenario() throws Exception {
     try (StandaloneNode node = StandaloneNode.startInMemory(Settings.of(SETTINGS))) {
-      base = base(node.port());
+      baseUri = baseUri(node.port());
       runClientScenario(() -> {});
     }
   }
@@ -437,7 +443,7 @@ class ClusterNodeIT {
   @Test
   void proxyRejectsRequestsAfterSessionLoss() throws Exception {
     ClusterNode other = start(Role.PROXY);
-    base = base(other.port());
+    baseUri = baseUri(other.port());
     ok("collections/list", "{}");
 
     other.process().leave();
@@ -469,7 +475,7 @@ class ClusterNodeIT {
 
     int port = URI.create("//" + activeCoordinator().internalAddress()).getPort();
     CatalogService stranger =
-        register(new Loopback("stranger")).connect(port).client(CatalogService.class);
+        register(new LoopbackNetwork("stranger")).connect(port).client(CatalogService.class);
     assertThatThrownBy(() ->
             stranger.access(CallContext.background("test"), new CatalogService.FindAccess()).join())
         .hasMessageContaining("elanus.cluster.secret");

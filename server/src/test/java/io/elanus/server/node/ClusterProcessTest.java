@@ -93,7 +93,7 @@ final class ClusterProcessTest {
   }
 
   /// Wraps `store` to run a callback whenever a watch is closed.
-  private static MetaStore afterWatches(MetaStore store, Runnable onClose) {
+  private static MetaStore withWatchCloseHook(MetaStore store, Runnable onClose) {
     return (MetaStore)
         Proxy.newProxyInstance(
             MetaStore.class.getClassLoader(),
@@ -111,7 +111,7 @@ final class ClusterProcessTest {
   void removesSessionRegisteredDuringClose() {
     FaultyMetaStore slow = new FaultyMetaStore(meta);
     MetaStore store =
-        afterWatches(
+        withWatchCloseHook(
             slow,
             () -> {
               slow.release();

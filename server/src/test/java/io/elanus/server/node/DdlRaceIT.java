@@ -186,8 +186,8 @@ class DdlRaceIT {
   /// states, and returns the final state.
   private static CatalogModel check(List<Invocation> history) {
     NavigableMap<HybridTs, CatalogModel> states = new TreeMap<>();
-    CatalogModel now = CatalogModel.EMPTY;
-    states.put(HybridTs.ZERO, now);
+    CatalogModel state = CatalogModel.EMPTY;
+    states.put(HybridTs.ZERO, state);
     int identity = 0;
     List<Invocation> successes =
         history.stream()
@@ -195,20 +195,21 @@ class DdlRaceIT {
             .sorted(Comparator.comparing(Invocation::endTs))
             .toList();
     for (Invocation invocation : successes) {
-      CatalogModel.Outcome outcome = now.apply(invocation.request(), ++identity);
-      assertThat(outcome.error()).as("%s over %s", invocation, now).isNull();
-      now = outcome.after() == null ? now : outcome.after();
-      states.put(invocation.endTs(), now);
+      CatalogModel.Outcome outcome = state.apply(invocation.request(), ++identity);
+      assertThat(outcome.error()).as("%s over %s", invocation, state).isNull();
+      state = outcome.after() == null ? state : outcome.after();
+      states.put(invocation.endTs(), state);
     }
     for (Invocation invocation : history) {
       if (invocation.error() != null) {
         HybridTs from = states.floorKey(invocation.startTs());
         assertThat(states.subMap(from, true, invocation.endTs(), true).values())
             .as("%s has a linearization point", invocation)
-            .anyMatch(then -> then.apply(invocation.request(), 0).error() == invocation.error());
+            .anyMatch(candidate ->
+                candidate.apply(invocation.request(), 0).error() == invocation.error());
       }
     }
-    return now;
+    return state;
   }
 
   private static void compare(CatalogModel model, TestServer server) throws Exception {

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class StandbyWarmupTest {
   @Test
-  void takesOverInMemoryAndLeavesNoThread() {
+  void completesWithoutLeakingThreads() {
     assertThat(StandbyWarmup.run()).isTrue();
 
     assertThat(Thread.getAllStackTraces().keySet())

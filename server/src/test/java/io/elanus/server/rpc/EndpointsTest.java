@@ -47,7 +47,7 @@ class EndpointsTest {
     private volatile String method = "";
     private volatile String request = "";
     private volatile CallContext context = CallContext.background("none");
-    private volatile Object reply = "unset";
+    private volatile Object response = "unset";
 
     Object as(Class<?> service) {
       return Proxy.newProxyInstance(
@@ -57,14 +57,14 @@ class EndpointsTest {
             method = called.getName();
             context = (CallContext) arguments[0];
             request = RandomRecords.describe(arguments[1]);
-            return CompletableFuture.completedFuture(reply);
+            return CompletableFuture.completedFuture(response);
           });
     }
   }
 
   private static final RecordingService SERVICE = new RecordingService();
-  private static final Loopback SERVING = new Loopback("serving");
-  private static final Loopback CALLING = new Loopback("calling");
+  private static final LoopbackNetwork SERVING = new LoopbackNetwork("serving");
+  private static final LoopbackNetwork CALLING = new LoopbackNetwork("calling");
   private static final RpcConnection CONNECTION = CALLING.connect(start().port());
 
   private static PortServer start() {
@@ -125,9 +125,9 @@ class EndpointsTest {
     Object client = CONNECTION.client(service);
     for (int seed = 0; seed < SEEDS; seed++) {
       RandomRecords samples = new RandomRecords(seed);
-      for (Object request : samples.ofEachKind(endpoint.request())) {
-        for (Object reply : samples.ofEachKind(endpoint.response())) {
-          SERVICE.reply = reply;
+      for (Object request : samples.generateEachSubtype(endpoint.request())) {
+        for (Object response : samples.generateEachSubtype(endpoint.response())) {
+          SERVICE.response = response;
           CallContext context = CallContext.background("request " + seed);
 
           Object received = join(method.invoke(client, context, request));
@@ -144,7 +144,7 @@ class EndpointsTest {
               .isEqualTo(RandomRecords.describe(request));
           assertThat(RandomRecords.describe(received))
               .as("seed %d", seed)
-              .isEqualTo(RandomRecords.describe(reply));
+              .isEqualTo(RandomRecords.describe(response));
         }
       }
     }
@@ -157,7 +157,7 @@ class EndpointsTest {
 
   @Test
   void propagatesDeadlineAsRemainingTime() {
-    SERVICE.reply = new TsoService.IdRange(1, 1);
+    SERVICE.response = new TsoService.IdRange(1, 1);
     Deadline deadline = Deadline.after(SystemClock.INSTANCE, Duration.ofMinutes(10));
     long startNanos = SystemClock.INSTANCE.nanoTime();
 

@@ -84,7 +84,7 @@ class GoldenRecordsTest {
 
   @ParameterizedTest
   @MethodSource("files")
-  void oldRecordsDecodeWithNoValueLost(GoldenFile file) throws Exception {
+  void decodesOldRecordsLosslessly(GoldenFile file) throws Exception {
     List<String> losses = new ArrayList<>();
     for (Line line : file.lines()) {
       String location = "\nline " + line.number() + ", " + line.name() + ": ";
@@ -138,31 +138,31 @@ class GoldenRecordsTest {
 
   private static Format stored(Class<?> type) {
     return new Format(
-        samples -> samples.fill(type),
+        samples -> samples.generate(type),
         value -> new String(WireJson.write(value), UTF_8),
         json -> WireJson.read(json.getBytes(UTF_8), type));
   }
 
   /// The bytes of a WAL message next to the values that they must decode to.
-  record Logged(MessageType type, MessageHeader header, Message body, byte[] bytes) {
-    static Logged of(WalMessage message) {
-      return new Logged(
+  record WalSample(MessageType type, MessageHeader header, Message body, byte[] bytes) {
+    static WalSample of(WalMessage message) {
+      return new WalSample(
           message.type(), message.header(), message.body(), MessageCodec.encode(message));
     }
   }
 
   private static Map<String, Format> walMessages() {
     Map<String, Format> formats = new HashMap<>();
-    for (Class<?> body : kinds(Message.class).toList()) {
+    for (Class<?> body : subtypes(Message.class).toList()) {
       formats.put(
           MessageType.of(body.asSubclass(Message.class)).name(),
           new Format(
               samples -> {
-                MessageHeader header = (MessageHeader) samples.fill(MessageHeader.class);
-                return Logged.of(new WalMessage(header, (Message) samples.fill(body)));
+                MessageHeader header = (MessageHeader) samples.generate(MessageHeader.class);
+                return WalSample.of(new WalMessage(header, (Message) samples.generate(body)));
               },
               value -> new String(WireJson.write(value), UTF_8),
-              json -> Logged.of(walMessage(JSON.readTree(json).path("bytes")))));
+              json -> WalSample.of(walMessage(JSON.readTree(json).path("bytes")))));
     }
     return formats;
   }
@@ -179,19 +179,19 @@ class GoldenRecordsTest {
   }
 
   private static void addInternal(Map<String, Format> formats, String name, Class<?> declared) {
-    for (Class<?> kind : kinds(declared).toList()) {
+    for (Class<?> kind : subtypes(declared).toList()) {
       formats.put(
           declared.isSealed() ? name + " " + kind.getSimpleName() : name,
           new Format(
-              samples -> samples.fill(kind),
+              samples -> samples.generate(kind),
               value -> new String(InternalJson.write(value, declared), UTF_8),
               json -> InternalJson.read(json.getBytes(UTF_8), declared)));
     }
   }
 
-  private static Stream<Class<?>> kinds(Class<?> type) {
+  private static Stream<Class<?>> subtypes(Class<?> type) {
     return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(GoldenRecordsTest::kinds)
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(GoldenRecordsTest::subtypes)
         : Stream.of(type);
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InternalAuthTest {
   private static final String SECRET = "0123456789abcdef";
 
-  private static final class Ids implements TsoService {
+  private static final class RecordingTso implements TsoService {
     private volatile boolean reached;
 
     @Override
@@ -38,9 +38,9 @@ class InternalAuthTest {
   }
 
   private static boolean isServed(InternalAuth server, InternalAuth client) {
-    try (Loopback serving = new Loopback("serving", server);
-        Loopback calling = new Loopback("calling", client)) {
-      Ids ids = new Ids();
+    try (LoopbackNetwork serving = new LoopbackNetwork("serving", server);
+        LoopbackNetwork calling = new LoopbackNetwork("calling", client)) {
+      RecordingTso ids = new RecordingTso();
       int port = serving.listen(serving.services().serve(TsoService.class, ids)).port();
       boolean succeeded =
           calling

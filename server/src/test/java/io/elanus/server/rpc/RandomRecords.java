@@ -50,19 +50,19 @@ final class RandomRecords {
   }
 
   /// Returns one sample of a record type, or one of each subtype of a sealed type.
-  List<Object> ofEachKind(Class<?> type) {
+  List<Object> generateEachSubtype(Class<?> type) {
     if (!type.isSealed()) {
-      return List.of(fill(type));
+      return List.of(generate(type));
     }
     List<Object> samples = new ArrayList<>();
-    for (Class<?> member : kinds(type)) {
-      samples.add(fill(member));
+    for (Class<?> member : subtypes(type)) {
+      samples.add(generate(member));
     }
     return samples;
   }
 
   /// Returns a random value of `type`.
-  Object fill(Type type) {
+  Object generate(Type type) {
     if (type instanceof ParameterizedType generic) {
       Type[] arguments = generic.getActualTypeArguments();
       if (generic.getRawType() == ChangeSet.class) {
@@ -79,15 +79,15 @@ final class RandomRecords {
       return Objects.requireNonNull(rows().column(new FieldId(100 + rng.nextInt(3))));
     }
     if (raw == WalMessage.class) {
-      List<Class<?>> kinds = kinds(Message.class);
-      return message(kinds.get(rng.nextInt(kinds.size())));
+      List<Class<?>> subtypes = subtypes(Message.class);
+      return message(subtypes.get(rng.nextInt(subtypes.size())));
     }
     if (raw == HybridTs.class) {
       return new HybridTs(rng.nextLong());
     }
     if (raw.isSealed()) {
       Class<?>[] members = raw.getPermittedSubclasses();
-      return fill(members[rng.nextInt(members.length)]);
+      return generate(members[rng.nextInt(members.length)]);
     }
     if (raw.isRecord()) {
       return record(raw);
@@ -95,7 +95,7 @@ final class RandomRecords {
     if (raw.isArray()) {
       Object array = Array.newInstance(raw.getComponentType(), rng.nextInt(4));
       for (int i = 0; i < Array.getLength(array); i++) {
-        Array.set(array, i, fill(raw.getComponentType()));
+        Array.set(array, i, generate(raw.getComponentType()));
       }
       return array;
     }
@@ -131,7 +131,7 @@ final class RandomRecords {
       types[i] = components[i].getType();
       AnnotatedElement annotations = components[i].getAnnotatedType();
       boolean absent = annotations.isAnnotationPresent(Nullable.class) && rng.nextInt(3) == 0;
-      values[i] = absent ? null : fill(components[i].getGenericType());
+      values[i] = absent ? null : generate(components[i].getGenericType());
     }
     try {
       var constructor = type.getDeclaredConstructor(types);
@@ -146,11 +146,11 @@ final class RandomRecords {
   }
 
   /// Returns the concrete subtypes of a sealed type, recursively.
-  private static List<Class<?>> kinds(Class<?> family) {
+  private static List<Class<?>> subtypes(Class<?> sealedType) {
     List<Class<?>> out = new ArrayList<>();
-    for (Class<?> member : family.getPermittedSubclasses()) {
+    for (Class<?> member : sealedType.getPermittedSubclasses()) {
       if (member.isSealed()) {
-        out.addAll(kinds(member));
+        out.addAll(subtypes(member));
       } else {
         out.add(member);
       }
@@ -159,18 +159,18 @@ final class RandomRecords {
   }
 
   private WalMessage message(Class<?> body) {
-    return new WalMessage((MessageHeader) fill(MessageHeader.class), (Message) fill(body));
+    return new WalMessage((MessageHeader) generate(MessageHeader.class), (Message) generate(body));
   }
 
-  private List<Object> list(Type of) {
+  private List<Object> list(Type elementType) {
     List<Object> out = new ArrayList<>();
-    if (of == WalMessage.class) {
-      kinds(Message.class).forEach(body -> out.add(message(body)));
+    if (elementType == WalMessage.class) {
+      subtypes(Message.class).forEach(body -> out.add(message(body)));
       return out;
     }
     int size = rng.nextInt(4);
     for (int i = 0; i < size; i++) {
-      out.add(fill(of));
+      out.add(generate(elementType));
     }
     return out;
   }
@@ -178,7 +178,7 @@ final class RandomRecords {
   private Map<Object, Object> map(Type[] arguments) {
     Map<Object, Object> out = new TreeMap<>();
     for (int i = rng.nextInt(4); i > 0; i--) {
-      out.put(fill(arguments[0]), fill(arguments[1]));
+      out.put(generate(arguments[0]), generate(arguments[1]));
     }
     return out;
   }

@@ -60,8 +60,8 @@ class RpcConnectionTest {
     }
   }
 
-  private final Loopback serving = new Loopback("serving");
-  private final Loopback calling = new Loopback("calling");
+  private final LoopbackNetwork serving = new LoopbackNetwork("serving");
+  private final LoopbackNetwork calling = new LoopbackNetwork("calling");
   private final ScriptedTso tso = new ScriptedTso();
   private final PortServer server = serving.listen(serving.services().serve(TsoService.class, tso));
   private final RpcConnection connection = calling.connect(server.port());
@@ -136,7 +136,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void aCallToAClosedServerFailsAsNodeNotAvailable() {
+  void reportsClosedServerAsNodeNotAvailable() {
     assertServes();
 
     server.close();
@@ -165,7 +165,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void aCallOverAClosedLinkFailsAsNodeNotAvailable() {
+  void reportsClosedConnectionAsNodeNotAvailable() {
     connection.close();
 
     assertThat(failure(allocIds(CONTEXT)).code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
@@ -207,7 +207,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void aCallWhoseDeadlineHasPassedFailsWithoutBeingMade() {
+  void rejectsExpiredDeadline() {
     tso.ids = _ -> new CompletableFuture<>();
     Deadline passed = Deadline.after(SystemClock.INSTANCE, Duration.ofMillis(-1));
 
@@ -258,11 +258,11 @@ class RpcConnectionTest {
     DbException request =
         failure(narrow.client(TsoService.class).allocId(oversized, new TsoService.AllocId(1)));
     tso.ids = _ -> CompletableFuture.failedFuture(DbException.invalid("y".repeat(4096)));
-    DbException reply =
+    DbException response =
         failure(narrow.client(TsoService.class).allocId(CONTEXT, new TsoService.AllocId(1)));
 
     assertThat(request.code()).isEqualTo(ErrorCode.PARAMETER_TOO_LARGE);
-    assertThat(reply.code()).isEqualTo(ErrorCode.PARAMETER_TOO_LARGE);
+    assertThat(response.code()).isEqualTo(ErrorCode.PARAMETER_TOO_LARGE);
   }
 
   @Test
@@ -292,7 +292,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void cancellingAReadCancelsItOnTheServingSide() {
+  void propagatesReadCancellation() {
     assertCancelledRemotely(
         QueryNodeService.class,
         (node, context) ->
@@ -302,7 +302,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void cancellingADataNodeCallCancelsItOnTheServingSide() {
+  void propagatesDataNodeCallCancellation() {
     assertCancelledRemotely(
         DataNodeService.class,
         (node, context) -> node.stopImport(context, new DataNodeService.StopImport(HybridTs.ZERO)));
@@ -335,7 +335,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void servingSideReleasesTheMemoryOfACompletedCall() {
+  void serverReleasesMemoryAfterCall() {
     assertServes();
 
     MemoryPool pool = serving.memory.pool(MemoryUse.REQUESTS);
@@ -344,7 +344,7 @@ class RpcConnectionTest {
   }
 
   @Test
-  void callsThatRequestsMayShareIgnoreCancellation() {
+  void sharedCallsIgnoreCancellation() {
     Cancellation cancellation = new Cancellation();
     cancellation.cancel(DbException.of(ErrorCode.CANCELED));
 

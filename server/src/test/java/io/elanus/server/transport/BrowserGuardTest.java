@@ -25,15 +25,15 @@ class BrowserGuardTest {
           reached.set(true);
           return CompletableFuture.completedFuture(HttpReply.text(200, ""));
         };
-    HttpReply reply =
+    HttpReply response =
         new BrowserGuard(
                 new BrowserConfig("https://app.example", hosts), "127.0.0.1", isLoopback, next)
             .handle(
                 new HttpCall(
                     method, "/", Map.of(), headers, new byte[0], CallContext.background("test")))
             .join();
-    assertThat(reached.get()).isEqualTo(reply.status() == 200);
-    return reply;
+    assertThat(reached.get()).isEqualTo(response.status() == 200);
+    return response;
   }
 
   @ParameterizedTest
@@ -67,10 +67,11 @@ class BrowserGuardTest {
       })
   void rejectsUnlistedOrigins(String origin) {
     for (String method : List.of("POST", "GET", "OPTIONS")) {
-      HttpReply reply = send("", false, method, Map.of("origin", origin, "host", "site.example"));
+      HttpReply response =
+          send("", false, method, Map.of("origin", origin, "host", "site.example"));
 
-      assertThat(reply.status()).isEqualTo(403);
-      assertThat(reply.headers()).isEmpty();
+      assertThat(response.status()).isEqualTo(403);
+      assertThat(response.headers()).isEmpty();
     }
   }
 

@@ -105,7 +105,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
-  void waitingUploadsStayAtTheClientAndDoNotBlockTheirConnection() throws Exception {
+  void appliesBackpressureWithoutBlockingConnection() throws Exception {
     List<Future<QueryResults>> uploads = new ArrayList<>();
     try (Reservation others = requests.open("others")) {
       others.grow(requests.limitBytes());
@@ -124,7 +124,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
-  void rejectsMessagesAndExpansionsThatCanNeverFit() throws Exception {
+  void rejectsMessagesThatExceedBudget() throws Exception {
     HybridSearchRequest emptyMessages =
         HybridSearchRequest.newBuilder()
             .addAllRequests(Collections.nCopies(200_000, SearchRequest.getDefaultInstance()))
@@ -142,7 +142,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
-  void enforcesTheMaximumMessageSizeAlsoAfterInflating() throws Exception {
+  void enforcesMaxMessageSizeAfterDecompression() throws Exception {
     assertThat(stub.withCompression("gzip").query(query(MB)).get().getSessionTs()).isEqualTo(MB);
     assertThatThrownBy(stub.query(query(20 * MB))::get).hasMessageContaining("RESOURCE_EXHAUSTED");
     assertThatThrownBy(stub.withCompression("gzip").query(query(20 * MB))::get)
@@ -150,7 +150,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
-  void aCancelledCallKeepsItsMemoryUntilTheServiceHasFinished() throws Exception {
+  void retainsMemoryOfCancelledCallUntilServiceFinishes() throws Exception {
     Future<QueryResults> call = stub.query(query(MB).toBuilder().setCollectionName("hold").build());
     StreamObserver<QueryResults> response = held.take();
 
@@ -163,7 +163,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
-  void abortsAClientThatDoesNotReadWhileOthersNeedMemory() throws Exception {
+  void abortsStalledReaderUnderMemoryPressure() throws Exception {
     ClientCall<QueryRequest, QueryResults> call =
         channel.newCall(MilvusServiceGrpc.getQueryMethod(), CallOptions.DEFAULT);
     call.start(new ClientCall.Listener<>() {}, new Metadata());
@@ -180,7 +180,7 @@ class GrpcAdmissionTest {
   }
 
   @Test
-  void reservesTheHeadersOfACall() throws Exception {
+  void reservesMemoryForHeaders() throws Exception {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("padding", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(7000));
     ClientCall<QueryRequest, QueryResults> call =

@@ -7,7 +7,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
-import io.elanus.server.rpc.Loopback;
+import io.elanus.server.rpc.LoopbackNetwork;
 import io.elanus.testkit.ManualClock;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 class HttpConnectionTest {
   /// Sends a raw request and reads until the server closes the connection.
   private static String responseTo(String request) throws IOException {
-    try (Loopback process = new Loopback("http");
+    try (LoopbackNetwork process = new LoopbackNetwork("http");
         Socket socket =
             new Socket(
                 InetAddress.getLoopbackAddress(),
@@ -56,19 +56,19 @@ class HttpConnectionTest {
   }
 
   /// A fake port with memory for one large body. The test completes its responses.
-  private static final class Port {
+  private static final class FakePort {
     private static final int BODY_BYTES = 1 << 20;
 
     final MemoryBudget budget = new MemoryBudget(2 << 20, 8 << 20);
     final ManualClock clock = new ManualClock();
     final List<HttpCall> calls = new ArrayList<>();
-    final List<CompletableFuture<HttpReply>> replies = new ArrayList<>();
+    final List<CompletableFuture<HttpReply>> responses = new ArrayList<>();
     private final HttpConnection.Shared shared =
         new HttpConnection.Shared(
             call -> {
               calls.add(call);
-              replies.add(new CompletableFuture<>());
-              return replies.getLast();
+              responses.add(new CompletableFuture<>());
+              return responses.getLast();
             },
             new Admission(clock, new Rng(1), budget, Runnable::run),
             Duration.ofSeconds(30),
@@ -90,7 +90,7 @@ class HttpConnectionTest {
     }
 
     void respondToLast() {
-      replies.getLast().complete(HttpReply.text(200, "fine"));
+      responses.getLast().complete(HttpReply.text(200, "fine"));
     }
   }
 
@@ -115,8 +115,8 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aLargeBodyWaitsInTheSocketWhileSmallOnesAreServed() {
-    Port port = new Port();
+  void pausesLargeUploadWhileServingSmallOnes() {
+    FakePort port = new FakePort();
     EmbeddedChannel first = port.connect();
     EmbeddedChannel second = port.connect();
     EmbeddedChannel small = port.connect();
@@ -144,8 +144,8 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aWaitForMemoryEndsWithARetriableErrorBeforeTheDeadline() {
-    Port port = new Port();
+  void endsMemoryWaitWithRetriableErrorBeforeDeadline() {
+    FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();
     port.budget.pool(MemoryUse.REQUESTS).open("others").grow(1_000_000);
     sendHeaders(connection, 900_000);
@@ -159,8 +159,8 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aStalledUploadIsAbortedOnlyWhenItsMemoryIsNeeded() {
-    Port port = new Port();
+  void abortsStalledUploadUnderMemoryPressure() {
+    FakePort port = new FakePort();
     EmbeddedChannel stalled = port.connect();
     sendHeaders(stalled, 900_000);
     send(stalled, 64_000);
@@ -180,7 +180,7 @@ class HttpConnectionTest {
 
   @Test
   void abandonedAndOversizedBodiesReleaseTheirMemory() {
-    Port port = new Port();
+    FakePort port = new FakePort();
     EmbeddedChannel closed = port.connect();
     sendHeaders(closed, 900_000);
     send(closed, 800_000);
@@ -200,8 +200,8 @@ class HttpConnectionTest {
   }
 
   @Test
-  void aDisconnectCancelsTheRequestWhichKeepsItsMemoryWhileItIsHandled() {
-    Port port = new Port();
+  void cancelsOnDisconnectButRetainsMemoryUntilHandled() {
+    FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();
     sendHeaders(connection, 900_000);
     send(connection, 900_000);
@@ -215,8 +215,8 @@ class HttpConnectionTest {
   }
 
   @Test
-  void theDeadlineCancelsTheRequest() {
-    Port port = new Port();
+  void cancelsRequestAtDeadline() {
+    FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();
     sendHeaders(connection, 0);
     Cancellation cancellation = port.calls.getLast().context().cancellation();
@@ -228,8 +228,8 @@ class HttpConnectionTest {
   }
 
   @Test
-  void producesNothingWhileTheClientDoesNotRead() {
-    Port port = new Port();
+  void pausesResponseWhileClientDoesNotRead() {
+    FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();
     connection
         .pipeline()
@@ -242,7 +242,7 @@ class HttpConnectionTest {
     sendHeaders(connection, 0);
     sendHeaders(connection, 0);
     Iterator<byte[]> more = List.of(new byte[] {'b'}).iterator();
-    port.replies
+    port.responses
         .getLast()
         .complete(new HttpReply(200, "text/plain", Map.of(), new byte[] {'a'}, more));
 

@@ -48,13 +48,13 @@ class TlsIdentityTest {
   @Test
   void acceptsPkcs1RsaKey() throws IOException {
     String text = Files.readString(rsa.key()).replaceAll("-----.*-----", "");
-    byte[] whole = Base64.getMimeDecoder().decode(text);
-    byte[] bare = Arrays.copyOfRange(whole, 26, whole.length);
+    byte[] pkcs8 = Base64.getMimeDecoder().decode(text);
+    byte[] pkcs1 = Arrays.copyOfRange(pkcs8, 26, pkcs8.length);
     Path key = directory.resolve("bare.key");
     Files.writeString(
         key,
         "-----BEGIN RSA PRIVATE KEY-----\n"
-            + Base64.getEncoder().encodeToString(bare)
+            + Base64.getEncoder().encodeToString(pkcs1)
             + "\n-----END RSA PRIVATE KEY-----\n");
 
     assertThat(identity(1, rsa.certificate(), key).context().isServer()).isTrue();
@@ -63,15 +63,16 @@ class TlsIdentityTest {
   @Test
   void namesSettingAndProblemOfInvalidFile() throws IOException {
     Path empty = Files.createFile(directory.resolve("empty"));
-    Path old = directory.resolve("old.key");
-    Files.writeString(old, "-----BEGIN EC PRIVATE KEY-----\nAA==\n-----END EC PRIVATE KEY-----");
+    Path corrupt = directory.resolve("old.key");
+    Files.writeString(
+        corrupt, "-----BEGIN EC PRIVATE KEY-----\nAA==\n-----END EC PRIVATE KEY-----");
 
     assertRejected(
         directory.resolve("none"), rsa.key(), "tls.serverPemPath", "none does not exist");
     assertRejected(directory, rsa.key(), "tls.serverPemPath", "can't be read");
     assertRejected(empty, rsa.key(), "tls.serverPemPath", "has no certificate");
     assertRejected(rsa.certificate(), empty, "tls.serverKeyPath", "has no private key");
-    assertRejected(rsa.certificate(), old, "tls.serverKeyPath", "corrupt private key");
+    assertRejected(rsa.certificate(), corrupt, "tls.serverKeyPath", "corrupt private key");
     Path encrypted =
         Files.writeString(
             directory.resolve("encrypted.key"),

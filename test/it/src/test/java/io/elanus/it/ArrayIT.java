@@ -163,7 +163,7 @@ class ArrayIT {
   }
 
   @Test
-  void upsertsOverRestAppendToArraysAndRemoveFromThem() {
+  void appendsAndRemovesElementsOverRest() {
     create("changed");
     insert("changed", row(1, "['a','b','a']"));
     String upsert =
@@ -261,9 +261,9 @@ class ArrayIT {
               .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
               .build();
       String response = http.send(request, HttpResponse.BodyHandlers.ofString()).body();
-      JsonObject reply = JsonParser.parseString(response).getAsJsonObject();
-      assertThat(reply.get("code").getAsInt()).as(response).isZero();
-      return reply;
+      JsonObject json = JsonParser.parseString(response).getAsJsonObject();
+      assertThat(json.get("code").getAsInt()).as(response).isZero();
+      return json;
     }
   }
 

@@ -599,8 +599,7 @@ class JavaSdkIT {
     return rows;
   }
 
-  /// Returns rows for [io.elanus.it.support.SdkCalls#createVersioned] with IDs in `[from, to)` and
-  /// the vector `(id, 0)`.
+  /// Returns rows for [SdkCalls#createVersioned] with IDs in `[from, to)` and the vector `(id, 0)`.
   private static List<JsonObject> points(int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int i = from; i < to; i++) {
@@ -658,8 +657,8 @@ class JavaSdkIT {
         .consistencyLevel(ConsistencyLevel.STRONG);
   }
 
-  private static List<Object> ids(SearchResp reply, int query) {
-    return reply.getSearchResults().get(query).stream()
+  private static List<Object> ids(SearchResp response, int query) {
+    return response.getSearchResults().get(query).stream()
         .map(SearchResp.SearchResult::getId)
         .toList();
   }

@@ -68,7 +68,7 @@ class OldDataDirectoryIT {
 
   @ParameterizedTest
   @MethodSource("fixtures")
-  void readsReturnWhatTheyDidBeforeTheUpgrade(Path fixture, @TempDir Path data) throws Exception {
+  void returnsRecordedResultsAfterUpgrade(Path fixture, @TempDir Path data) throws Exception {
     unzip(fixture, data);
     try (Elanus db = start(data, true)) {
       replayReads(fixture, db);

@@ -84,8 +84,8 @@ class RestIT {
         .isEqualTo(1100);
   }
 
-  private static long guaranteeOf(JsonObject reply) {
-    return step(reply.getAsJsonObject("explain"), "Delegator-Query")
+  private static long guaranteeOf(JsonObject response) {
+    return step(response.getAsJsonObject("explain"), "Delegator-Query")
         .get("guarantee.timetick")
         .getAsLong();
   }
@@ -94,14 +94,14 @@ class RestIT {
   void explainReportsExecutionSteps() throws Exception {
     create("rest_explain");
     ok("entities/insert", rows("rest_explain", 1, 2, 3));
-    JsonObject reply =
+    JsonObject response =
         post(
             "entities/search",
             "{'collectionName':'rest_explain','data':[[2,0]],'filter':'id > 1','explain':true,"
                 + "'consistencyLevel':'Strong'}");
-    assertThat(reply.getAsJsonArray("data")).hasSize(2);
+    assertThat(response.getAsJsonArray("data")).hasSize(2);
 
-    JsonObject shard = step(reply.getAsJsonObject("explain"), "Delegator-Search");
+    JsonObject shard = step(response.getAsJsonObject("explain"), "Delegator-Search");
     assertThat(shard.get("filter").getAsString()).isEqualTo("id > 1");
     assertThat(shard.get("us").getAsLong()).isPositive();
     JsonObject segment = step(shard, "Segment-Search");
@@ -167,8 +167,8 @@ class RestIT {
             .get(0);
     assertThat(text.getAsJsonObject().get("id").getAsJsonPrimitive().isString()).isTrue();
 
-    JsonObject reply = post("entities/query", query);
-    JsonElement number = reply.getAsJsonArray("data").get(0).getAsJsonObject().get("id");
+    JsonObject response = post("entities/query", query);
+    JsonElement number = response.getAsJsonArray("data").get(0).getAsJsonObject().get("id");
     assertThat(number.getAsJsonPrimitive().isNumber()).isTrue();
     assertThat(number.getAsLong()).isEqualTo(7);
     ok("collections/drop", requestFor("rest_int64"));
@@ -359,17 +359,17 @@ class RestIT {
               new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
       List<Integer> codes = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
-        String reply = readReply(in);
-        codes.add(JsonParser.parseString(reply).getAsJsonObject().get("code").getAsInt());
+        String response = readResponse(in);
+        codes.add(JsonParser.parseString(response).getAsJsonObject().get("code").getAsInt());
         if (i % 2 == 0) {
-          assertThat(reply).contains("none_" + i);
+          assertThat(response).contains("none_" + i);
         }
       }
       assertThat(codes).containsExactly(100, 1802, 100, 1802, 100);
     }
   }
 
-  private static String readReply(BufferedReader in) throws IOException {
+  private static String readResponse(BufferedReader in) throws IOException {
     assertThat(in.readLine()).startsWith("HTTP/1.1 200");
     int length = -1;
     for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
@@ -409,9 +409,9 @@ class RestIT {
   }
 
   private JsonElement ok(String route, String body) throws Exception {
-    JsonObject reply = post(route, body);
-    assertThat(reply.get("code").getAsInt()).as("%s: %s", route, reply).isZero();
-    return reply.get("data");
+    JsonObject response = post(route, body);
+    assertThat(response.get("code").getAsInt()).as("%s: %s", route, response).isZero();
+    return response.get("data");
   }
 
   private int code(String route, String body) throws Exception {
@@ -419,9 +419,9 @@ class RestIT {
   }
 
   private JsonObject post(String route, String body, String... headers) throws Exception {
-    HttpResponse<String> reply = send(route, body, headers);
-    assertThat(reply.statusCode()).as("%s: %s", route, reply.body()).isEqualTo(200);
-    return JsonParser.parseString(reply.body()).getAsJsonObject();
+    HttpResponse<String> response = send(route, body, headers);
+    assertThat(response.statusCode()).as("%s: %s", route, response.body()).isEqualTo(200);
+    return JsonParser.parseString(response.body()).getAsJsonObject();
   }
 
   private HttpResponse<String> send(String route, String body, String... headers) throws Exception {

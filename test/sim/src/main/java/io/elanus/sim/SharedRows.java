@@ -74,7 +74,7 @@ final class SharedRows {
     written.forEach(history -> history.recordInvocation(kind, element, scheduler.nowNanos()));
     List<NamedColumn> columns = new ArrayList<>(columns(keys));
     columns.add(arrays(keys.size(), element));
-    CompletableFuture<WriteResponse> reply =
+    CompletableFuture<WriteResponse> response =
         switch (kind) {
           case APPEND ->
               upsert(
@@ -93,7 +93,7 @@ final class SharedRows {
                         SimClient.DATABASE, SimClient.COLLECTION, "", filter, Map.of()));
           }
         };
-    return reply.thenRun(
+    return response.thenRun(
         () -> written.forEach(history -> history.recordAck(element, scheduler.nowNanos())));
   }
 
@@ -136,9 +136,9 @@ final class SharedRows {
     long startedAt = scheduler.nowNanos();
     return client
         .query("id in " + histories.keySet(), KeyHistory.Level.STRONG, List.of("id", ARRAY.name()))
-        .thenAccept(reply ->
+        .thenAccept(response ->
             histories.forEach((key, history) -> {
-              List<Long> array = arrayOf(reply, key);
+              List<Long> array = arrayOf(response, key);
               String violation = history.check(array, startedAt);
               if (!violation.isEmpty()) {
                 violations.report("shared key " + key + " holds " + array + ": " + violation);
@@ -146,9 +146,9 @@ final class SharedRows {
             }));
   }
 
-  private static List<Long> arrayOf(QueryResponse reply, long key) {
-    Column ids = SimClient.column(reply, "id");
-    Column arrays = SimClient.column(reply, ARRAY.name());
+  private static List<Long> arrayOf(QueryResponse response, long key) {
+    Column ids = SimClient.column(response, "id");
+    Column arrays = SimClient.column(response, ARRAY.name());
     List<Long> elements = new ArrayList<>();
     for (int row = 0; row < ids.rows(); row++) {
       if (ids.longAt(row) == key && !arrays.isNull(row)) {

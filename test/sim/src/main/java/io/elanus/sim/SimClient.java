@@ -205,11 +205,11 @@ final class SimClient {
     boolean deletes = delete && !isNew;
     long value = deletes ? KeyHistory.NONE : nextValue++;
     history.recordInvocation(value, ++writes);
-    CompletableFuture<WriteResponse> reply =
+    CompletableFuture<WriteResponse> response =
         deletes
             ? delete(history.key())
             : isNew ? insert(history.key(), value) : upsert(COLLECTION, history.key(), value);
-    return reply.thenAccept(written -> {
+    return response.thenAccept(written -> {
       history.recordAck(now(), written.timestamp());
       lastWrite = HybridTs.max(lastWrite, written.timestamp());
     });
@@ -314,8 +314,8 @@ final class SimClient {
     long expected = certain.stream().filter(key -> key.lastValue() != KeyHistory.NONE).count();
     String filter = "id in " + certain.stream().map(KeyHistory::key).toList();
     return query(filter, Level.STRONG, List.of(COUNT))
-        .thenAccept(reply -> {
-          long counted = column(reply, COUNT).longAt(0);
+        .thenAccept(response -> {
+          long counted = column(response, COUNT).longAt(0);
           if (counted != expected) {
             report("counted " + counted + " rows of " + expected + " keys");
           }
@@ -393,10 +393,10 @@ final class SimClient {
     };
   }
 
-  private Map<Long, Long> rows(QueryResponse reply) {
+  private Map<Long, Long> rows(QueryResponse response) {
     TreeMap<Long, Long> rows = new TreeMap<>();
-    Column ids = column(reply, "id");
-    Column values = column(reply, "value");
+    Column ids = column(response, "id");
+    Column values = column(response, "value");
     List<Long> duplicates = new ArrayList<>();
     for (int i = 0; i < ids.rows(); i++) {
       if (rows.put(ids.longAt(i), values.longAt(i)) != null) {
@@ -409,8 +409,8 @@ final class SimClient {
     return rows;
   }
 
-  static Column column(QueryResponse reply, String name) {
-    for (NamedColumn column : reply.columns()) {
+  static Column column(QueryResponse response, String name) {
+    for (NamedColumn column : response.columns()) {
       if (column.name().equals(name)) {
         return column.column();
       }

@@ -128,7 +128,7 @@ final class SimCluster implements Deployment {
 
   private void run(Slot slot, SimMachine machine, MetaStore connection, NodeId id) {
     Rng rolesRng = rng.split(machine.name() + "/roles");
-    OpenStorageBackends engines =
+    OpenStorageBackends storage =
         new OpenStorageBackends(
             connection,
             new SimWal(
@@ -146,7 +146,7 @@ final class SimCluster implements Deployment {
                   }
                 },
                 new SimpleMeterRegistry()),
-            engines,
+            storage,
             settings,
             id,
             slot.roles,

@@ -33,7 +33,7 @@ final class SimMetaStore implements MetaStore {
   private final SimNetwork network;
   private final SimMachine machine;
   private final Mutation mutation;
-  private final Loop replies;
+  private final Loop responses;
   private long lastArrivalNanos;
 
   SimMetaStore(
@@ -47,7 +47,7 @@ final class SimMetaStore implements MetaStore {
     this.scheduler = scheduler;
     this.network = network;
     this.machine = machine;
-    this.replies = machine.loop("meta", Integer.MAX_VALUE);
+    this.responses = machine.loop("meta", Integer.MAX_VALUE);
   }
 
   private boolean isPartitioned() {
@@ -55,10 +55,10 @@ final class SimMetaStore implements MetaStore {
   }
 
   private <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
-    CompletableFuture<T> reply = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     if (isPartitioned()) {
-      fail(reply);
-      return reply;
+      fail(response);
+      return response;
     }
     lastArrivalNanos =
         Math.max(
@@ -67,37 +67,37 @@ final class SimMetaStore implements MetaStore {
         lastArrivalNanos - scheduler.nowNanos(),
         () -> {
           if (isPartitioned()) {
-            fail(reply);
+            fail(response);
             return;
           }
           request
               .get()
               .whenComplete((value, failure) -> {
                 if (isPartitioned() || network.shouldDropResponse()) {
-                  fail(reply);
+                  fail(response);
                   return;
                 }
                 scheduler.after(
                     network.latencyNanos(),
                     () ->
-                        replies.execute(() -> {
+                        responses.execute(() -> {
                           if (failure == null) {
-                            reply.complete(value);
+                            response.complete(value);
                           } else {
-                            reply.completeExceptionally(failure);
+                            response.completeExceptionally(failure);
                           }
                         }));
               });
         });
-    return reply;
+    return response;
   }
 
-  private void fail(CompletableFuture<?> reply) {
+  private void fail(CompletableFuture<?> response) {
     scheduler.after(
         TIMEOUT.toNanos(),
         () ->
-            replies.execute(() ->
-                reply.completeExceptionally(
+            responses.execute(() ->
+                response.completeExceptionally(
                     DbException.described(
                         ErrorCode.IO_FAILED, "the metadata store is unreachable"))));
   }

@@ -153,7 +153,7 @@ final class SimNetwork {
               }
               Call call = new Call(from, to, service, method, arguments);
               call.send();
-              return call.reply;
+              return call.result;
             });
     return service.cast(client);
   }
@@ -164,7 +164,7 @@ final class SimNetwork {
     private final Class<?> service;
     private final Method method;
     private final Object[] arguments;
-    final CompletableFuture<Object> reply = new CompletableFuture<>();
+    final CompletableFuture<Object> result = new CompletableFuture<>();
     private boolean ended;
 
     Call(SimMachine from, String to, Class<?> service, Method method, Object[] arguments) {
@@ -258,9 +258,9 @@ final class SimNetwork {
       from.networkExecutor()
           .execute(() -> {
             if (error != null) {
-              reply.completeExceptionally(error);
+              result.completeExceptionally(error);
             } else {
-              reply.complete(value);
+              result.complete(value);
             }
           });
     }

@@ -53,7 +53,7 @@ final class SimStandalone implements Deployment {
   private boolean serving;
   private int starts;
   private long clockOffsetMs;
-  private int changesUntilCut = -1;
+  private int diskOperationsUntilCrash = -1;
 
   SimStandalone(
       SimScheduler scheduler,
@@ -128,7 +128,7 @@ final class SimStandalone implements Deployment {
 
   private void beforeChange() {
     SimMachine process = machine;
-    if (changesUntilCut < 0 || process == null || --changesUntilCut >= 0) {
+    if (diskOperationsUntilCrash < 0 || process == null || --diskOperationsUntilCrash >= 0) {
       return;
     }
     kill(process, randomCrash());
@@ -147,7 +147,7 @@ final class SimStandalone implements Deployment {
     process.kill();
     network.onProcessExit(process);
     serving = false;
-    changesUntilCut = -1;
+    diskOperationsUntilCrash = -1;
     disk.crash(crash, rng);
     scheduler.after(RESTART_DELAY.toNanos() + rng.nextInt(400) * 1_000_000L, this::start);
   }
@@ -186,13 +186,13 @@ final class SimStandalone implements Deployment {
         disk.limitFreeSpace(faults.nextInt(3_000));
         scheduler.after(faults.nextInt(1_000) * 1_000_000L, disk::clearSpaceLimit);
       }
-      default -> changesUntilCut = faults.nextInt(60);
+      default -> diskOperationsUntilCrash = faults.nextInt(60);
     }
   }
 
   @Override
   public void heal() {
-    changesUntilCut = -1;
+    diskOperationsUntilCrash = -1;
     disk.failForces(0);
     disk.clearSpaceLimit();
   }

@@ -67,7 +67,7 @@ public final class Simulation {
             ? new SimStandalone(scheduler, network, deploymentRng, violations, mutation)
             : new SimCluster(scheduler, network, deploymentRng, violations, mutation);
     this.faults = new FaultInjector(scheduler, deployment, rng.split("faults"));
-    SimClient.Environment world =
+    SimClient.Environment environment =
         new SimClient.Environment(
             scheduler,
             network,
@@ -80,7 +80,7 @@ public final class Simulation {
       SimMachine machine =
           new SimMachine(
               scheduler, rng.split("client-" + i), "client-" + i, violations::reportFault);
-      clients.add(new SimClient(i, world, machine, rng.split("client-" + i + "/choices")));
+      clients.add(new SimClient(i, environment, machine, rng.split("client-" + i + "/choices")));
     }
   }
 

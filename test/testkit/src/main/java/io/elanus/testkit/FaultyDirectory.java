@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// An in-memory [io.elanus.base.fs.FileDirectory] that simulates a full disk, failed syncs, lost or
-/// torn writes and bit flips. Subdirectories share the simulated disk of their root.
+/// An in-memory [FileDirectory] that simulates a full disk, failed syncs, lost or torn writes and
+/// bit flips. Subdirectories share the simulated disk of their root.
 ///
 /// Thread-safe: guarded by the disk's monitor.
 public final class FaultyDirectory implements FileDirectory {

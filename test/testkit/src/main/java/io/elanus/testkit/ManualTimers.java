@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// [io.elanus.base.time.Timers] on a [ManualClock] that fire only when the test calls [#fireNext].
+/// [Timers] on a [ManualClock] that fire only when the test calls [#fireNext].
 ///
 /// Thread-safe: guarded by `this`. Tasks are submitted outside the lock.
 public final class ManualTimers implements Timers {

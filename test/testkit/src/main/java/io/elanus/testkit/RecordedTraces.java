@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// A [io.elanus.base.trace.Tracer] that records all spans in memory. Nodes of one test can share an
-/// instance to capture distributed traces.
+/// A [Tracer] that records all spans in memory. Nodes of one test can share an instance to capture
+/// distributed traces.
 ///
 /// Thread-safe.
 public final class RecordedTraces implements Tracer {

@@ -16,8 +16,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// A deterministic [io.elanus.base.loop.Threads] implementation. Tasks are queued until the test
-/// runs them on its own thread, and time advances only on request.
+/// A deterministic [Threads] implementation. Tasks are queued until the test runs them on its own
+/// thread, and time advances only on request.
 ///
 /// Without a seed, tasks run in submission order. With a seed, the next executor is chosen randomly
 /// while each loop stays FIFO, so a seed identifies one interleaving. An exception in a task

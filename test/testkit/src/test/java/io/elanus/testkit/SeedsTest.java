@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class SeedsTest {
 
   @Test
-  void failingSeedIsNamed() {
+  void reportsFailingSeed() {
     List<Long> drawn = new ArrayList<>();
 
     assertThatThrownBy(() ->

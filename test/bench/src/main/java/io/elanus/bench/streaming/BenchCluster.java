@@ -47,7 +47,7 @@ final class BenchCluster implements AutoCloseable {
         new ClusterProcess(
             new ClusterProcess.Host(
                 threads, new Rng(1), BenchCluster::logError, new SimpleMeterRegistry()),
-            stores.engines(),
+            stores.backends(),
             NodeSettings.bind(settings),
             id,
             List.of(Role.values()),
@@ -87,7 +87,7 @@ final class BenchCluster implements AutoCloseable {
     SystemThreads threads = new SystemThreads("bench", BenchCluster::logError);
     BenchStorage stores = BenchStorage.open(kind, directory, threads);
     try {
-      NodeId id = Session.newNodeId(stores.engines().meta()).get();
+      NodeId id = Session.newNodeId(stores.backends().meta()).get();
       BenchCluster cluster = new BenchCluster(directory, threads, stores, id, settings);
       cluster.process.start("here:1").get();
       while (!cluster.process.isLeader()) {
@@ -118,7 +118,7 @@ final class BenchCluster implements AutoCloseable {
   }
 
   MetaStore meta() {
-    return stores.engines().meta();
+    return stores.backends().meta();
   }
 
   StreamingService streaming() {

@@ -159,13 +159,13 @@ final class BenchCollection {
   boolean contains(long key, ConsistencyLevel level) {
     ReadTarget target =
         new ReadTarget(DB, name, List.of(), "id in [" + key + "]", Map.of(), List.of("id"));
-    QueryResponse reply =
+    QueryResponse response =
         cluster
             .proxy()
             .query(
                 cluster.context(),
                 new QueryRequest(target, Map.of(), new Consistency(false, level, 0)))
             .join();
-    return reply.columns().stream().anyMatch(column -> column.column().rows() == 1);
+    return response.columns().stream().anyMatch(column -> column.column().rows() == 1);
   }
 }

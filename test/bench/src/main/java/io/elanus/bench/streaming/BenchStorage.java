@@ -23,7 +23,8 @@ import java.util.List;
 
 /// The storage engines of a benchmark run and the external servers started for them. Closing it
 /// also stops the servers.
-record BenchStorage(OpenStorageBackends engines, List<Closeable> servers) implements AutoCloseable {
+record BenchStorage(OpenStorageBackends backends, List<Closeable> servers)
+    implements AutoCloseable {
   /// The choice of metadata store and WAL.
   enum Kind {
     /// RocksDB and the embedded WAL.
@@ -67,7 +68,7 @@ record BenchStorage(OpenStorageBackends engines, List<Closeable> servers) implem
 
   @Override
   public void close() throws IOException {
-    engines.close();
+    backends.close();
     for (Closeable server : servers.reversed()) {
       server.close();
     }

@@ -7,8 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A [io.elanus.base.fs.FileDirectory] wrapper that records the number of bytes written before each
-/// fsync.
+/// A [FileDirectory] wrapper that records the number of bytes written before each fsync.
 ///
 /// Confined to the WAL's writer thread, except for [#drainSizes], which requires that no append is
 /// in flight.

@@ -86,7 +86,7 @@ public final class TailBench {
     return new StreamingNode(
         new StreamingDeps(
             new StreamingDeps.Storage(
-                stores.engines().wal(), stores.engines().meta(), stores.engines().objects()),
+                stores.backends().wal(), stores.backends().meta(), stores.backends().objects()),
             new StreamingDeps.Coordinator(
                 cluster.coordinator().tso(),
                 cluster.coordinator().dataCoord(),

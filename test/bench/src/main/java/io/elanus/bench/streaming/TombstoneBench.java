@@ -50,12 +50,12 @@ public final class TombstoneBench {
       List<KeyValue> template = createTemplate(cluster);
       try (BenchStorage stores =
           BenchStorage.open(BenchStorage.Kind.EMBEDDED, directory, threads)) {
-        writeCopies(stores.engines().meta(), template, count);
+        writeCopies(stores.backends().meta(), template, count);
       }
       // Reopen the store, so that recovery reads from files as it would after a restart.
       try (BenchStorage stores =
           BenchStorage.open(BenchStorage.Kind.EMBEDDED, directory, threads)) {
-        FencedStore store = new FencedStore(stores.engines().meta());
+        FencedStore store = new FencedStore(stores.backends().meta());
         store.acquireTerm().join();
         long before = usedHeapAfterGc();
         ResourceUsage usage = ResourceUsage.now();

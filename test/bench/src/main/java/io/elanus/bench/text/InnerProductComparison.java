@@ -45,7 +45,7 @@ final class InnerProductComparison {
     double averageLength = statistics.averageLength();
     ColumnBuilder weighted =
         new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, documentTerms.rows());
-    Map<Integer, Integer> documentFrequencies = new HashMap<>();
+    Map<Integer, Integer> docFreqs = new HashMap<>();
     for (int row = 0; row < documentTerms.rows(); row++) {
       byte[] bytes = documentTerms.bytesAt(row);
       ByteBuffer entries = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -57,12 +57,12 @@ final class InnerProductComparison {
         float frequency = entries.getFloat(offset + 4);
         double denominator = frequency + 1.2 * (0.25 + 0.75 * length / averageLength);
         entries.putFloat(offset + 4, (float) (frequency * 2.2 / denominator));
-        documentFrequencies.merge(entries.getInt(offset), 1, Integer::sum);
+        docFreqs.merge(entries.getInt(offset), 1, Integer::sum);
       }
       weighted.addBytes(bytes);
     }
     Column vectors = weighted.build();
-    buildPostings(vectors, documentFrequencies);
+    buildPostings(vectors, docFreqs);
     sums = new float[vectors.rows()];
     index =
         VectorIndexBuilder.build(
@@ -73,9 +73,8 @@ final class InnerProductComparison {
     return ByteBuffer.wrap(column.bytesAt(row)).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  private void buildPostings(Column vectors, Map<Integer, Integer> documentFrequencies) {
-    documentFrequencies.forEach(
-        (term, n) -> postings.put(term, new Postings(new int[n], new float[n])));
+  private void buildPostings(Column vectors, Map<Integer, Integer> docFreqs) {
+    docFreqs.forEach((term, n) -> postings.put(term, new Postings(new int[n], new float[n])));
     Map<Integer, Integer> next = new HashMap<>();
     for (int row = 0; row < vectors.rows(); row++) {
       ByteBuffer entries = entries(vectors, row);

@@ -88,9 +88,9 @@ class ClusterIT {
   }
 
   private static JsonNode ok(String route, String body) throws Exception {
-    JsonNode reply = post(route, "", body);
-    assertThat(reply.get("code").asInt()).as("%s: %s", route, reply).isZero();
-    return reply.path("data");
+    JsonNode response = post(route, "", body);
+    assertThat(response.get("code").asInt()).as("%s: %s", route, response).isZero();
+    return response.path("data");
   }
 
   private static JsonNode status(Member member) throws Exception {
@@ -191,12 +191,12 @@ class ClusterIT {
         String body = "{'collectionName':'" + name + "','dimension':2}";
         workload.requested.add(name);
         try {
-          JsonNode reply = post("collections/create", "key-" + name, body);
-          if (reply.get("code").asInt() == 0) {
+          JsonNode response = post("collections/create", "key-" + name, body);
+          if (response.get("code").asInt() == 0) {
             workload.acknowledged.put(name, System.nanoTime());
             workload.ackCount.incrementAndGet();
           } else {
-            workload.errors.add(reply.get("code").asInt());
+            workload.errors.add(response.get("code").asInt());
           }
         } catch (Exception e) {
           throw new AssertionError(e);

@@ -36,7 +36,7 @@ final class ClusterCrashPointIT extends CrashPointSuite {
   private static @Nullable EtcdServer etcd;
   private static @Nullable KafkaBroker kafka;
   private static @Nullable SystemThreads threads;
-  private static @Nullable OpenStorageBackends engines;
+  private static @Nullable OpenStorageBackends storage;
 
   @BeforeAll
   static void open() throws IOException, InterruptedException {
@@ -46,7 +46,7 @@ final class ClusterCrashPointIT extends CrashPointSuite {
     kafka = log;
     SystemThreads storeThreads = new SystemThreads("stores", (_, _) -> {});
     threads = storeThreads;
-    engines =
+    storage =
         new OpenStorageBackends(
             EtcdMetaStore.open(
                 ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY)
@@ -61,8 +61,8 @@ final class ClusterCrashPointIT extends CrashPointSuite {
 
   @AfterAll
   static void close() throws IOException {
-    if (engines != null) {
-      engines.close();
+    if (storage != null) {
+      storage.close();
     }
     if (kafka != null) {
       kafka.close();
@@ -83,7 +83,7 @@ final class ClusterCrashPointIT extends CrashPointSuite {
   }
 
   @Override
-  OpenStorageBackends engines() {
-    return Objects.requireNonNull(engines);
+  OpenStorageBackends storage() {
+    return Objects.requireNonNull(storage);
   }
 }

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// a run, but not its timing.
 @Tag("full")
 class CrashIT {
-  private static final String ROWS = "crash_rows";
+  private static final String COLLECTION = "crash_rows";
   private static final int DIM = 4;
   private static final int WRITERS = 3;
   private static final long KEYS_PER_WRITER = 1_000_000;
@@ -83,7 +83,7 @@ class CrashIT {
           ServerProcess.start(directory, List.of("--enable-native-access=ALL-UNNAMED"))) {
         MilvusClientV2 client = SdkCalls.connect(server.uri());
         if (round == 0) {
-          SdkCalls.createVersioned(client, ROWS, DIM);
+          SdkCalls.createVersioned(client, COLLECTION, DIM);
         } else {
           check(client, round);
         }
@@ -138,7 +138,7 @@ class CrashIT {
               .client()
               .flush(
                   FlushReq.builder()
-                      .collectionNames(List.of(ROWS))
+                      .collectionNames(List.of(COLLECTION))
                       .waitFlushedTimeoutMs(200L)
                       .build());
         }
@@ -173,7 +173,7 @@ class CrashIT {
       return;
     }
     model.recordSend(new CrashModel.Batch(changes));
-    client.insert(InsertReq.builder().collectionName(ROWS).data(rows).build());
+    client.insert(InsertReq.builder().collectionName(COLLECTION).data(rows).build());
     model.recordAck();
   }
 
@@ -188,7 +188,7 @@ class CrashIT {
       }
     }
     model.recordSend(new CrashModel.Batch(changes));
-    client.upsert(UpsertReq.builder().collectionName(ROWS).data(rows).build());
+    client.upsert(UpsertReq.builder().collectionName(COLLECTION).data(rows).build());
     model.recordAck();
   }
 
@@ -200,7 +200,10 @@ class CrashIT {
     }
     model.recordSend(new CrashModel.Batch(changes));
     client.delete(
-        DeleteReq.builder().collectionName(ROWS).ids(new ArrayList<>(changes.keySet())).build());
+        DeleteReq.builder()
+            .collectionName(COLLECTION)
+            .ids(new ArrayList<>(changes.keySet()))
+            .build());
     model.recordAck();
   }
 
@@ -229,7 +232,7 @@ class CrashIT {
 
   private void check(MilvusClientV2 client, int round) {
     Map<Long, Long> all = rows(client);
-    assertThat(SdkCalls.count(client, ROWS, ""))
+    assertThat(SdkCalls.count(client, COLLECTION, ""))
         .as("count(*) of round %s", round)
         .isEqualTo(all.size());
     for (int writer = 0; writer < WRITERS; writer++) {
@@ -249,16 +252,16 @@ class CrashIT {
   }
 
   private static Map<Long, Long> rows(MilvusClientV2 client) {
-    QueryResp reply =
+    QueryResp response =
         client.query(
             QueryReq.builder()
-                .collectionName(ROWS)
+                .collectionName(COLLECTION)
                 .filter("id >= 0")
                 .outputFields(List.of("id", "ver"))
                 .consistencyLevel(ConsistencyLevel.STRONG)
                 .build());
     Map<Long, Long> rows = new TreeMap<>();
-    for (QueryResp.QueryResult result : reply.getQueryResults()) {
+    for (QueryResp.QueryResult result : response.getQueryResults()) {
       Map<String, Object> row = result.getEntity();
       Long before = rows.put((Long) row.get("id"), (Long) row.get("ver"));
       assertThat(before).as("duplicate key %s", row.get("id")).isNull();
@@ -299,7 +302,7 @@ class CrashIT {
     return client
         .search(
             SearchReq.builder()
-                .collectionName(ROWS)
+                .collectionName(COLLECTION)
                 .data(List.of(new FloatVec(vector)))
                 .limit(10)
                 .filter(filter)

@@ -80,7 +80,7 @@ abstract class CrashPointSuite {
       NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "2")));
 
   /// Returns the storage engines shared by all incarnations.
-  abstract OpenStorageBackends engines() throws Exception;
+  abstract OpenStorageBackends storage() throws Exception;
 
   /// Returns the operations to test. Subclasses with slow engines may return a subset.
   Set<Kind> kinds() {
@@ -185,16 +185,16 @@ abstract class CrashPointSuite {
 
   /// An in-process server with all roles, from startup until its simulated crash.
   static final class Incarnation implements AutoCloseable {
-    private final OpenStorageBackends engines;
+    private final OpenStorageBackends storage;
     private final CrashSwitch crashSwitch = new CrashSwitch();
     private final SystemThreads threads = new SystemThreads("life", (_, _) -> {});
     private final ClusterProcess process;
 
-    Incarnation(OpenStorageBackends engines) throws Exception {
-      this.engines = engines;
+    Incarnation(OpenStorageBackends storage) throws Exception {
+      this.storage = storage;
       StorageBackends wrapped =
           new OpenStorageBackends(
-              crashSwitch.wrap(engines.meta()), crashSwitch.wrap(engines.wal()), engines.objects());
+              crashSwitch.wrap(storage.meta()), crashSwitch.wrap(storage.wal()), storage.objects());
       NodeId id = Session.newNodeId(wrapped.meta()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       LoopbackConnector connector = new LoopbackConnector();
       this.process =
@@ -368,7 +368,7 @@ abstract class CrashPointSuite {
       process.close();
       threads.close();
       for (LeaseId lease : crashSwitch.leases()) {
-        engines.meta().revokeLease(lease).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+        storage.meta().revokeLease(lease).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
       }
     }
   }
@@ -396,8 +396,8 @@ abstract class CrashPointSuite {
   private List<String> stepsOf(Kind kind) throws Exception {
     String name = kind.label() + "_whole";
     String row = "{\"id\":1,\"v\":[1,2,3,4]}\n";
-    engines().objects().put(FILE, row.repeat(FILE_ROWS).getBytes(StandardCharsets.UTF_8));
-    try (Incarnation server = new Incarnation(engines())) {
+    storage().objects().put(FILE, row.repeat(FILE_ROWS).getBytes(StandardCharsets.UTF_8));
+    try (Incarnation server = new Incarnation(storage())) {
       for (DdlRequest earlier : kind.prerequisites(name)) {
         server.ddl(earlier, "");
       }
@@ -414,7 +414,7 @@ abstract class CrashPointSuite {
     Predicate<Incarnation> effect = kind.effect(name);
     DdlRequest request = kind.request(name);
     boolean crashed;
-    try (Incarnation first = new Incarnation(engines())) {
+    try (Incarnation first = new Incarnation(storage())) {
       for (DdlRequest earlier : kind.prerequisites(name)) {
         first.ddl(earlier, "");
       }
@@ -423,7 +423,7 @@ abstract class CrashPointSuite {
       first.awaitImports();
       crashed = first.crashSwitch.isDead();
     }
-    try (Incarnation second = new Incarnation(engines())) {
+    try (Incarnation second = new Incarnation(storage())) {
       second.awaitIdle();
       // A persisted task must complete, and only the first step precedes its persistence.
       boolean stored = !crashed || !step.equals(new Step("before write of broadcast/task/", 1));

@@ -100,7 +100,7 @@ final class CrashSwitch {
     return !dead;
   }
 
-  private <T> CompletableFuture<T> pendingCalls() {
+  private <T> CompletableFuture<T> newPendingCall() {
     CompletableFuture<T> response = new CompletableFuture<>();
     long call = lastCall.incrementAndGet();
     pendingCalls.put(call, response);
@@ -116,7 +116,7 @@ final class CrashSwitch {
   }
 
   private <T> CompletableFuture<T> write(String operation, Supplier<CompletableFuture<T>> write) {
-    CompletableFuture<T> response = pendingCalls();
+    CompletableFuture<T> response = newPendingCall();
     if (!pass("before " + operation)) {
       return response;
     }
@@ -136,7 +136,7 @@ final class CrashSwitch {
   }
 
   private <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> read) {
-    CompletableFuture<T> response = pendingCalls();
+    CompletableFuture<T> response = newPendingCall();
     if (isDead()) {
       return response;
     }

@@ -23,13 +23,13 @@ final class EmbeddedCrashPointIT extends CrashPointSuite {
   @TempDir static Path directory = Path.of("unset");
 
   private static @Nullable SystemThreads threads;
-  private static @Nullable OpenStorageBackends engines;
+  private static @Nullable OpenStorageBackends storage;
 
   @BeforeAll
   static void open() {
     SystemThreads storeThreads = new SystemThreads("stores", (_, _) -> {});
     threads = storeThreads;
-    engines =
+    storage =
         new OpenStorageBackends(
             RocksMetaStore.open(directory.resolve("meta"), storeThreads),
             new EmbeddedWal(directory.resolve("wal"), storeThreads, EmbeddedWalOptions.DEFAULT),
@@ -38,12 +38,12 @@ final class EmbeddedCrashPointIT extends CrashPointSuite {
 
   @AfterAll
   static void close() {
-    Objects.requireNonNull(engines).close();
+    Objects.requireNonNull(storage).close();
     Objects.requireNonNull(threads).close();
   }
 
   @Override
-  OpenStorageBackends engines() {
-    return Objects.requireNonNull(engines);
+  OpenStorageBackends storage() {
+    return Objects.requireNonNull(storage);
   }
 }

@@ -169,7 +169,7 @@ class AmplificationIT {
   }
 
   @Test
-  void slowAnalysisOfAnInsertYieldsToOthersAndEndsWithItsClient() throws Exception {
+  void slowAnalysisYieldsAndStopsOnDisconnect() throws Exception {
     String synonyms = "{'type':'synonym','synonyms':['x,y']}";
     create(
         "slow",

@@ -206,12 +206,12 @@ final class SoakWorkload {
   }
 
   private void hybridSearch(SoakClient client) throws Exception {
-    String leg = "{'annsField':'v','limit':16384,'data':[" + data.jsonVector() + "]}";
+    String subRequest = "{'annsField':'v','limit':16384,'data':[" + data.jsonVector() + "]}";
     client.rest(
         "entities/hybrid_search",
         WIDE,
         "'limit':1000,'outputFields':['v'],'rerank':{'strategy':'rrf'},'search':"
-            + Collections.nCopies(upTo(64), leg));
+            + Collections.nCopies(upTo(64), subRequest));
   }
 
   private void analyze(SoakClient client) throws IOException {

@@ -110,7 +110,7 @@ public final class SdkCalls {
   }
 
   public static long count(MilvusClientV2 client, String collection, String filter) {
-    QueryResp reply =
+    QueryResp response =
         client.query(
             QueryReq.builder()
                 .collectionName(collection)
@@ -118,7 +118,7 @@ public final class SdkCalls {
                 .outputFields(List.of("count(*)"))
                 .consistencyLevel(ConsistencyLevel.STRONG)
                 .build());
-    Object count = reply.getQueryResults().getFirst().getEntity().get("count(*)");
+    Object count = response.getQueryResults().getFirst().getEntity().get("count(*)");
     return (Long) Objects.requireNonNull(count);
   }
 }

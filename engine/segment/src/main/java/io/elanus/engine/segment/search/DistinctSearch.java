@@ -28,7 +28,8 @@ public final class DistinctSearch {
 
   private DistinctSearch() {}
 
-  /// Like [Segment#search], but keeps only the best hit of each key, the newest among equal scores.
+  /// Like [io.elanus.engine.segment.Segment#search], but keeps only the best hit of each key, the
+  /// newest among equal scores.
   public static void search(
       Segment segment,
       SearchSpec spec,

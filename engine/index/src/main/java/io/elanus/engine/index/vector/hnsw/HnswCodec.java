@@ -17,8 +17,8 @@ import java.lang.foreign.MemorySegment;
 /// | --- | --- | --- | --- | --- |
 /// | 2 | 1 | HNSW | 10, see [HnswGraph] | none |
 /// | 4 | 1 | AUTOINDEX | 14, see [NeighbourCodes] | 15, the codebooks |
-/// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [DenseSections] |
-/// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [DenseSections] |
+/// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [io.elanus.engine.index.vector.dense.DenseSections] |
+/// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [io.elanus.engine.index.vector.dense.DenseSections] |
 ///
 /// Every kind stores the upper levels in sections 11 to 13.
 ///

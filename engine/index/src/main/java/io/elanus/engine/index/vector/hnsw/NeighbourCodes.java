@@ -15,7 +15,8 @@ import java.util.Arrays;
 /// subspace is the nearest of 16 centroids.
 ///
 /// `blocks` has `blockBytes` per row: `16 × groups` int32 neighbours (-1 if unused), then `groups`
-/// code groups in the layout of [FastScanKernels], then zeros up to a multiple of 64.
+/// code groups in the layout of [io.elanus.engine.index.vector.kernel.FastScanKernels], then zeros
+/// up to a multiple of 64.
 ///
 /// `codebooks` has `subspaces × subDim × 16` float32 values. Coordinate `j` of centroid `k` in
 /// subspace `s` is at index `(s × subDim + j) × 16 + k`.

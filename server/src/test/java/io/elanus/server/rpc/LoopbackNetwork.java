@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 /// ports, sharing one event loop. Closing it closes all of them.
 ///
 /// Not thread-safe.
-public final class Loopback implements AutoCloseable {
+public final class LoopbackNetwork implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final int MAX_RECEIVE_BYTES = 64 << 20;
 
@@ -32,11 +32,11 @@ public final class Loopback implements AutoCloseable {
   private final List<PortServer> servers = new ArrayList<>();
   private final List<RpcConnection> connections = new ArrayList<>();
 
-  public Loopback(String node) {
+  public LoopbackNetwork(String node) {
     this(node, InternalAuth.NONE);
   }
 
-  public Loopback(String node, InternalAuth auth) {
+  public LoopbackNetwork(String node, InternalAuth auth) {
     this.auth = auth;
     loops = new EventLoops(node, 1);
   }

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests request forms that Milvus accepts but pymilvus never sends, and options that must not be
 /// silently ignored.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-class WireFormsIT {
+class RequestVariantsIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   private static final String DIM = " type_params {key: 'dim' value: '2'}";
@@ -217,7 +217,7 @@ class WireFormsIT {
   }
 
   @Test
-  void rejectsProtectionsThatWouldHaveNoEffect() {
+  void rejectsUnsupportedSecurityOptions() {
     assertThat(tryCreate("enable_namespace: true").getCode()).isEqualTo(1100);
     assertThat(tryCreate("properties {key: 'cipher.enabled' value: 'true'}").getCode())
         .isEqualTo(1100);

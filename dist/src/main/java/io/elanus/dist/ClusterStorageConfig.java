@@ -8,7 +8,7 @@ import java.util.Set;
 /// Selects the object store and the WAL backend of a cluster.
 ///
 /// Immutable.
-record StoresConfig(
+record ClusterStorageConfig(
     @Key(
             value = "common.storageType",
             defaultValue = "remote",
@@ -27,16 +27,16 @@ record StoresConfig(
             value = "mq.type",
             defaultValue = "default",
             doc = "WAL backend of a cluster. `default` means `kafka`, the only supported backend.")
-        String logType) {
-  private static final Set<String> REMOTE = Set.of("remote", "minio");
-  private static final Set<String> LOGS = Set.of("default", "kafka");
+        String walType) {
+  private static final Set<String> REMOTE_TYPES = Set.of("remote", "minio");
+  private static final Set<String> WAL_TYPES = Set.of("default", "kafka");
 
-  StoresConfig {
-    if (!REMOTE.contains(storageType) && !storageType.equals("local")) {
+  ClusterStorageConfig {
+    if (!REMOTE_TYPES.contains(storageType) && !storageType.equals("local")) {
       throw invalidSetting("common.storageType", "remote, minio or local", storageType);
     }
-    if (!LOGS.contains(logType)) {
-      throw invalidSetting("mq.type", "kafka or default", logType);
+    if (!WAL_TYPES.contains(walType)) {
+      throw invalidSetting("mq.type", "kafka or default", walType);
     }
   }
 
@@ -47,6 +47,6 @@ record StoresConfig(
   }
 
   boolean isRemote() {
-    return REMOTE.contains(storageType);
+    return REMOTE_TYPES.contains(storageType);
   }
 }
