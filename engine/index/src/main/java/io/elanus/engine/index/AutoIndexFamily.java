@@ -73,7 +73,7 @@ final class AutoIndexFamily implements IndexFamily {
     return VectorMetrics.isStructure(metric) ? FlatFamily.INSTANCE : HnswFamily.INSTANCE;
   }
 
-  /// Returns the HNSW codec: only a graph with neighbour codes reports AUTOINDEX as its type.
+  /// Returns the HNSW codec: only a graph with neighbor codes reports AUTOINDEX as its type.
   @Override
   public IndexCodec codec() {
     return HnswFamily.INSTANCE.codec();

@@ -130,8 +130,8 @@ public final class IndexParams {
     }
   }
 
-  /// Returns the multiple of `k` neighbours to retrieve per vector of a MAX_SIM query, or 0 if it
-  /// is not set.
+  /// Returns the multiple of `k` neighbors to retrieve per vector of a MAX_SIM query, or 0 if it is
+  /// not set.
   private static float parseRetrievalRatio(Map<String, String> params)
       throws InvalidParamException {
     String key = "retrieval_ann_ratio";

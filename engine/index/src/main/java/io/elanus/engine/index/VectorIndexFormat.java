@@ -34,7 +34,7 @@ public final class VectorIndexFormat {
 
   /// Writes the index of a vector column and leaves the channel open.
   public static void write(VectorIndex index, WritableByteChannel out) throws IOException {
-    write(index, false, out);
+    write(index, /* isEmbeddingList= */ false, out);
   }
 
   /// Writes an index at the channel's position and leaves the channel open.

@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Checks the contract of every registered index type, so a new type is covered automatically.
 class IndexFamiliesTest {
   private static final int DIM = 64;
+
+  /// Few rows, because an index is built for every combination of type and metric.
   private static final int ROWS = 120;
 
   @Test
@@ -65,8 +67,9 @@ class IndexFamiliesTest {
       throws IOException {
     Column vectors =
         dataType == DataType.SPARSE_FLOAT_VECTOR
-            ? SparseTestVectors.random(1, ROWS, 50, 10, true)
-            : TypedVectors.clustered(dataType, 1, ROWS, DIM, 4);
+            ? SparseTestVectors.random(
+                /* seed= */ 1, ROWS, /* terms= */ 50, /* entries= */ 10, /* integerValues= */ true)
+            : TypedVectors.clustered(dataType, /* seed= */ 1, ROWS, DIM, /* clusters= */ 4);
     BuildParams params = IndexParams.parseBuild(type, Map.of());
     byte[] file =
         serialize(

@@ -17,6 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the defaults, bounds and Milvus-compatible error messages of index parameters.
 class IndexParamsTest {
+  /// Returns the error number and message, or an empty string if the parameters are valid. Error
+  /// 1100 is PARAMETER_INVALID.
   private static String buildError(IndexType type, DataType dataType, Map<String, String> params) {
     try {
       IndexParams.validateBuild(type, dataType, 8, params);
@@ -30,6 +32,8 @@ class IndexParamsTest {
     return buildError(type, DataType.FLOAT_VECTOR, Map.of("metric_type", "L2", key, value));
   }
 
+  /// Returns the error number and message, or an empty string if the parameter is valid. Error
+  /// 65535 is UNEXPECTED.
   private static String searchError(IndexType type, int k, String key, String value) {
     try {
       IndexParams.parseSearch(type, MetricType.L2, k, Map.of(key, value));

@@ -54,9 +54,16 @@ class VectorIndexFormatTest {
         type, Map.of("M", "6", "efConstruction", "40", "nlist", "8", "m", "11", "nbits", "5"));
   }
 
+  private static final int VERSION_OFFSET = 8;
+  private static final int SECTION_COUNT_OFFSET = 52;
+  private static final int SECTION_TABLE_OFFSET = 56;
+  private static final int SECTION_ENTRY_BYTES = 24;
+  private static final int ENTRY_START_OFFSET = 8;
+  private static final int ENTRY_LENGTH_OFFSET = 16;
   private static final String KEY = "indexes/7/3/1-9";
 
-  private final TestVectors all = TestVectors.clustered(21, 1530, 33, 20);
+  private final TestVectors all =
+      TestVectors.clustered(/* seed= */ 21, /* count= */ 1530, /* dim= */ 33, /* clusters= */ 20);
   private final TestVectors base = all.slice(0, 1500);
   private final TestVectors queries = all.slice(1500, 1530);
 
@@ -139,13 +146,14 @@ class VectorIndexFormatTest {
 
   /// Returns whether a byte is padding between sections, which no checksum covers.
   private static boolean isPadding(MemorySegment file, int position) {
-    int sections = file.get(ValueLayout.JAVA_INT_UNALIGNED, 52);
-    if (position < 56 + 24 * sections + 4) {
+    int sections = file.get(ValueLayout.JAVA_INT_UNALIGNED, SECTION_COUNT_OFFSET);
+    if (position < SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * sections + Integer.BYTES) {
       return false;
     }
     for (int i = 0; i < sections; i++) {
-      long offset = file.get(ValueLayout.JAVA_LONG_UNALIGNED, 64 + 24L * i);
-      long length = file.get(ValueLayout.JAVA_LONG_UNALIGNED, 72 + 24L * i);
+      long entry = SECTION_TABLE_OFFSET + (long) SECTION_ENTRY_BYTES * i;
+      long offset = file.get(ValueLayout.JAVA_LONG_UNALIGNED, entry + ENTRY_START_OFFSET);
+      long length = file.get(ValueLayout.JAVA_LONG_UNALIGNED, entry + ENTRY_LENGTH_OFFSET);
       if (position >= offset && position < offset + length) {
         return false;
       }
@@ -177,7 +185,7 @@ class VectorIndexFormatTest {
         VectorIndexBuilder.build(
             BuildParams.hnsw(8, 50), MetricType.L2, vectors, BuildContext.singleThreaded(5));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(index, true, Channels.newChannel(out));
+    VectorIndexFormat.write(index, /* isEmbeddingList= */ true, Channels.newChannel(out));
 
     assertThat(open(out.toByteArray(), lists).rows()).isEqualTo(vectors.rows());
     assertThatExceptionOfType(DbException.class)
@@ -193,8 +201,9 @@ class VectorIndexFormatTest {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] newer = bytesOf(buildParams, MetricType.L2);
       ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
-      int checksumOffset = 56 + 24 * header.getInt(52);
-      header.putInt(8, 7);
+      int checksumOffset =
+          SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * header.getInt(SECTION_COUNT_OFFSET);
+      header.putInt(VERSION_OFFSET, 7);
       CRC32C crc = new CRC32C();
       crc.update(newer, 0, checksumOffset);
       header.putInt(checksumOffset, (int) crc.getValue());
@@ -214,7 +223,7 @@ class VectorIndexFormatTest {
   void writesOldestSufficientVersion() throws IOException {
     for (BuildParams buildParams : INDEX_PARAMS) {
       ByteBuffer header = ByteBuffer.wrap(bytesOf(buildParams, MetricType.L2));
-      int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(8);
+      int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(VERSION_OFFSET);
       boolean isFastScan =
           List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(buildParams.type());
       assertThat(version)

@@ -92,6 +92,7 @@ public final class GroupOrdinals {
     return Selection.of(RowSet.of(words, selection.bound()));
   }
 
+  /// Returns a hash with the sign bit set, which distinguishes it from an ordinal.
   private static int hashOf(Object group) {
     return group.hashCode() | Integer.MIN_VALUE;
   }
@@ -162,7 +163,8 @@ public final class GroupOrdinals {
     /// Returns the cached ordinals for `key`, creating them if necessary.
     public synchronized GroupOrdinals of(Segment segment, GroupKey key) {
       // Disable strict casts: rows outside a search's selection must not make it fail.
-      GroupKey lenient = new GroupKey(key.field(), key.path(), key.jsonType(), false, key.others());
+      GroupKey lenient =
+          new GroupKey(key.field(), key.path(), key.jsonType(), /* strict= */ false, key.others());
       GroupOrdinals groups = byKey.computeIfAbsent(lenient, k -> new GroupOrdinals(segment, k));
       if (byKey.size() > MAX_ENTRIES) {
         byKey.remove(byKey.keySet().iterator().next());

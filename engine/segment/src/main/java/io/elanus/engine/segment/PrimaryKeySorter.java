@@ -19,7 +19,9 @@ public final class PrimaryKeySorter {
     return true;
   }
 
-  /// Sorts with a stable LSD radix sort. A byte that all keys share costs only a counting pass.
+  /// Sorts `keys` with a stable LSD radix sort and permutes `rows` alike. The sign bit of the
+  /// highest byte is flipped so that negative keys come first. A byte that all keys share costs
+  /// only a counting pass.
   static void radixSort(long[] keys, int[] rows) {
     long[] fromKeys = keys;
     int[] fromRows = rows;

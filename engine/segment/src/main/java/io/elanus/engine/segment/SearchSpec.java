@@ -47,7 +47,14 @@ public final class SearchSpec {
   /// @param params the client's search parameters as JSON values
   public SearchSpec(
       FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
-    this(field, metric, queries, new Limits(k, k, k, false), params, DataType.FLOAT_VECTOR, null);
+    this(
+        field,
+        metric,
+        queries,
+        new Limits(k, k, k, /* exhaustive= */ false),
+        params,
+        DataType.FLOAT_VECTOR,
+        null);
   }
 
   private SearchSpec(
@@ -87,7 +94,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Limits(limits.k, limits.requestedK, 1, limits.exhaustive),
+        new Limits(limits.k, limits.requestedK, /* minEf= */ 1, limits.exhaustive),
         params,
         elementType,
         elementFilter);
@@ -95,7 +102,7 @@ public final class SearchSpec {
 
   /// Returns a copy that bypasses approximate indexes and computes reproducible scores.
   public SearchSpec exhaustive() {
-    Limits exact = new Limits(limits.k, limits.requestedK, limits.minEf, true);
+    Limits exact = new Limits(limits.k, limits.requestedK, limits.minEf, /* exhaustive= */ true);
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 

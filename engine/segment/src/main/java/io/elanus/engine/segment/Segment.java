@@ -89,7 +89,8 @@ public interface Segment {
   /// or null.
   FieldReader reader(FieldSchema field);
 
-  /// Deletes, as of `ticks[i]`, every row of key `i` whose timestamp is strictly lower. Idempotent.
+  /// Deletes every row of primary key `i` that was inserted strictly before the delete timestamp
+  /// `ticks[i]`. Idempotent.
   void applyDeletes(PrimaryKeys keys, long[] ticks);
 
   /// Returns the number of rows that are deleted at any timestamp.

@@ -41,7 +41,7 @@ class ElementSearchTest {
       new CollectionSchema(
           "c",
           "",
-          false,
+          /* dynamicFieldEnabled= */ false,
           1,
           List.of(KEY, VECTORS, PRICES, NAMES),
           List.of(new StructSchema(new FieldId(200), "s", "", Map.of())));
@@ -158,7 +158,7 @@ class ElementSearchTest {
       assertThat(found(segment, subset, outs[0]))
           .isEqualTo(format(sorted(passing, x, y).subList(0, K), x, y));
 
-      GroupSearch.topGroups(new GroupKey(KEY, List.of(), null, false))
+      GroupSearch.topGroups(new GroupKey(KEY, List.of(), /* jsonType= */ null, /* strict= */ false))
           .search(segment, subset, selection, 0, 1, outs);
       List<Element> best = new ArrayList<>();
       for (Element e : sorted(passing, x, y)) {

@@ -50,7 +50,7 @@ class EmbeddingListIndexTest {
       new CollectionSchema(
           "c",
           "",
-          false,
+          /* dynamicFieldEnabled= */ false,
           1,
           List.of(
               FieldSchema.of(KEY.value(), "id", DataType.INT64)
@@ -65,17 +65,17 @@ class EmbeddingListIndexTest {
   /// of 50 topics.
   private Column lists(int rows, int max, double spread) {
     SplittableRandom topics = new SplittableRandom(3);
-    double[][] centres = new double[50][DIM];
-    for (double[] centre : centres) {
-      Arrays.setAll(centre, d -> topics.nextGaussian());
+    double[][] centers = new double[50][DIM];
+    for (double[] center : centers) {
+      Arrays.setAll(center, d -> topics.nextGaussian());
     }
     ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, DIM, rows);
     for (int row = 0; row < rows; row++) {
-      double[] centre = centres[random.nextInt(centres.length)];
+      double[] center = centers[random.nextInt(centers.length)];
       List<Float> numbers = new ArrayList<>();
       for (int i = random.nextInt(row % 100 == 0 ? 0 : 1, max + 1) * DIM; i > 0; i--) {
         double noise = random.nextGaussian();
-        numbers.add((float) (spread == 0 ? noise : centre[i % DIM] + spread * noise));
+        numbers.add((float) (spread == 0 ? noise : center[i % DIM] + spread * noise));
       }
       out.addFloats(numbers);
     }
@@ -114,7 +114,7 @@ class EmbeddingListIndexTest {
                   BuildContext.singleThreaded(7));
           ByteArrayOutputStream file = new ByteArrayOutputStream();
           try {
-            VectorIndexFormat.write(built, true, Channels.newChannel(file));
+            VectorIndexFormat.write(built, /* isEmbeddingList= */ true, Channels.newChannel(file));
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

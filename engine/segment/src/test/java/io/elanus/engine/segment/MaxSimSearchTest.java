@@ -116,7 +116,7 @@ class MaxSimSearchTest {
     return new CollectionSchema(
         "c",
         "",
-        false,
+        /* dynamicFieldEnabled= */ false,
         1,
         List.of(
             FieldSchema.of(KEY.value(), "id", DataType.INT64)

@@ -58,7 +58,7 @@ public final class SegmentFixtures {
     return new CollectionSchema(
         "c",
         "",
-        false,
+        /* dynamicFieldEnabled= */ false,
         1,
         List.of(
             key,

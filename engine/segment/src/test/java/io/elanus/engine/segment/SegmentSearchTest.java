@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the completeness and cancellation of segment reads with several index types.
 class SegmentSearchTest {
-  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
+  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(/* stringKeys= */ false);
   private static final HybridTs TS = new HybridTs(7);
   private static final int ROWS = 5000;
   private final DbException reason = DbException.of(ErrorCode.CANCELED);
@@ -64,7 +64,7 @@ class SegmentSearchTest {
     }
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segments/1", SCHEMA);
-    writer.add(SegmentFixtures.batch(rows, false), TS);
+    writer.add(SegmentFixtures.batch(rows, /* stringKeys= */ false), TS);
     writer.finish();
     return SealedSegment.open(store, "segments/1");
   }
@@ -108,7 +108,11 @@ class SegmentSearchTest {
   }
 
   private static GroupKey groupKey(FieldId field) {
-    return new GroupKey(Objects.requireNonNull(SCHEMA.field(field)), List.of(), null, false);
+    return new GroupKey(
+        Objects.requireNonNull(SCHEMA.field(field)),
+        List.of(),
+        /* jsonType= */ null,
+        /* strict= */ false);
   }
 
   @ParameterizedTest
@@ -155,8 +159,9 @@ class SegmentSearchTest {
     assertThat(collision).hasSameHashCodeAs("t2300");
     Set<Object> values = Set.of("t1", "t2400", collision);
 
-    assertThat(groups.narrow(all, values, false).toRows()).containsExactly(2, 3, 4800, 4801);
-    assertThat(groups.narrow(all, values, true).toRows())
+    assertThat(groups.narrow(all, values, /* exclude= */ false).toRows())
+        .containsExactly(2, 3, 4800, 4801);
+    assertThat(groups.narrow(all, values, /* exclude= */ true).toRows())
         .hasSize(ROWS - 4)
         .doesNotContain(2, 3, 4800, 4801);
   }

@@ -49,7 +49,7 @@ class VectorTypesTest {
     return new CollectionSchema(
         "c",
         "",
-        false,
+        /* dynamicFieldEnabled= */ false,
         1,
         List.of(
             FieldSchema.of(100, "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
@@ -189,12 +189,12 @@ class VectorTypesTest {
 
   @Test
   void growingAndSealedSegmentsAgreeWithFloat64ForEveryType() {
-    compareAll(false);
+    compareAll(/* nullable= */ false);
   }
 
   @Test
   void nullVectorsAreSkippedAndReadAsNull() {
-    compareAll(true);
+    compareAll(/* nullable= */ true);
   }
 
   private static void compareAll(boolean nullable) {
@@ -236,7 +236,7 @@ class VectorTypesTest {
       sealed.applyDeletes(PrimaryKeys.of(deleted), ticks);
 
       Column rows = all.build();
-      Column queries = vectors(type, random, 5, false);
+      Column queries = vectors(type, random, 5, /* nullable= */ false);
       assertReadsBack(growing, schema, rows);
       assertReadsBack(sealed, schema, rows);
       for (MetricType metric : metrics(type)) {

@@ -6,7 +6,8 @@ package io.elanus.engine.expr.eval;
 final class BitRanges {
   private BitRanges() {}
 
-  /// Returns the bits of word `w` that are within the range.
+  /// Returns the bits of word `w` that are within the range. Java takes shift distances modulo 64,
+  /// so shifting by `-to` drops the bits from `to` on.
   private static long mask(int w, int from, int to) {
     long mask = -1L;
     if (w == from >> 6) {

@@ -124,7 +124,7 @@ public final class CompiledFilter {
 
   /// Like [#plan], but returns the plan even if a scan is cheaper.
   @Nullable IndexPlan planIgnoringCost(ColumnSource source) {
-    AccessPath access = root.plan(new IndexPlanner(source, fields), true);
+    AccessPath access = root.plan(new IndexPlanner(source, fields), /* truth= */ true);
     return access == null ? null : new IndexPlan(access, source.rows());
   }
 

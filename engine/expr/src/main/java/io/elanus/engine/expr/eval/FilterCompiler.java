@@ -52,7 +52,7 @@ public final class FilterCompiler {
       return new CompiledFilter(root, compiler.fields, factor);
     }
     FilterNode root = compiler.node(expr);
-    return new CompiledFilter(root, compiler.fields, 1);
+    return new CompiledFilter(root, compiler.fields, /* sampleFactor= */ 1);
   }
 
   private int slot(FieldRef field) {

@@ -3,9 +3,11 @@ package io.elanus.engine.expr.eval;
 import com.dynatrace.hash4j.random.PseudoRandomGenerator;
 import com.dynatrace.hash4j.random.PseudoRandomGeneratorProvider;
 
-/// Implements `random_sample` by stratified sampling. Of `n` matching rows it keeps `max(1, floor(n
-/// * factor))`: the rows are divided into that many equal strata, and one is drawn from each. The
-///   generator is seeded with `n`, so the same rows always give the same sample.
+/// Implements `random_sample` by stratified sampling.
+///
+/// Of `n` matching rows it keeps `max(1, floor(n × factor))`: the rows are divided into that many
+/// equal strata, and one is drawn from each. The generator is seeded with `n`, so the same rows
+/// always give the same sample.
 ///
 /// Not thread-safe.
 final class RowSampler {

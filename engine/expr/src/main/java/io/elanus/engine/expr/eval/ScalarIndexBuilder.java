@@ -81,7 +81,7 @@ public final class ScalarIndexBuilder {
         yield new ScalarIndex(
             Kind.VALUES,
             List.of(),
-            1,
+            /* detail= */ 1,
             List.of(),
             ValueIndexBuilder.build(rows, elements, workspace));
       }

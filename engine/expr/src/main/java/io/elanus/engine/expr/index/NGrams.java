@@ -35,6 +35,7 @@ public final class NGrams {
     }
   }
 
+  /// Returns the offset of the next code point, skipping UTF-8 continuation bytes (`10xxxxxx`).
   private static int nextCodePoint(byte[] text, int offset, int to) {
     int next = offset + 1;
     while (next < to && (text[next] & 0xc0) == 0x80) {

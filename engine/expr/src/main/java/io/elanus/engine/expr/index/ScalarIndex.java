@@ -38,7 +38,7 @@ public record ScalarIndex(
 
   /// Returns an index whose keys are the values of a non-array column.
   public static ScalarIndex ofValues(ValueIndex values) {
-    return new ScalarIndex(Kind.VALUES, List.of(), 0, List.of(), values);
+    return new ScalarIndex(Kind.VALUES, List.of(), /* detail= */ 0, List.of(), values);
   }
 
   /// Returns whether each row has at most one key.

@@ -33,6 +33,8 @@ import java.util.zip.CRC32C;
 public final class ScalarIndexFormat {
   private static final int MAGIC = 0x49534C45; // "ELSI"
   private static final int VERSION = 1;
+  private static final int HEADER_LENGTH_OFFSET = 4;
+  private static final int HEADER_CHECKSUM_OFFSET = 8;
   private static final int PREFIX_BYTES = 12;
   private static final int SECTIONS = 6;
   private static final int ALIGNMENT = 8;
@@ -114,12 +116,12 @@ public final class ScalarIndexFormat {
     if (file.byteSize() < PREFIX_BYTES || intAt(file, 0) != MAGIC) {
       throw corrupt(key, "not a scalar index");
     }
-    long headerBytes = intAt(file, 4);
+    long headerBytes = intAt(file, HEADER_LENGTH_OFFSET);
     if (headerBytes < 0 || PREFIX_BYTES + headerBytes > file.byteSize()) {
       throw corrupt(key, "header extends past the end of the file");
     }
     MemorySegment header = file.asSlice(PREFIX_BYTES, headerBytes);
-    if (headerBytes < 4 || checksum(header) != intAt(file, 8)) {
+    if (headerBytes < 4 || checksum(header) != intAt(file, HEADER_CHECKSUM_OFFSET)) {
       throw corrupt(key, "header checksum does not match");
     }
     ByteReader in = new ByteReader(header.toArray(ValueLayout.JAVA_BYTE));

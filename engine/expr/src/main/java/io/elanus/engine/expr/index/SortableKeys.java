@@ -23,7 +23,8 @@ public final class SortableKeys {
     return ofLong(sortable(value));
   }
 
-  /// Maps a double to a long with the same order.
+  /// Maps a double to a long with the same order, by inverting all bits but the sign of a negative
+  /// value. Adding 0.0 first turns -0.0 into 0.0.
   public static long sortable(double value) {
     long bits = Double.doubleToLongBits(value + 0.0);
     return bits ^ ((bits >> 63) & Long.MAX_VALUE);

@@ -36,8 +36,13 @@ public final class ValueIndexBuilder {
   private IntArray ends;
   private LongArray prefixes;
   private IntArray counts;
+
+  /// The last row that had each key, so that a row gets at most one posting per key.
   private IntArray lastRows;
+
+  /// An open-addressing hash table that holds key id + 1, or 0 for an empty slot.
   private IntArray table;
+
   private int keyCount;
   private long postingCount;
   private boolean truncated;

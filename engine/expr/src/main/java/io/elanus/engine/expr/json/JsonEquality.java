@@ -35,6 +35,7 @@ final class JsonEquality {
     };
   }
 
+  /// Skips a value that did not match. Always returns false, so that it can end a condition.
   private static boolean skip(JsonParser parser) {
     parser.skipChildren();
     return false;

@@ -20,18 +20,24 @@ import tools.jackson.core.JsonToken;
 ///
 /// Not thread-safe.
 public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
-  /// A type flag, like [#NUMBER] and [#TEXT]. Multiplying a flag by [#ELEMENT] gives the flag for
-  /// array elements of that type.
+  /// The type flag of booleans.
   public static final int BOOL = 1;
 
+  /// The type flag of numbers.
   public static final int NUMBER = 2;
+
+  /// The type flag of strings.
   public static final int TEXT = 4;
+
+  /// Multiplying a type flag by this gives the flag for array elements of that type.
   public static final int ELEMENT = 8;
 
   /// All type flags, plus the flag that indexes values nested below the path.
   public static final int ALL = 127;
 
   private static final int NESTED = 64;
+
+  /// Set in the type byte to distinguish it from the first length byte of a path step.
   private static final int TYPE_MARK = 0x80;
 
   /// Integers of smaller magnitude convert to doubles without loss.

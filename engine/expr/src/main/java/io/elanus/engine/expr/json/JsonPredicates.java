@@ -176,7 +176,9 @@ public final class JsonPredicates {
     @Override
     public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
       byte[] prefix = pattern instanceof LikePattern like ? like.prefix() : new byte[0];
-      return prefix.length == 0 ? null : List.of(JsonIndexKeys.startingWith(prefix, false));
+      return prefix.length == 0
+          ? null
+          : List.of(JsonIndexKeys.startingWith(prefix, /* isExact= */ false));
     }
 
     @Override

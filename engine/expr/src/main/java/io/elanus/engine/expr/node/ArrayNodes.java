@@ -58,6 +58,8 @@ public final class ArrayNodes {
     return field.scalarType();
   }
 
+  /// Creates the node for `array[index]`. An index of more than nine digits may overflow an int and
+  /// is out of range for any array.
   private static FilterNode elementAt(int slot, FieldRef field, ElementPredicate predicate) {
     String step = field.path().get(0);
     int index = step.length() > 9 ? Integer.MAX_VALUE : Integer.parseInt(step);
@@ -193,7 +195,7 @@ public final class ArrayNodes {
         paths.add(
             planner.planRanges(slot, index, ElementPredicates.keyRanges(element, List.of(value))));
       }
-      AccessPath all = AccessPath.Intersection.of(paths, true);
+      AccessPath all = AccessPath.Intersection.of(paths, /* coversAllOperands= */ true);
       return truth ? all : planner.complement(slot, all);
     }
 

@@ -17,7 +17,8 @@ import java.util.function.DoublePredicate;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 
-/// Creates predicates on array elements, specialized by element type.
+/// Creates predicates on array elements, specialized by element type. String predicates reuse the
+/// value test of a column node, whose slot (0) is never read.
 ///
 /// Thread-safe.
 final class ElementPredicates {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public abstract class FieldNode extends FilterNode {
+  /// The index by which the chunk cursor and the index planner address the field.
   final int slot;
 
   public FieldNode(int slot) {

@@ -74,7 +74,7 @@ public final class JsonPathNode extends FilterNode {
         paths.add(access);
       }
       return predicate.requiresAllRanges()
-          ? AccessPath.Intersection.of(paths, true)
+          ? AccessPath.Intersection.of(paths, /* coversAllOperands= */ true)
           : AccessPath.Union.of(paths);
     }
 

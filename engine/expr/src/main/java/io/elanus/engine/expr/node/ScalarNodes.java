@@ -71,6 +71,8 @@ public final class ScalarNodes {
     };
   }
 
+  /// Creates the node for `low <= x <= high`, negated if `inverted`. Callers pass `[1, 0]` for the
+  /// empty interval.
   private static FilterNode longInterval(int slot, long low, long high, boolean inverted) {
     return new NumberNodes.LongInterval(slot, low, high, inverted);
   }
@@ -111,8 +113,8 @@ public final class ScalarNodes {
       case LE -> new StringNodes.Interval(slot, null, false, value, true);
       case GT -> new StringNodes.Interval(slot, value, false, null, false);
       case GE -> new StringNodes.Interval(slot, value, true, null, false);
-      case EQ -> new StringNodes.Equal(slot, value, false);
-      case NE -> new StringNodes.Equal(slot, value, true);
+      case EQ -> new StringNodes.Equal(slot, value, /* negated= */ false);
+      case NE -> new StringNodes.Equal(slot, value, /* negated= */ true);
     };
   }
 

@@ -55,7 +55,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
         ? null
         : AccessPath.Intersection.of(
             List.of(planner.planRanges(slot, index, SpatialGrid.intersectingRanges(index, box))),
-            false);
+            /* coversAllOperands= */ false);
   }
 
   /// Creates the predicate. `contains` and `within` are swapped because the prepared geometry is

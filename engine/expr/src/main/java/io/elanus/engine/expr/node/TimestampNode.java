@@ -58,6 +58,8 @@ public final class TimestampNode extends FieldNode {
         : Long.compare(microOfSecond, Math.floorMod(instantMicros, MICROS_PER_SECOND));
   }
 
+  /// Adds the shift's months to an epoch day. A year near the limits of [LocalDate] saturates to a
+  /// day beyond [#MAX_DAY].
   private long addMonths(long day) {
     if (shift.months() == 0) {
       return day;

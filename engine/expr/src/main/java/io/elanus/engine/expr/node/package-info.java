@@ -1,7 +1,8 @@
 /// The operators of a compiled filter. Internal to the expression engine.
 ///
 /// Start at [FilterNode], which defines columnar evaluation with three-valued logic. Most leaves
-/// extend [FieldNode], which handles nulls and index lookups.
+/// extend [FieldNode], which handles nulls and index lookups. A node addresses a column by its
+/// *slot*, the field's index among the fields that the filter reads.
 ///
 /// Nodes are shared between threads. All scratch memory belongs to the evaluation's cursor.
 @NullMarked

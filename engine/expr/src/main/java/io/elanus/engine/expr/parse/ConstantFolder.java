@@ -6,7 +6,7 @@ import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Value;
 import org.jspecify.annotations.Nullable;
 
-/// Evaluates operators on two constants at parse time.
+/// Evaluates operators on two constants at parse time. Most error messages use Milvus's wording.
 ///
 /// Thread-safe.
 final class ConstantFolder {

@@ -5,10 +5,10 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.tree.FieldRef;
 import java.time.ZoneOffset;
-import java.util.List;
 import java.util.Map;
 
-/// Resolves field references outside filters: output, group-by and order-by fields.
+/// Resolves field references outside filters: group-by fields, order-by fields and the paths of
+/// JSON indexes.
 ///
 /// Thread-safe.
 public final class FieldNames {
@@ -34,35 +34,5 @@ public final class FieldNames {
     } catch (ParseFailure failure) {
       throw DbException.invalid("cannot parse identifier: " + text + ": " + failure.getMessage());
     }
-  }
-
-  /// Resolves an output field to a field or a top-level key of the dynamic field.
-  ///
-  /// @throws DbException `PARAMETER_INVALID` for nested paths, keys of other JSON fields and
-  ///   unknown names
-  public static FieldRef resolveOutput(String name, CollectionSchema schema) {
-    String text = name.strip();
-    FieldSchema field = schema.field(text);
-    if (field != null) {
-      return new FieldRef(field);
-    }
-    if (schema.dynamicField() == null) {
-      throw DbException.invalid("field " + text + " not exist");
-    }
-    FieldRef found;
-    try {
-      found = resolve(text, schema);
-    } catch (DbException e) {
-      throw unreadable(text).causedBy(e);
-    }
-    List<String> path = found.path();
-    if (!found.field().isDynamic() || path.size() != 1) {
-      throw unreadable(text);
-    }
-    return found;
-  }
-
-  private static DbException unreadable(String name) {
-    return DbException.invalid("parse output field name failed: " + name);
   }
 }

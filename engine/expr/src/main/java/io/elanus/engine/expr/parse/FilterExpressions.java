@@ -18,7 +18,10 @@ import java.util.Map;
 ///
 /// Thread-safe.
 public final class FilterExpressions {
+  /// The start of Milvus's error message for an invalid query or search filter.
   public static final String QUERY_PREFIX = "failed to create query plan: ";
+
+  /// The start of Milvus's error message for an invalid delete filter.
   public static final String DELETE_PREFIX = "failed to create delete plan: ";
 
   private FilterExpressions() {}

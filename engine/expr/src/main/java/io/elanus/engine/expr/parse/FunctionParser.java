@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.geom.Geometry;
 import org.locationtech.jts.geom.Point;
 
-/// Parses function calls, null checks and timestamp comparisons on behalf of a [Parser].
+/// Parses function calls, null checks and timestamp comparisons on behalf of a [Parser]. Most error
+/// messages use Milvus's wording, including its misspellings, because clients match on them.
 ///
 /// Not thread-safe.
 final class FunctionParser {
@@ -170,7 +171,7 @@ final class FunctionParser {
   private static int minimumShouldMatch(String literal) {
     long value;
     try {
-      value = Literals.integer(literal, false);
+      value = Literals.integer(literal, /* negative= */ false);
     } catch (ParseFailure e) {
       throw ParseFailure.parameter("invalid minimum_should_match value: " + literal);
     }
@@ -196,7 +197,9 @@ final class FunctionParser {
           "invalid option \"" + option + "\" for text_match_fuzzy, expected max_edit_distance");
     }
     parser.expect(TokenKind.ASSIGN, "'='");
-    long edits = Literals.integer(parser.expect(TokenKind.INTEGER, "IntegerConstant"), false);
+    long edits =
+        Literals.integer(
+            parser.expect(TokenKind.INTEGER, "IntegerConstant"), /* negative= */ false);
     if (edits > MAX_EDITS) {
       throw ParseFailure.parameter("max_edit_distance should be in [0, 2], got " + edits);
     }
@@ -346,7 +349,9 @@ final class FunctionParser {
       throw ParseFailure.plan("mismatched input '" + word + "' expecting THRESHOLD");
     }
     parser.expect(TokenKind.ASSIGN, "'='");
-    long threshold = Literals.integer(parser.expect(TokenKind.INTEGER, "IntegerConstant"), false);
+    long threshold =
+        Literals.integer(
+            parser.expect(TokenKind.INTEGER, "IntegerConstant"), /* negative= */ false);
     if (mode == MatchMode.LEAST && threshold == 0) {
       throw ParseFailure.parameter("count in MATCH_LEAST must be positive, got: 0");
     }
@@ -423,6 +428,7 @@ final class FunctionParser {
         || kind == TokenKind.NE;
   }
 
+  /// Parses `field [± INTERVAL '...'] op ISO '...'`.
   Operand timestampForward() {
     FieldRef field = timestampField();
     TimeShift shift = shift();
@@ -430,6 +436,7 @@ final class FunctionParser {
     return timestampCompare(field, shift, op, instant());
   }
 
+  /// Parses `ISO '...' op field [± INTERVAL '...']`.
   Operand timestampReverse() {
     long instant = instant();
     CompareOp op = comparison().swapped();

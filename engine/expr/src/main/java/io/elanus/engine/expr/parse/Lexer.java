@@ -91,7 +91,7 @@ final class Lexer {
     } else if (isNameStart(position)) {
       word();
     } else if (source.startsWith("$meta", position)) {
-      nameOrPath(position + 5, TokenKind.META);
+      nameOrPath(position + "$meta".length(), TokenKind.META);
     } else if (c == '$' && memberEnd(position + 1) > 0) {
       emit(TokenKind.ELEMENT, memberEnd(position + 1));
     } else {
@@ -139,11 +139,11 @@ final class Lexer {
     int end = nameEnd(position);
     String word = source.substring(position, end);
     if (word.equals("is") && source.startsWith("is not null", position)) {
-      emit(TokenKind.IS_NOT_NULL, position + 11);
+      emit(TokenKind.IS_NOT_NULL, position + "is not null".length());
     } else if (word.equals("IS") && source.startsWith("IS NOT NULL", position)) {
-      emit(TokenKind.IS_NOT_NULL, position + 11);
+      emit(TokenKind.IS_NOT_NULL, position + "is not null".length());
     } else if (source.startsWith("is null", position) || source.startsWith("IS NULL", position)) {
-      emit(TokenKind.IS_NULL, position + 7);
+      emit(TokenKind.IS_NULL, position + "is null".length());
     } else {
       TokenKind keyword = KEYWORDS.get(word);
       if (keyword != null) {
@@ -261,7 +261,7 @@ final class Lexer {
     }
     char second = peek(1);
     if (source.charAt(position) == '0' && (second == 'x' || second == 'X') && isHex(peek(2))) {
-      emit(TokenKind.INTEGER, skipDigits(position + 2, true));
+      emit(TokenKind.INTEGER, skipDigits(position + 2, /* hex= */ true));
       return;
     }
     if (source.charAt(position) == '0' && (second == 'b' || second == 'B') && isBinary(peek(2))) {
@@ -272,12 +272,12 @@ final class Lexer {
       emit(TokenKind.INTEGER, i);
       return;
     }
-    int digits = skipDigits(position, false);
+    int digits = skipDigits(position, /* hex= */ false);
     int i = digits;
     boolean floating = false;
     if (i < source.length() && source.charAt(i) == '.') {
       floating = true;
-      i = skipDigits(i + 1, false);
+      i = skipDigits(i + 1, /* hex= */ false);
     }
     int exponent = exponentEnd(i, 'e');
     if (exponent > 0) {
@@ -298,16 +298,18 @@ final class Lexer {
     if (source.charAt(position) != '0' || (second != 'x' && second != 'X')) {
       return -1;
     }
-    int i = skipDigits(position + 2, true);
+    int i = skipDigits(position + 2, /* hex= */ true);
     int digits = i - position - 2;
     if (i < source.length() && source.charAt(i) == '.') {
-      int fraction = skipDigits(i + 1, true);
+      int fraction = skipDigits(i + 1, /* hex= */ true);
       digits += fraction - i - 1;
       i = fraction;
     }
     return digits == 0 ? -1 : exponentEnd(i, 'p');
   }
 
+  /// Returns the end offset of an exponent at `i`, or -1 if there is none. `marker` is its
+  /// lowercase letter; setting bit 0x20 lowercases the input.
   private int exponentEnd(int i, char marker) {
     if (i >= source.length() || (source.charAt(i) | 0x20) != marker) {
       return -1;
@@ -316,7 +318,7 @@ final class Lexer {
     if (j < source.length() && (source.charAt(j) == '+' || source.charAt(j) == '-')) {
       j++;
     }
-    int end = skipDigits(j, false);
+    int end = skipDigits(j, /* hex= */ false);
     return end == j ? -1 : end;
   }
 

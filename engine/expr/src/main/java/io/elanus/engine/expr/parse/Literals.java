@@ -3,7 +3,8 @@ package io.elanus.engine.expr.parse;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/// Decodes numeric and string literals.
+/// Decodes numeric and string literals. Range errors name Go's `strconv` functions, as those of
+/// Milvus do.
 ///
 /// Thread-safe.
 final class Literals {
@@ -95,6 +96,7 @@ final class Literals {
     return open;
   }
 
+  /// Returns whether the literal has the prefix `r` or `R`.
   private static boolean isRaw(String literal, int open) {
     return open == 1 && (literal.charAt(0) | 0x20) == 'r';
   }
@@ -146,6 +148,7 @@ final class Literals {
     return after;
   }
 
+  /// Returns the ASCII code of a single-character C escape sequence, or -1 if `c` is not one.
   private static int simpleEscape(char c) {
     return switch (c) {
       case 'a' -> 7;

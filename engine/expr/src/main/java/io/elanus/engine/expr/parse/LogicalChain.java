@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// Collects the operands of a chain of `and` or `or`. Constants are folded and nested chains of the
 /// same operator are flattened, so a chain of any length becomes one node.
 ///
+/// The error messages use Milvus's wording, which says "logical and" even for a `random_sample`
+/// within an `or`.
+///
 /// Not thread-safe.
 final class LogicalChain {
   private final boolean isAnd;

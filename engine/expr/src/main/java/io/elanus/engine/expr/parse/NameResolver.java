@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Resolves identifiers and paths against a schema. An unknown name is a key of the dynamic field,
-/// if the schema has one.
+/// if the schema has one. Most error messages use Milvus's wording.
 ///
 /// Not thread-safe.
 final class NameResolver {

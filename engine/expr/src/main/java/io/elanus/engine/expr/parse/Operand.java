@@ -34,6 +34,7 @@ sealed interface Operand {
     }
   }
 
+  /// A reference to a field, a JSON path or an array element.
   record Column(FieldRef field) implements Operand {
     @Override
     public String typeName() {
@@ -54,6 +55,7 @@ sealed interface Operand {
     }
   }
 
+  /// The operands of an [Arithmetic], which determine whether it is supported.
   enum Shape {
     /// A field and a constant, where the field comes first or the operator is commutative.
     SIMPLE,
@@ -63,6 +65,7 @@ sealed interface Operand {
     COMPLICATED
   }
 
+  /// The result of `array_length(field)`.
   record Length(FieldRef field) implements Operand {
     @Override
     public String typeName() {

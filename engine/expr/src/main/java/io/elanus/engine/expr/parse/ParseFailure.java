@@ -18,18 +18,21 @@ final class ParseFailure extends RuntimeException {
 
   /// Returns an error in a subexpression, with the suffix `query plan failed`.
   static ParseFailure plan(String message) {
-    return new ParseFailure(message + ": " + ErrorCode.QUERY_PLAN.text(), true);
+    return new ParseFailure(
+        message + ": " + ErrorCode.QUERY_PLAN.text(), /* insideExpression= */ true);
   }
 
   /// Returns an error in a subexpression, with the suffix `invalid parameter`.
   static ParseFailure parameter(String message) {
-    return new ParseFailure(message + ": " + ErrorCode.PARAMETER_INVALID.text(), true);
+    return new ParseFailure(
+        message + ": " + ErrorCode.PARAMETER_INVALID.text(), /* insideExpression= */ true);
   }
 
   /// Returns an error about the whole filter or a template value, with the suffix `query plan
   /// failed`.
   static ParseFailure wholeFilter(String message) {
-    return new ParseFailure(message + ": " + ErrorCode.QUERY_PLAN.text(), false);
+    return new ParseFailure(
+        message + ": " + ErrorCode.QUERY_PLAN.text(), /* insideExpression= */ false);
   }
 
   /// Returns whether the message needs the prefix `cannot parse expression: <text>: `.

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// checks types and folds constants as it parses, so its output is the typed tree.
 ///
 /// Parameters named `from` are the index of a subexpression's first token, used to quote it in
-/// errors.
+/// errors. Most error messages use Milvus's wording, in which a *term* is an `in` expression and a
+/// *placeholder* is a template variable.
 ///
 /// Not thread-safe.
 final class Parser {
@@ -428,8 +429,7 @@ final class Parser {
   private Operand prefix() {
     int from = position;
     return switch (peek()) {
-      case INTEGER ->
-          new Operand.Constant(Value.of(Literals.integer(tokens.text(position++), false)));
+      case INTEGER -> new Operand.Constant(integerLiteral(/* negative= */ false));
       case FLOATING -> new Operand.Constant(Value.of(Literals.floating(tokens.text(position++))));
       case STRING -> new Operand.Constant(Value.of(Literals.string(tokens.text(position++))));
       case BOOLEAN ->
@@ -540,10 +540,10 @@ final class Parser {
     boolean isNullCheck = next == TokenKind.IS_NULL || next == TokenKind.IS_NOT_NULL;
     FieldRef field = isNullCheck ? parseNameOrStruct() : parseName();
     if (accept(TokenKind.IS_NULL)) {
-      return functions.isNull(field, false, from);
+      return functions.isNull(field, /* negated= */ false, from);
     }
     if (accept(TokenKind.IS_NOT_NULL)) {
-      return functions.isNull(field, true, from);
+      return functions.isNull(field, /* negated= */ true, from);
     }
     return new Operand.Column(field);
   }
@@ -558,7 +558,7 @@ final class Parser {
           "the value of expression template variable name {" + name + "} is not found");
     }
     WorkScope.reserve(FilterSizeEstimator.of(value));
-    return new Operand.Constant(value, true);
+    return new Operand.Constant(value, /* template= */ true);
   }
 
   private List<Value> array() {
@@ -579,7 +579,7 @@ final class Parser {
     TokenKind next = tokens.kind(position + 1);
     if (next == TokenKind.COMMA || next == TokenKind.RBRACKET) {
       if (peek() == TokenKind.INTEGER) {
-        return Value.of(Literals.integer(tokens.text(position++), false));
+        return integerLiteral(/* negative= */ false);
       }
       if (peek() == TokenKind.STRING) {
         return Value.of(Literals.string(tokens.text(position++)));
@@ -598,7 +598,7 @@ final class Parser {
     TokenKind op = peek();
     String opText = tokens.text(position++);
     if (op == TokenKind.MINUS && peek() == TokenKind.INTEGER && infixPowerAfterNext() < UNARY) {
-      return new Operand.Constant(Value.of(Literals.integer(tokens.text(position++), true)));
+      return new Operand.Constant(integerLiteral(/* negative= */ true));
     }
     Operand operand = parse(UNARY);
     if (operand instanceof Operand.Constant(Value value, boolean template) && !template) {
@@ -658,5 +658,9 @@ final class Parser {
       throw ParseFailure.plan("minus can only apply on numbers");
     }
     return result;
+  }
+
+  private Value integerLiteral(boolean negative) {
+    return Value.of(Literals.integer(tokens.text(position++), negative));
   }
 }

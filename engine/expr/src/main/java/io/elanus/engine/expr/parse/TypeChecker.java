@@ -12,7 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Checks operand types and casts constants to the type of the field they are compared with.
-/// Violations throw [ParseFailure].
+/// Violations throw [ParseFailure]. Most error messages use Milvus's wording, including its
+/// grammar, because clients match on them.
 ///
 /// Thread-safe.
 final class TypeChecker {

@@ -87,7 +87,9 @@ public final class IndexPlanner {
     int from = values.startOf(range);
     int to = values.endOf(range);
     if (values.hasTruncatedKeys() || to - from > rows() / ROWS_PER_KEY_MATCH) {
-      return prefix.length == 0 ? null : pathOf(slot, index, new int[] {from, to}, false);
+      return prefix.length == 0
+          ? null
+          : pathOf(slot, index, new int[] {from, to}, /* isExact= */ false);
     }
     int[] ordinalRanges = new int[2 * (to - from)];
     int n = 0;
@@ -103,7 +105,7 @@ public final class IndexPlanner {
         }
       }
     }
-    return pathOf(slot, index, Arrays.copyOf(ordinalRanges, n), true);
+    return pathOf(slot, index, Arrays.copyOf(ordinalRanges, n), /* isExact= */ true);
   }
 
   /// Plans the candidate rows that contain the grams of all literals of `pattern`. Returns null if
@@ -118,7 +120,9 @@ public final class IndexPlanner {
         }
       }
     }
-    return gramPaths.isEmpty() ? null : AccessPath.Intersection.of(gramPaths, false);
+    return gramPaths.isEmpty()
+        ? null
+        : AccessPath.Intersection.of(gramPaths, /* coversAllOperands= */ false);
   }
 
   /// Plans the rows whose value at `path` is in `typedRange`. Returns null if no JSON index covers

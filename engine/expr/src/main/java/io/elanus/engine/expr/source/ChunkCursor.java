@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class ChunkCursor {
+  /// The maximum number of rows that are evaluated at a time.
   public static final int CHUNK_ROWS = 4096;
+
   static final int CHUNK_WORDS = CHUNK_ROWS / 64;
 
   private static final ValueLayout.OfShort SHORT =

@@ -101,7 +101,7 @@ public sealed interface Expr {
   ///
   /// @param function the lowercase function name
   /// @param wkt the second geometry; empty for `st_isvalid`
-  /// @param distance the radius in metres; used only by `st_dwithin`
+  /// @param distance the radius in meters; used only by `st_dwithin`
   record Spatial(FieldRef field, String function, String wkt, double distance) implements Expr {}
 
   /// `field + shift op instant` on a TIMESTAMPTZ field. A comparison without a shift is a [Compare]

@@ -90,7 +90,8 @@ public final class LikePattern implements TextPattern {
     for (int i = 0; i < raw.length; i++) {
       piece[i] = raw[i] & 0xff;
     }
-    return new LikePattern(prefix + "%", new int[][] {piece}, false, true, prefix);
+    return new LikePattern(
+        prefix + "%", new int[][] {piece}, /* openStart= */ false, /* openEnd= */ true, prefix);
   }
 
   /// Returns the non-empty prefix passed to [#startingWith], or null for other patterns.

@@ -6,7 +6,9 @@ package io.elanus.engine.expr.tree;
 public final class NumericOps {
   private NumericOps() {}
 
-  /// Compares `x arith k` with `v` as if integers were unbounded.
+  /// Compares `x arith k` with `v` as if integers were unbounded. Overflow is detected from the
+  /// sign bits, as in [Math#addExact(long, long)]. A result that overflows lies beyond every `v`,
+  /// so its sign decides.
   ///
   /// @param k must not be 0 for division and modulo
   /// @return a negative number, zero or a positive number, like [Long#compare]

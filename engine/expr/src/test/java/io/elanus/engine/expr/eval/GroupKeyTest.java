@@ -36,7 +36,7 @@ final class GroupKeyTest {
   }
 
   private static List<Object> groups(@Nullable DataType type) {
-    GroupKey key = new GroupKey(JSON, List.of("a", "b"), type, false);
+    GroupKey key = new GroupKey(JSON, List.of("a", "b"), type, /* strict= */ false);
     Column values = key.valuesOf(field -> documents());
     assertThat(values.type()).isEqualTo(key.type());
     List<Object> groups = new ArrayList<>();
@@ -83,7 +83,9 @@ final class GroupKeyTest {
     }
     Map<FieldSchema, Column> columns =
         Map.of(first, a.build(), second, b.build(), third, c.build());
-    GroupKey key = new GroupKey(first, List.of(), null, false, List.of(second, third));
+    GroupKey key =
+        new GroupKey(
+            first, List.of(), /* jsonType= */ null, /* strict= */ false, List.of(second, third));
 
     Column values = key.valuesOf(field -> Objects.requireNonNull(columns.get(field)));
 
@@ -106,7 +108,7 @@ final class GroupKeyTest {
 
   @Test
   void strictCastRejectsOtherTypes() {
-    GroupKey key = new GroupKey(JSON, List.of("a", "b"), DataType.INT64, true);
+    GroupKey key = new GroupKey(JSON, List.of("a", "b"), DataType.INT64, /* strict= */ true);
 
     assertThatThrownBy(() -> key.valuesOf(field -> documents()))
         .isInstanceOf(DbException.class)

@@ -132,9 +132,9 @@ final class IndexedFilterTest {
         assertMatchesScan(table, source, functions[i % functions.length] + "(g, '" + wkt + "')");
       }
       String near = "POINT (%d %d)".formatted(rng.nextInt(40) - 20, rng.nextInt(40) - 20);
-      double metres = rng.nextInt(1_000_000);
+      double meters = rng.nextInt(1_000_000);
       assertMatchesScan(
-          table, source, String.format(Locale.ROOT, "st_dwithin(g, '%s', %.1f)", near, metres));
+          table, source, String.format(Locale.ROOT, "st_dwithin(g, '%s', %.1f)", near, meters));
     }
   }
 }

@@ -44,6 +44,7 @@ public final class RandomFilters {
     this.rng = rng;
   }
 
+  /// Returns the name of a field: `copy` is 0 for the non-nullable one and 1 for the nullable one.
   static String name(DataType type, int copy) {
     String base =
         switch (type) {
@@ -109,6 +110,7 @@ public final class RandomFilters {
     };
   }
 
+  /// Returns a value at the edge of `[min, max]` or near zero.
   private long edge(long min, long max) {
     return switch (rng.nextInt(8)) {
       case 0 -> min;

@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ScalarFilterTest {
   private static final long NEAR_MAX = 9223372036854775806L;
 
+  /// Returns every combination of `flag` and `num`. The tens digit of an id selects the flag (null,
+  /// false, true), and the units digit selects the number (null, 1, 7).
   private static TestTable nulls() {
     TestTable table =
         new TestTable()

@@ -21,6 +21,12 @@ import org.junit.jupiter.api.Test;
 
 /// Tests round trips, corruption detection and version compatibility of scalar index files.
 class ScalarIndexFormatTest {
+  private static final int HEADER_LENGTH_OFFSET = 4;
+  private static final int HEADER_CHECKSUM_OFFSET = 8;
+
+  /// The start of the header, whose first field is the version.
+  private static final int HEADER_OFFSET = 12;
+
   private static final String KEY = "indexes/7/3/1-9";
   private static final List<String> VALUES = List.of("b", "a", "", "b", "ab");
 
@@ -122,10 +128,10 @@ class ScalarIndexFormatTest {
   void rejectsNewerVersionAsNonRetriable() throws IOException {
     byte[] newer = bytesOf(index(VALUES));
     ByteBuffer file = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
-    file.putInt(12, 4);
+    file.putInt(HEADER_OFFSET, 4);
     CRC32C crc = new CRC32C();
-    crc.update(newer, 12, file.getInt(4));
-    file.putInt(8, (int) crc.getValue());
+    crc.update(newer, HEADER_OFFSET, file.getInt(HEADER_LENGTH_OFFSET));
+    file.putInt(HEADER_CHECKSUM_OFFSET, (int) crc.getValue());
 
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() -> open(newer, VALUES.size()))

@@ -8,7 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import org.junit.jupiter.api.Test;
 
-/// Tests the resolution of output fields and JSON paths.
+/// Tests the resolution of field names, dynamic keys and JSON paths.
 final class FieldNamesTest {
   private final CollectionSchema schema =
       new TestTable()
@@ -21,24 +21,21 @@ final class FieldNamesTest {
   private final CollectionSchema plain = new TestTable().key("id", DataType.INT64).schema();
 
   @Test
-  void outputFieldsAreFieldsOrDynamicKeys() {
-    assertThat(FieldNames.resolveOutput(" v ", schema).field().name()).isEqualTo("v");
-    assertThat(FieldNames.resolveOutput("text", schema).path()).isEmpty();
-    assertThat(FieldNames.resolveOutput("color", schema).path()).containsExactly("color");
-    assertThat(FieldNames.resolveOutput("$meta[\"a b\"]", schema).path()).containsExactly("a b");
-    assertThat(FieldNames.resolveOutput("$meta", schema).path()).isEmpty();
+  void resolvesFieldsAndDynamicKeys() {
+    assertThat(FieldNames.resolve(" v ", schema).field().name()).isEqualTo("v");
+    assertThat(FieldNames.resolve("text", schema).path()).isEmpty();
+    assertThat(FieldNames.resolve("color", schema).path()).containsExactly("color");
+    assertThat(FieldNames.resolve("$meta[\"a b\"]", schema).path()).containsExactly("a b");
+    assertThat(FieldNames.resolve("$meta", schema).path()).isEmpty();
   }
 
   @Test
-  void rejectsNestedOutputFields() {
-    for (String name :
-        new String[] {"j[\"a\"]", "$meta[\"a\"][\"b\"]", "a[\"b\"]", "a b", "1", ""}) {
-      assertThatThrownBy(() -> FieldNames.resolveOutput(name, schema))
+  void rejectsMalformedNames() {
+    for (String name : new String[] {"a b", "1", ""}) {
+      assertThatThrownBy(() -> FieldNames.resolve(name, schema))
           .as(name)
-          .hasMessage("parse output field name failed: " + name + ": invalid parameter");
+          .hasMessageContaining("cannot parse identifier: " + name);
     }
-    assertThatThrownBy(() -> FieldNames.resolveOutput("color", plain))
-        .hasMessage("field color not exist: invalid parameter");
   }
 
   @Test

@@ -23,6 +23,8 @@ final class FilterGrammarTest {
           .field("j", DataType.JSON)
           .dynamic();
 
+  /// Formats a filter's tree. In the result, `f101` is the field `a`, and `f107/1:A` is the
+  /// length-prefixed key `A` of the dynamic field.
   private String canonical(String filter) {
     return CanonicalFormatter.format(table.parse(filter));
   }

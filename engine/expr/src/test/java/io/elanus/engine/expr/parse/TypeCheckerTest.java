@@ -17,7 +17,13 @@ class TypeCheckerTest {
       if (type.isOrderable()) {
         CollectionSchema schema =
             new CollectionSchema(
-                "c", "", false, 0, List.of(FieldSchema.of(100, "f", type)), List.of(), List.of());
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ false,
+                0,
+                List.of(FieldSchema.of(100, "f", type)),
+                List.of(),
+                List.of());
         String filter = "f == " + literal(type);
 
         assertThatCode(() -> FilterExpressions.parseForQuery(filter, schema, Map.of()))

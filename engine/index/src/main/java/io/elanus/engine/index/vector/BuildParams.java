@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 ///
-/// @param m HNSW: the maximum number of neighbours per node; twice as many at level 0
+/// @param m HNSW: the maximum number of neighbors per node; twice as many at level 0
 /// @param efConstruction HNSW: the size of the candidate list during the build
 /// @param nlist IVF: the requested number of inverted lists
 /// @param quantization null if searches read the original vectors
@@ -20,7 +20,7 @@ public record BuildParams(
     int nlist,
     @Nullable Quantization quantization,
     MinHashParams minHashParams) {
-  /// With 32 neighbours at level 0, the neighbour codes of a node fill exactly two groups of 16.
+  /// With 32 neighbors at level 0, the neighbor codes of a node fill exactly two groups of 16.
   private static final int AUTO_M = 16;
 
   private static final int AUTO_EF_CONSTRUCTION = 240;

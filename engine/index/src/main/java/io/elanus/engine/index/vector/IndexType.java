@@ -27,8 +27,7 @@ public enum IndexType {
   HNSW_PQ,
   /// [#HNSW] with product residual quantization.
   HNSW_PRQ,
-  /// A memory-mapped graph that stores vectors with their neighbour lists and navigates by PQ
-  /// codes.
+  /// A memory-mapped graph that stores vectors with their neighbor lists and navigates by PQ codes.
   DISKANN,
   /// [#FLAT] for binary vectors.
   BIN_FLAT,
@@ -41,7 +40,7 @@ public enum IndexType {
   /// Locality-sensitive hashing of MinHash signatures.
   MINHASH_LSH,
   /// Lets the server choose. Dense vectors get an HNSW graph (M=16, efConstruction=240) that stores
-  /// 4-bit codes with each neighbour list. It is about twice as fast as [#HNSW] at equal recall and
+  /// 4-bit codes with each neighbor list. It is about twice as fast as [#HNSW] at equal recall and
   /// needs several times the memory. Vectors that the codes do not suit get a plain graph.
   AUTOINDEX;
 

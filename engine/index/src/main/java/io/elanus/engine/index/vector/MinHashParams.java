@@ -10,5 +10,6 @@ package io.elanus.engine.index.vector;
 ///   row with a matching band scores 1
 public record MinHashParams(int bandCount, int elementBytes, boolean scoreByJaccard) {
   /// Treats the whole signature as one band.
-  public static final MinHashParams DEFAULT = new MinHashParams(1, 1, false);
+  public static final MinHashParams DEFAULT =
+      new MinHashParams(/* bandCount= */ 1, /* elementBytes= */ 1, /* scoreByJaccard= */ false);
 }

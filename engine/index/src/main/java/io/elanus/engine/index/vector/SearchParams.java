@@ -16,7 +16,7 @@ import io.elanus.base.schema.MetricType;
 /// @param radius the outer bound of a range search, or NaN for a top-k search
 /// @param rangeFilter the inner bound of a range search, or NaN for none
 /// @param refineK the multiple of `k` candidates that a quantized index rescores. For MAX_SIM, the
-///   multiple of `k` neighbours to retrieve per query vector, or 0 to choose adaptively.
+///   multiple of `k` neighbors to retrieve per query vector, or 0 to choose adaptively.
 /// @param reproducible whether a scan must compute bit-identical scores in every process
 public record SearchParams(
     int ef,
@@ -82,7 +82,8 @@ public record SearchParams(
     return !Float.isNaN(radius);
   }
 
-  /// Returns whether `score` is within the range; always true for a top-k search.
+  /// Returns whether `score` is within the range; always true for a top-k search. The negated
+  /// comparisons also hold if `rangeFilter` is NaN.
   public boolean inRange(float score, MetricType metric) {
     if (!isRange()) {
       return true;

@@ -16,7 +16,9 @@ package io.elanus.engine.index.vector;
 public record SparseParams(
     float dropRatio, boolean isBm25, float k1, float b, float averageLength) {
   /// Inner product with all query terms.
-  public static final SparseParams DEFAULT = new SparseParams(0, false, 0, 0, 1);
+  public static final SparseParams DEFAULT =
+      new SparseParams(
+          /* dropRatio= */ 0, /* isBm25= */ false, /* k1= */ 0, /* b= */ 0, /* averageLength= */ 1);
 
   /// Returns the impact of a value in a document of `length` terms. It is non-decreasing in `value`
   /// and non-increasing in `length`, so the maximum value and the minimum length bound a block of

@@ -49,7 +49,8 @@ public final class TopK {
     return (long) (largerIsBetter ? ~bits : bits) << 32 | row;
   }
 
-  /// Maps a float to an int with the same order, treating -0.0 as 0.0.
+  /// Maps a float to an int with the same order, by inverting all bits but the sign of a negative
+  /// value. Adding 0.0 first turns -0.0 into 0.0.
   public static int orderedBits(float value) {
     int bits = Float.floatToRawIntBits(value + 0.0f);
     return bits ^ ((bits >> 31) & 0x7FFFFFFF);
@@ -199,7 +200,8 @@ public final class TopK {
     return sizeBytes(keys.length) + 4L * tied.length;
   }
 
-  /// Returns the size on the heap of a trimmed result with this many hits.
+  /// Returns the size on the heap of a trimmed result with this many hits: the object and array
+  /// overhead, plus one `long` per hit.
   public static long sizeBytes(long hits) {
     return 56 + 8 * hits;
   }

@@ -4,7 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.MetricType;
 import org.jspecify.annotations.Nullable;
 
-/// Finds nearest neighbours in an immutable vector column, usually that of a sealed segment. The
+/// Finds nearest neighbors in an immutable vector column, usually that of a sealed segment. The
 /// index holds the search structure; the original vectors stay in the column.
 ///
 /// The memory of the column and of the index file must stay open until the last search has

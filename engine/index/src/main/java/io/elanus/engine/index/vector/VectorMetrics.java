@@ -4,7 +4,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import org.jspecify.annotations.Nullable;
 
-/// Defines which metrics apply to which vector types, independently of the index type.
+/// Defines which metrics apply to which vector types, independently of the index type. The error
+/// messages use Milvus's wording.
 ///
 /// Thread-safe: stateless.
 public final class VectorMetrics {

@@ -68,12 +68,13 @@ class QuantizedIndexProperties {
   }
 
   private static SearchParams highRecallParams() {
-    return new SearchParams(200, 12, Float.NaN, Float.NaN);
+    return new SearchParams(/* ef= */ 200, /* nprobe= */ 12, Float.NaN, Float.NaN);
   }
 
   @Test
   void reachesExpectedRecallWithAndWithoutRefinement() {
-    TestVectors all = TestVectors.clustered(3, 6060, 32, 40);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 3, /* count= */ 6060, /* dim= */ 32, /* clusters= */ 40);
     TestVectors base = all.slice(0, 6000);
     TestVectors queries = all.slice(6000, 6060);
     for (MetricType metric : METRICS) {
@@ -92,7 +93,8 @@ class QuantizedIndexProperties {
   /// Rescoring must use the vectors in the node blocks, to avoid a second disk read per candidate.
   @Test
   void diskAnnSearchDoesNotReadColumn() {
-    TestVectors all = TestVectors.clustered(5, 6100, 32, 40);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 5, /* count= */ 6100, /* dim= */ 32, /* clusters= */ 40);
     Column heap = all.slice(0, 6000).column();
     MemorySegment data = Arena.ofAuto().allocate(heap.data().byteSize(), 64).copyFrom(heap.data());
     Column column = Column.fixed(DataType.FLOAT_VECTOR, 32, 6000, data, null);
@@ -118,7 +120,8 @@ class QuantizedIndexProperties {
 
   @Test
   void filtersRangesAndScoresAreExact() {
-    TestVectors all = TestVectors.clustered(8, 6010, 16, 30);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 8, /* count= */ 6010, /* dim= */ 16, /* clusters= */ 30);
     TestVectors base = all.slice(0, 6000);
     TestVectors queries = all.slice(6000, 6010);
     RowSet filter = TestVectors.randomSet(4, 6000, 0.5);

@@ -41,7 +41,8 @@ class RowSetTest {
 
   @Test
   void indexesRejectFilterOfWrongSize() {
-    TestVectors base = TestVectors.clustered(1, 100, 4, 3);
+    TestVectors base =
+        TestVectors.clustered(/* seed= */ 1, /* count= */ 100, /* dim= */ 4, /* clusters= */ 3);
     for (BuildParams buildParams :
         new BuildParams[] {BuildParams.flat(), BuildParams.hnsw(4, 20), BuildParams.ivfFlat(2)}) {
       VectorIndex index =

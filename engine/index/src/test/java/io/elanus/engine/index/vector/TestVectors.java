@@ -24,17 +24,17 @@ public final class TestVectors {
   /// Returns points drawn from a mixture of `clusters` Gaussians.
   public static TestVectors clustered(long seed, int count, int dim, int clusters) {
     SplittableRandom random = new SplittableRandom(seed);
-    float[][] centres = new float[clusters][dim];
-    for (float[] centre : centres) {
+    float[][] centers = new float[clusters][dim];
+    for (float[] center : centers) {
       for (int i = 0; i < dim; i++) {
-        centre[i] = (float) random.nextGaussian();
+        center[i] = (float) random.nextGaussian();
       }
     }
     float[][] rows = new float[count][dim];
     for (float[] row : rows) {
-      float[] centre = centres[random.nextInt(clusters)];
+      float[] center = centers[random.nextInt(clusters)];
       for (int i = 0; i < dim; i++) {
-        row[i] = centre[i] + 0.6f * (float) random.nextGaussian();
+        row[i] = center[i] + 0.6f * (float) random.nextGaussian();
       }
     }
     return new TestVectors(dim, rows);

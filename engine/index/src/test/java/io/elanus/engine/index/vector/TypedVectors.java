@@ -44,22 +44,22 @@ public final class TypedVectors {
   private static Column clustered(
       DataType type, long seed, int rows, int dim, int clusters, int edgeEvery) {
     SplittableRandom random = new SplittableRandom(seed);
-    float[][] centres = new float[clusters][dim];
-    for (float[] centre : centres) {
+    float[][] centers = new float[clusters][dim];
+    for (float[] center : centers) {
       for (int i = 0; i < dim; i++) {
-        centre[i] = (float) random.nextGaussian();
+        center[i] = (float) random.nextGaussian();
       }
     }
     ColumnBuilder out = new ColumnBuilder(type, dim, rows);
     float[] row = new float[dim];
     for (int r = 0; r < rows; r++) {
-      float[] centre = centres[random.nextInt(clusters)];
+      float[] center = centers[random.nextInt(clusters)];
       for (int i = 0; i < dim; i++) {
         boolean edge = (r + 1) % edgeEvery == 0 && random.nextInt(4) == 0;
         row[i] =
             edge
                 ? EDGE_VALUES[random.nextInt(EDGE_VALUES.length)]
-                : centre[i] + 0.5f * (float) random.nextGaussian();
+                : center[i] + 0.5f * (float) random.nextGaussian();
       }
       add(out, type, row);
     }

@@ -36,14 +36,14 @@ class VectorIndexProperties {
   }
 
   private static SearchParams highRecallParams() {
-    return new SearchParams(200, 12, Float.NaN, Float.NaN);
+    return new SearchParams(/* ef= */ 200, /* nprobe= */ 12, Float.NaN, Float.NaN);
   }
 
   @Test
   void flatIsExactForEveryMetricDimensionAndFilter() {
     for (MetricType metric : METRICS) {
       for (int dim : new int[] {2, 3, 8, 33, 100}) {
-        TestVectors all = TestVectors.clustered(dim, 1100, dim, 9);
+        TestVectors all = TestVectors.clustered(dim, /* count= */ 1100, dim, /* clusters= */ 9);
         TestVectors base = all.slice(0, 1050);
         FlatIndex index = FlatIndex.of(base.column(), metric);
         for (double selectivity : new double[] {0, 0.01, 0.5, 1}) {
@@ -52,7 +52,7 @@ class VectorIndexProperties {
               TestVectors.recall(
                   index, base, all.slice(1050, 1080), 10, SearchParams.DEFAULT, filter);
           assertThat(recall)
-              .as("%s dim %d share %s", metric, dim, selectivity)
+              .as("%s dim %d fraction %s", metric, dim, selectivity)
               .isGreaterThan(0.996);
         }
       }
@@ -62,7 +62,9 @@ class VectorIndexProperties {
   @Test
   void hnswAndIvfReachHighRecall() {
     for (MetricType metric : METRICS) {
-      TestVectors all = TestVectors.clustered(3, 6060, 24, 40);
+      TestVectors all =
+          TestVectors.clustered(
+              /* seed= */ 3, /* count= */ 6060, /* dim= */ 24, /* clusters= */ 40);
       TestVectors base = all.slice(0, 6000);
       TestVectors queries = all.slice(6000, 6060);
       for (BuildParams buildParams : INDEX_PARAMS) {
@@ -75,7 +77,8 @@ class VectorIndexProperties {
 
   @Test
   void returnsExactScoresInRankOrder() {
-    TestVectors all = TestVectors.clustered(5, 3010, 20, 10);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 5, /* count= */ 3010, /* dim= */ 20, /* clusters= */ 10);
     TestVectors base = all.slice(0, 3000);
     for (MetricType metric : METRICS) {
       for (BuildParams buildParams : INDEX_PARAMS) {
@@ -102,7 +105,9 @@ class VectorIndexProperties {
 
   @Test
   void returnsFullResultWithinFilter() {
-    TestVectors all = TestVectors.clustered(9, 20_020, 16, 50);
+    TestVectors all =
+        TestVectors.clustered(
+            /* seed= */ 9, /* count= */ 20_020, /* dim= */ 16, /* clusters= */ 50);
     TestVectors base = all.slice(0, 20_000);
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
@@ -113,7 +118,7 @@ class VectorIndexProperties {
           index.search(TestVectors.column(query), 0, 10, SearchParams.ofEf(16), filter, out);
           assertThat(TestVectors.rowsOf(out)).allMatch(filter::contains).doesNotHaveDuplicates();
           assertThat(out.size())
-              .as("%s share %s", buildParams.type(), selectivity)
+              .as("%s fraction %s", buildParams.type(), selectivity)
               .isEqualTo(Math.min(10, filter.cardinality()));
         }
       }
@@ -122,11 +127,13 @@ class VectorIndexProperties {
 
   @Test
   void filteredHnswReachesHighRecall() {
-    TestVectors all = TestVectors.clustered(9, 40_030, 32, 300);
+    TestVectors all =
+        TestVectors.clustered(
+            /* seed= */ 9, /* count= */ 40_030, /* dim= */ 32, /* clusters= */ 300);
     TestVectors base = all.slice(0, 40_000);
     Map<String, RowSet> filters = new TreeMap<>();
     for (double selectivity : new double[] {0.01, 0.28, 0.5, 0.9}) {
-      filters.put("share " + selectivity, TestVectors.randomSet(4, 40_000, selectivity));
+      filters.put("fraction " + selectivity, TestVectors.randomSet(4, 40_000, selectivity));
     }
     filters.put("one side", setOf(base, row -> row[0] > 0.2));
     filters.put("islands", setOf(base, row -> (Math.round(row[0]) + Math.round(row[1])) % 2 == 0));
@@ -152,7 +159,8 @@ class VectorIndexProperties {
 
   @Test
   void returnsAllRowsWhenKExceedsRowCount() {
-    TestVectors base = TestVectors.clustered(2, 300, 5, 4);
+    TestVectors base =
+        TestVectors.clustered(/* seed= */ 2, /* count= */ 300, /* dim= */ 5, /* clusters= */ 4);
     for (MetricType metric : METRICS) {
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index = build(buildParams, metric, base);
@@ -165,7 +173,9 @@ class VectorIndexProperties {
 
   @Test
   void emptyColumnReturnsNoHits() {
-    TestVectors none = TestVectors.clustered(2, 10, 5, 4).slice(0, 0);
+    TestVectors none =
+        TestVectors.clustered(/* seed= */ 2, /* count= */ 10, /* dim= */ 5, /* clusters= */ 4)
+            .slice(0, 0);
     Column column = new ColumnBuilder(DataType.FLOAT_VECTOR, 5, 1).build();
     assertThat(none.rows).isEmpty();
     for (BuildParams buildParams : INDEX_PARAMS) {
@@ -215,7 +225,9 @@ class VectorIndexProperties {
 
   @Test
   void rangeSearchReturnsTheBestRowsWithinTheBounds() {
-    TestVectors all = TestVectors.clustered(8, 12_020, 12, 30);
+    TestVectors all =
+        TestVectors.clustered(
+            /* seed= */ 8, /* count= */ 12_020, /* dim= */ 12, /* clusters= */ 30);
     TestVectors base = all.slice(0, 12_000);
     TestVectors queries = all.slice(12_000, 12_020);
     for (MetricType metric : METRICS) {
@@ -265,7 +277,8 @@ class VectorIndexProperties {
 
   @Test
   void batchSearchMatchesSingleSearches() {
-    TestVectors all = TestVectors.clustered(8, 5100, 100, 30);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 8, /* count= */ 5100, /* dim= */ 100, /* clusters= */ 30);
     TestVectors base = all.slice(0, 5000);
     RowSet filter = TestVectors.randomSet(6, 5000, 0.3);
     Column queries = all.slice(5000, 5100).column();
@@ -290,7 +303,8 @@ class VectorIndexProperties {
 
   @Test
   void parallelBuildReachesHighRecall() throws Exception {
-    TestVectors all = TestVectors.clustered(3, 8060, 24, 40);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 3, /* count= */ 8060, /* dim= */ 24, /* clusters= */ 40);
     TestVectors base = all.slice(0, 8000);
     try (ExecutorService pool = Executors.newFixedThreadPool(4)) {
       for (BuildParams buildParams : INDEX_PARAMS) {
@@ -306,7 +320,8 @@ class VectorIndexProperties {
 
   @Test
   void concurrentSearchesMatchSerialSearches() throws Exception {
-    TestVectors all = TestVectors.clustered(3, 8100, 24, 40);
+    TestVectors all =
+        TestVectors.clustered(/* seed= */ 3, /* count= */ 8100, /* dim= */ 24, /* clusters= */ 40);
     TestVectors base = all.slice(0, 8000);
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.IP, base);
@@ -338,10 +353,11 @@ class VectorIndexProperties {
   }
 
   @Test
-  void neighbourCodesPreserveRecallAtEqualEf() {
+  void neighborCodesPreserveRecallAtEqualEf() {
     for (MetricType metric : METRICS) {
       for (int dim : new int[] {32, 50, 200}) {
-        TestVectors all = TestVectors.clustered(13, 6060, dim, 60);
+        TestVectors all =
+            TestVectors.clustered(/* seed= */ 13, /* count= */ 6060, dim, /* clusters= */ 60);
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
         VectorIndex plain = build(BuildParams.hnsw(8, 60), metric, base);
@@ -364,7 +380,10 @@ class VectorIndexProperties {
   void autoIndexPreservesRecallWithOutliers() {
     for (MetricType metric : METRICS) {
       for (double fraction : new double[] {0.00002, 0.0005, 0.01}) {
-        TestVectors all = TestVectors.clustered(13, 6060, 64, 60).withOutliers(5, fraction, -250);
+        TestVectors all =
+            TestVectors.clustered(
+                    /* seed= */ 13, /* count= */ 6060, /* dim= */ 64, /* clusters= */ 60)
+                .withOutliers(5, fraction, -250);
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
         SearchParams params = SearchParams.ofEf(100);
@@ -372,14 +391,15 @@ class VectorIndexProperties {
         VectorIndex auto = build(new BuildParams(IndexType.AUTOINDEX, 8, 60, 0), metric, base);
         double baseline = TestVectors.recall(plain, base, queries, 10, params, null);
         double recall = TestVectors.recall(auto, base, queries, 10, params, null);
-        assertThat(recall).as("%s share %s", metric, fraction).isGreaterThan(baseline - 0.04);
+        assertThat(recall).as("%s fraction %s", metric, fraction).isGreaterThan(baseline - 0.04);
       }
     }
   }
 
   @Test
   void autoIndexBuildsPlainHnswForLowDimensions() {
-    TestVectors base = TestVectors.clustered(13, 500, 8, 6);
+    TestVectors base =
+        TestVectors.clustered(/* seed= */ 13, /* count= */ 500, /* dim= */ 8, /* clusters= */ 6);
     assertThat(build(BuildParams.auto(), MetricType.L2, base).type()).isEqualTo(IndexType.HNSW);
   }
 }

@@ -107,12 +107,16 @@ class VectorTypesProperties {
   @Test
   void hnswAndIvfReachHighRecallForEveryType() {
     // With a larger ef, the planner would scan this few rows instead of searching the graph.
-    SearchParams params = new SearchParams(64, 12, Float.NaN, Float.NaN);
+    SearchParams params = new SearchParams(/* ef= */ 64, /* nprobe= */ 12, Float.NaN, Float.NaN);
     List<BuildParams> indexParams =
         List.of(BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16), BuildParams.auto());
     for (DataType type : types()) {
-      Column rows = TypedVectors.clustered(type, 3, 3300, 64, 40);
-      Column queries = TypedVectors.clustered(type, 3, 3330, 64, 40);
+      Column rows =
+          TypedVectors.clustered(
+              type, /* seed= */ 3, /* rows= */ 3300, /* dim= */ 64, /* clusters= */ 40);
+      Column queries =
+          TypedVectors.clustered(
+              type, /* seed= */ 3, /* rows= */ 3330, /* dim= */ 64, /* clusters= */ 40);
       for (MetricType metric : TypedVectors.metrics(type)) {
         for (BuildParams buildParams : indexParams) {
           double recall = recall(build(buildParams, metric, rows), queries, 3300, params);
@@ -143,7 +147,9 @@ class VectorTypesProperties {
   @Test
   void reopenedIndexReturnsSameHitsForEveryType() throws IOException {
     for (DataType type : types()) {
-      Column rows = TypedVectors.clustered(type, 5, 900, 48, 9);
+      Column rows =
+          TypedVectors.clustered(
+              type, /* seed= */ 5, /* rows= */ 900, /* dim= */ 48, /* clusters= */ 9);
       for (MetricType metric : TypedVectors.metrics(type)) {
         for (BuildParams buildParams :
             List.of(

@@ -19,6 +19,12 @@ public final class MappedFile {
   private static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
+  private static final int VERSION_OFFSET = 4;
+  private static final int FIELD_OFFSET = 8;
+  private static final int TYPE_OFFSET = 16;
+  private static final int DIM_OFFSET = 20;
+  private static final int ROWS_OFFSET = 24;
+
   private final StoredFile stored;
   private final String key;
   private final FileEntry entry;
@@ -56,16 +62,16 @@ public final class MappedFile {
   private void checkHeader(int rows) {
     boolean hasMagic =
         bytes.byteSize() >= SegmentFormat.HEADER_BYTES && bytes.get(INT, 0) == SegmentFormat.MAGIC;
-    if (hasMagic && bytes.get(INT, 4) != SegmentFormat.VERSION) {
+    if (hasMagic && bytes.get(INT, VERSION_OFFSET) != SegmentFormat.VERSION) {
       verify(); // Distinguishes a corrupt version field from a newer version.
-      SegmentManifest.checkVersion(key, bytes.get(INT, 4), SegmentFormat.VERSION);
+      SegmentManifest.checkVersion(key, bytes.get(INT, VERSION_OFFSET), SegmentFormat.VERSION);
     }
     boolean matches =
         hasMagic
-            && bytes.get(LONG, 8) == entry.field().value()
-            && bytes.get(INT, 16) == entry.type()
-            && bytes.get(INT, 20) == entry.dim()
-            && bytes.get(INT, 24) == rows;
+            && bytes.get(LONG, FIELD_OFFSET) == entry.field().value()
+            && bytes.get(INT, TYPE_OFFSET) == entry.type()
+            && bytes.get(INT, DIM_OFFSET) == entry.dim()
+            && bytes.get(INT, ROWS_OFFSET) == rows;
     if (!matches) {
       throw SegmentManifest.corrupt(key, "header does not match the manifest");
     }
@@ -108,8 +114,8 @@ public final class MappedFile {
     return found;
   }
 
-  /// Verifies all blocks that are not yet verified. Fails with DATA_INTEGRITY, naming the object
-  /// and the block.
+  /// Verifies all blocks that are not yet verified. If a checksum does not match, fails with a
+  /// DATA_INTEGRITY error that names the object and the block.
   public void verify() {
     verify(0, bytes.byteSize());
   }

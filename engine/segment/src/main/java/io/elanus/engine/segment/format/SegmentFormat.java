@@ -37,11 +37,21 @@ public final class SegmentFormat {
   static final int VERSION = 1;
   static final int HEADER_BYTES = 64;
   static final int ALIGNMENT = 64;
+
+  /// The number of bytes that one checksum covers.
   static final int BLOCK_BYTES = 1 << 20;
+
+  /// The number of rows that one entry of a [ZoneMap] describes.
   public static final int ZONE_ROWS = 4096;
+
   static final int ZONE_BYTES = 24;
+
+  /// The file name of the [SegmentManifest].
   public static final String MANIFEST = "manifest";
+
+  /// The file name of the primary key index.
   public static final String KEYS = "keys.idx";
+
   static final String TERMS_SUFFIX = ".terms";
 
   private SegmentFormat() {}

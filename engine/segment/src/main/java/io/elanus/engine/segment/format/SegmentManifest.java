@@ -35,10 +35,20 @@ public record SegmentManifest(
     List<FileEntry> files) {
   private static final int MAGIC = 0x4D534C45; // "ELSM"
   private static final int VERSION_WITH_TERMS = 2;
+
+  /// The section with a column's values. In the key file, it holds the sorted INT64 keys.
   public static final int DATA = 0;
+
+  /// The section with the offsets of variable-width values. In the key file, it holds the rows in
+  /// key order.
   public static final int OFFSETS = 1;
+
+  /// The section with one bit per row, which is set if the value is not null.
   public static final int VALIDITY = 2;
+
+  /// The section with the [ZoneMap].
   public static final int ZONES = 3;
+
   static final int SECTIONS = 4;
 
   public SegmentManifest {
@@ -47,6 +57,8 @@ public record SegmentManifest(
 
   /// Describes one file.
   ///
+  /// @param type the data type number; 0 for key and term files
+  /// @param dim the vector dimension; for a term file, the analyzer version
   /// @param sections alternating offsets and lengths in bytes; an offset of 0 marks an absent
   ///   section
   public record FileEntry(

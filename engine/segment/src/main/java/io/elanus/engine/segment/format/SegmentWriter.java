@@ -201,7 +201,7 @@ public final class SegmentWriter {
     return write(
         SegmentFormat.termsName(field.id()),
         field.id(),
-        0,
+        /* type= */ 0,
         PackedTerms.VERSION,
         sections -> TermFile.write(field, columnsOf(field), sections, workspace));
   }
@@ -212,7 +212,7 @@ public final class SegmentWriter {
         SegmentFormat.columnName(id),
         id,
         DataType.INT64.number(),
-        0,
+        /* dim= */ 0,
         sections -> {
           sections.begin(SegmentManifest.DATA);
           for (long[] batchTimestamps : timestamps) {
@@ -231,7 +231,7 @@ public final class SegmentWriter {
         order.add(column, row);
       }
     }
-    return write(SegmentFormat.KEYS, key.id(), 0, 0, order::writeKeyFile);
+    return write(SegmentFormat.KEYS, key.id(), /* type= */ 0, /* dim= */ 0, order::writeKeyFile);
   }
 
   /// Writes the sections of one file.

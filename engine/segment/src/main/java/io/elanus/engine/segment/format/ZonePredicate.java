@@ -74,7 +74,9 @@ public sealed interface ZonePredicate {
     }
   }
 
-  /// Derives zone predicates from the top-level conjuncts of a filter.
+  /// Derives zone predicates from the top-level conjuncts of a filter. A comparison has no lower
+  /// bound if it accepts smaller values (`holds(-1)`), and no upper bound if it accepts larger
+  /// ones.
   static List<ZonePredicate> of(Expr expr) {
     List<ZonePredicate> predicates = new ArrayList<>();
     for (Expr operand : expr instanceof Expr.And(List<Expr> operands) ? operands : List.of(expr)) {

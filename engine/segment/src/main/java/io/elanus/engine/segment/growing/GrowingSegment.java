@@ -95,8 +95,8 @@ public final class GrowingSegment implements Segment {
     arena.close();
   }
 
-  /// Opens the workspace for an interim index. It is closed with the segment at the latest. The
-  /// caller must have retained the segment.
+  /// Opens the workspace for an interim index (see [InterimIndexSlot]). It is closed with the
+  /// segment at the latest. The caller must have retained the segment.
   public Workspace openIndexWorkspace() {
     Workspace workspace = Workspace.open(budget, "an interim index", retired);
     indexMemory.add(workspace);

@@ -10,10 +10,10 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /// Holds the interim index of one vector field in a full, and therefore immutable, chunk of a
-/// growing segment.
+/// growing segment. As in Milvus, an interim index is a temporary index that is never persisted.
 ///
-/// An index is built only after scans of the chunk have cost about as much as the build. Rows that
-/// are sealed without being searched often never incur one.
+/// It is built only after scans of the chunk have cost about as much as the build, so chunks that
+/// are rarely searched never get one.
 ///
 /// Thread-safe.
 public final class InterimIndexSlot {

@@ -22,6 +22,8 @@ final class KeyHashTable {
       return (int) INTS.getAcquire(heads, 4L * slot);
     }
 
+    /// Returns the slot that holds `hash`, or the empty slot where it belongs. Uses Fibonacci
+    /// hashing and linear probing.
     int slotOf(long hash) {
       int slot = (int) ((hash * 0x9E3779B97F4A7C15L) >>> 32) & (size - 1);
       while (head(slot) != 0 && hashes.getAtIndex(LONG, slot) != hash) {
@@ -38,7 +40,10 @@ final class KeyHashTable {
 
   private final SegmentAllocator arena;
   private volatile Slots slots = new Slots(MemorySegment.NULL, MemorySegment.NULL, 0);
+
+  /// For each row, the next older row with the same hash plus 1, or 0 if there is none.
   private volatile MemorySegment older = MemorySegment.NULL;
+
   private int used;
 
   KeyHashTable(SegmentAllocator arena) {

@@ -24,6 +24,7 @@ public final class DeletedRows {
     }
   }
 
+  /// The cached live rows after the first `entries` deletes, the latest of which is at `maxTs`.
   private record Visible(RowSet rows, int entries, long maxTs) {}
 
   private final Object lock = new Object();

@@ -118,7 +118,8 @@ public final class FunctionBackfill {
   private GrowingColumn compute(TextFunction function) {
     List<ColumnBatch> batches = rows.apply(function);
     int count = batches.stream().mapToInt(ColumnBatch::rows).sum();
-    GrowingColumn column = new GrowingColumn(function.output(), count, true, arena);
+    GrowingColumn column =
+        new GrowingColumn(function.output(), count, /* expectFull= */ true, arena);
     int position = 0;
     for (ColumnBatch batch : batches) {
 

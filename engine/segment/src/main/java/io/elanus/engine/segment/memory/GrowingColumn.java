@@ -22,6 +22,8 @@ public final class GrowingColumn {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final int ALIGNMENT = 64;
+
+  /// The bytes per row that are initially allocated for a variable-width type.
   private static final int VARIABLE_HINT_BYTES = 32;
 
   private final SegmentAllocator arena;
@@ -31,7 +33,11 @@ public final class GrowingColumn {
   private final int capacity;
   private final @Nullable MemorySegment offsets;
   private final @Nullable NormWriter normWriter;
+
+  /// The number of non-null vectors before every 64th row; null unless the field is a nullable
+  /// dense vector.
   private final @Nullable MemorySegment vectorsBefore;
+
   private volatile @Nullable MemorySegment norms;
   private volatile MemorySegment data;
   private @Nullable MemorySegment validity;

@@ -20,7 +20,10 @@ import java.util.Map;
 /// Thread-safe: stateless.
 public final class DistinctSearch {
   private static final int GROWTH_FACTOR = 4;
+
+  /// The maximum *depth*, which is the number of hits retrieved before duplicates are removed.
   private static final int MAX_DEPTH = 1 << 29;
+
   private static final int BLOCK_HITS = 1024;
 
   /// The heap size of a boxed key and its hash map entry.
@@ -60,7 +63,8 @@ public final class DistinctSearch {
   }
 
   /// Checks for duplicates by hash only, because this runs for every search. May return false
-  /// positives.
+  /// positives. The table uses Fibonacci hashing of the key and the element offset, with the lowest
+  /// bit set so that 0 marks an empty slot.
   private static boolean mayHaveDuplicateKeys(Segment segment, HitIdMapping mapping, TopK hits) {
     int size = hits.size();
     if (size < 2) {

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class GroupSearch {
+  /// The minimum *depth*, which is the number of hits retrieved in one round.
   private static final int MIN_DEPTH = 64;
 
   /// The heap size of a collected hit, including its entries in the key and group sets.
@@ -91,7 +92,8 @@ public final class GroupSearch {
     for (int q = fromQuery; q < toQuery; q++) {
       Set<Object> groups = targetGroups.get(q);
       try (var _ = WorkScope.temporary()) {
-        Selection members = segment.groupOrdinals(key).narrow(selection, groups, false);
+        Selection members =
+            segment.groupOrdinals(key).narrow(selection, groups, /* exclude= */ false);
         int depth = depth(groups.size());
         segment.search(spec.withK(depth), members, q, q + 1, outs);
         new Query(segment, spec, outs, q, groups.size()).run(members, depth);
@@ -141,7 +143,7 @@ public final class GroupSearch {
       int depth = firstDepth;
       collect(outs[query]);
       while (fullGroups.size() < groups && mayFindMore(remaining, depth)) {
-        remaining = segment.groupOrdinals(key).narrow(remaining, fullGroups, true);
+        remaining = segment.groupOrdinals(key).narrow(remaining, fullGroups, /* exclude= */ true);
         depth = (int) Math.min(2L * depth, Integer.MAX_VALUE);
         segment.search(spec.withK(depth), remaining, query, query + 1, outs);
         collect(outs[query]);

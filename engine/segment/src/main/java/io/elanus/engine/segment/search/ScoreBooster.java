@@ -39,6 +39,8 @@ public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sum
     /// The increment that [SplittableRandom] adds to its state before mixing it.
     private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
 
+    /// Returns the factor of a row. A new generator applies the SplitMix64 finalizer to `state`,
+    /// and the top 53 bits become the fraction.
     double of(Column values, int row) {
       long value =
           values.offsets() == null

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests round trips, corruption detection and versioning of segment files and delta logs.
 class SegmentFilesTest {
+  private static final int VERSION_OFFSET = 4;
   private static final String PATH = "segments/1/2/3";
   private final Rng rng = new Rng(7);
 
@@ -62,14 +63,14 @@ class SegmentFilesTest {
   @Test
   void roundTripsThroughMappedFiles(@TempDir Path directory) {
     LocalObjectStore store = new LocalObjectStore(directory);
-    List<SegmentFixtures.Row> rows = write(store, true, 5000);
+    List<SegmentFixtures.Row> rows = write(store, /* stringKeys= */ true, 5000);
 
     SealedSegment segment = SealedSegment.open(store, PATH);
     segment.verifyAll();
 
     assertThat(segment.rows()).isEqualTo(5000);
     assertThat(segment.minTs()).isEqualTo(new HybridTs(77));
-    var expected = SegmentFixtures.batch(rows, true);
+    var expected = SegmentFixtures.batch(rows, /* stringKeys= */ true);
     for (int row = 0; row < rows.size(); row += 37) {
       for (var id : expected.columns().keySet()) {
         assertThat(TestColumns.valueAt(segment.column(id), row))
@@ -81,14 +82,14 @@ class SegmentFilesTest {
 
   @Test
   void reportsTimestampQuantiles() {
-    FieldSchema key = SegmentFixtures.schema(false).primaryKey();
+    FieldSchema key = SegmentFixtures.schema(/* stringKeys= */ false).primaryKey();
     FieldSchema end =
         FieldSchema.of(200, "end", DataType.TIMESTAMPTZ).withFlags(FieldSchema.Flags.NULLABLE);
     SegmentWriter writer =
         new SegmentWriter(
             new MemoryObjectStore(),
             PATH,
-            new CollectionSchema("c", "", false, 1, List.of(key, end)));
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, end)));
     for (int batch = 0; batch < 2; batch++) {
       ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 5);
       ColumnBuilder ends = new ColumnBuilder(DataType.TIMESTAMPTZ, 0, 5);
@@ -117,12 +118,12 @@ class SegmentFilesTest {
   @Test
   void rewritingTimestampsPreservesRows() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 3000);
+    write(store, /* stringKeys= */ false, 3000);
     long size = sizeBytes(store);
 
-    new SegmentWriter(store, PATH, SegmentFixtures.schema(false))
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ false))
         .rewriteTimestamps(new HybridTs(99));
-    new SegmentWriter(store, PATH, SegmentFixtures.schema(false))
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ false))
         .rewriteTimestamps(new HybridTs(99));
 
     assertThat(sizeBytes(store)).isEqualTo(size);
@@ -144,8 +145,9 @@ class SegmentFilesTest {
       rows.add(
           new SegmentFixtures.Row(i, new float[SegmentFixtures.DIM], 100L + i, text, i / 4f, null));
     }
-    SegmentWriter writer = new SegmentWriter(store, PATH, SegmentFixtures.schema(false));
-    writer.add(SegmentFixtures.batch(rows, false), new HybridTs(77));
+    SegmentWriter writer =
+        new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ false));
+    writer.add(SegmentFixtures.batch(rows, /* stringKeys= */ false), new HybridTs(77));
     writer.finish();
     SealedSegment segment = SealedSegment.open(store, PATH);
 
@@ -160,13 +162,15 @@ class SegmentFilesTest {
             "text in [\"a\", \"b\"]",
             "text > \"xy\"",
             "num is null")) {
-      SegmentFilter filter = SegmentFilter.compile(pruned, SegmentFixtures.schema(false));
+      SegmentFilter filter =
+          SegmentFilter.compile(pruned, SegmentFixtures.schema(/* stringKeys= */ false));
       assertThat(segment.mayMatch(filter)).as(pruned).isFalse();
       assertThat(segment.select(new HybridTs(100), filter).isEmpty()).as(pruned).isTrue();
     }
     for (String matching :
         List.of("num <= 100", "pk >= 9999", "text > \"" + longText + "\"", "num != 5")) {
-      SegmentFilter filter = SegmentFilter.compile(matching, SegmentFixtures.schema(false));
+      SegmentFilter filter =
+          SegmentFilter.compile(matching, SegmentFixtures.schema(/* stringKeys= */ false));
       assertThat(segment.mayMatch(filter)).as(matching).isTrue();
     }
   }
@@ -174,7 +178,7 @@ class SegmentFilesTest {
   @Test
   void detectsBitFlipInAnyObject() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 3000);
+    write(store, /* stringKeys= */ false, 3000);
     List<ObjectStat> objects = store.list(PATH);
     assertThat(objects).hasSize(10);
 
@@ -202,7 +206,7 @@ class SegmentFilesTest {
   @Test
   void rejectsCorruptColumnOnFirstUse() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 3000);
+    write(store, /* stringKeys= */ false, 3000);
     String key = PATH + "/f102.col";
     byte[] bytes = store.get(key);
     bytes[500] ^= 1;
@@ -218,7 +222,7 @@ class SegmentFilesTest {
   @Test
   void errorNamesTruncatedOrMissingObject() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 3000);
+    write(store, /* stringKeys= */ false, 3000);
     for (ObjectStat object : store.list(PATH)) {
       byte[] good = store.get(object.key());
       store.put(object.key(), Arrays.copyOf(good, good.length / 2));
@@ -255,7 +259,7 @@ class SegmentFilesTest {
   /// Overwrites the version of an object and recomputes its trailing checksum.
   private static void setVersion(ObjectStore store, String key, int version) {
     byte[] bytes = store.get(key);
-    bytes[4] = (byte) version;
+    bytes[VERSION_OFFSET] = (byte) version;
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, bytes.length - 4);
     ByteBuffer.wrap(bytes)
@@ -267,7 +271,7 @@ class SegmentFilesTest {
   @Test
   void rejectsNewerManifestVersion() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 10);
+    write(store, /* stringKeys= */ false, 10);
     setVersion(store, PATH + "/manifest", 5);
 
     assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 2);
@@ -276,22 +280,22 @@ class SegmentFilesTest {
   @Test
   void writesManifestVersion2OnlyWithTermFiles() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 10);
+    write(store, /* stringKeys= */ false, 10);
     CollectionSchema plain =
         new CollectionSchema(
             "c",
             "",
-            false,
+            /* dynamicFieldEnabled= */ false,
             1,
-            SegmentFixtures.schema(false).fields().stream()
+            SegmentFixtures.schema(/* stringKeys= */ false).fields().stream()
                 .map(f -> f.withTypeParams(dim(f)))
                 .toList());
     SegmentWriter writer = new SegmentWriter(store, "segments/old", plain);
-    writer.add(SegmentFixtures.batch(rows(10), false), new HybridTs(77));
+    writer.add(SegmentFixtures.batch(rows(10), /* stringKeys= */ false), new HybridTs(77));
     writer.finish();
 
-    assertThat(store.get(PATH + "/manifest")[4]).isEqualTo((byte) 2);
-    assertThat(store.get("segments/old/manifest")[4]).isEqualTo((byte) 1);
+    assertThat(store.get(PATH + "/manifest")[VERSION_OFFSET]).isEqualTo((byte) 2);
+    assertThat(store.get("segments/old/manifest")[VERSION_OFFSET]).isEqualTo((byte) 1);
     SealedSegment.open(store, "segments/old").verifyAll();
   }
 
@@ -303,10 +307,10 @@ class SegmentFilesTest {
   void rejectsNewerFileVersion() {
     for (String name : List.of("f102.col", "f1.col", "keys.idx")) {
       MemoryObjectStore store = new MemoryObjectStore();
-      write(store, false, 10);
+      write(store, /* stringKeys= */ false, 10);
       String key = PATH + "/" + name;
       byte[] bytes = store.get(key);
-      bytes[4] = 2;
+      bytes[VERSION_OFFSET] = 2;
       store.put(key, bytes);
       // With a stale checksum the new version is corruption; with a valid one it is a newer format.
       assertThatThrownBy(() -> SealedSegment.open(store, PATH).verifyAll())
@@ -344,8 +348,8 @@ class SegmentFilesTest {
   @Test
   void fieldsAddedLaterReadAsTheirDefaultOrNull() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, false, 10);
-    CollectionSchema before = SegmentFixtures.schema(false);
+    write(store, /* stringKeys= */ false, 10);
+    CollectionSchema before = SegmentFixtures.schema(/* stringKeys= */ false);
     FieldSchema withDefault =
         new FieldSchema(
             new FieldId(200),
@@ -361,7 +365,8 @@ class SegmentFilesTest {
     List<FieldSchema> fields = new ArrayList<>(before.fields());
     fields.add(withDefault);
     fields.add(nullable);
-    CollectionSchema after = new CollectionSchema("c", "", false, 2, fields);
+    CollectionSchema after =
+        new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 2, fields);
 
     SealedSegment segment = SealedSegment.open(store, PATH);
     var fetched = segment.fetch(new int[] {3, 4}, List.of(withDefault, nullable));
@@ -404,7 +409,7 @@ class SegmentFilesTest {
   @Test
   void emptySegmentIsReadable() {
     MemoryObjectStore store = new MemoryObjectStore();
-    new SegmentWriter(store, PATH, SegmentFixtures.schema(true)).finish();
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ true)).finish();
 
     SealedSegment segment = SealedSegment.open(store, PATH);
     segment.verifyAll();

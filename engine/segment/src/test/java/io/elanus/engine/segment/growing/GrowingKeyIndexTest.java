@@ -23,7 +23,7 @@ class GrowingKeyIndexTest {
 
   @Test
   void findsStringKeysOfEveryLengthNewestFirst() {
-    FieldSchema field = SegmentFixtures.schema(true).primaryKey();
+    FieldSchema field = SegmentFixtures.schema(/* stringKeys= */ true).primaryKey();
     ColumnBuilder builder = new ColumnBuilder(DataType.VARCHAR, 0, ROWS);
     for (int row = 0; row < ROWS; row++) {
       builder.addBytes(key(row).getBytes(StandardCharsets.UTF_8));

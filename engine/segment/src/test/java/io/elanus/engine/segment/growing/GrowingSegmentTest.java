@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests write ordering, concurrent reads, interim indexes and memory release in [GrowingSegment].
 class GrowingSegmentTest {
-  private final CollectionSchema schema = SegmentFixtures.schema(true);
+  private final CollectionSchema schema = SegmentFixtures.schema(/* stringKeys= */ true);
   private final Rng rng = new Rng(3);
 
   private static HybridTs ts(long value) {
@@ -48,17 +48,20 @@ class GrowingSegmentTest {
 
     assertThatThrownBy(() ->
             segment.append(
-                SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(9)))
+                SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), /* stringKeys= */ true),
+                ts(9)))
         .isInstanceOf(InvariantViolation.class);
   }
 
   @Test
   void upsertDoesNotDeleteItsOwnRow() {
     GrowingSegment segment = new GrowingSegment(schema);
-    segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(5));
+    segment.append(
+        SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), /* stringKeys= */ true), ts(5));
 
     segment.applyDeletes(PrimaryKeys.of("k1"), new long[] {9});
-    segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(9));
+    segment.append(
+        SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), /* stringKeys= */ true), ts(9));
 
     assertThat(segment.select(ts(8), null).toRows()).containsExactly(0);
     assertThat(segment.select(ts(9), null).toRows()).containsExactly(1);
@@ -72,7 +75,7 @@ class GrowingSegmentTest {
     for (int i = 0; i < count; i++) {
       rows.add(SegmentFixtures.row(rng, i));
     }
-    segment.append(SegmentFixtures.batch(rows, true), ts(10));
+    segment.append(SegmentFixtures.batch(rows, /* stringKeys= */ true), ts(10));
 
     for (double factor : new double[] {0.0001, 0.01, 0.3, 0.75}) {
       SegmentFilter filter = SegmentFilter.compile("random_sample(" + factor + ")", schema);
@@ -88,7 +91,7 @@ class GrowingSegmentTest {
     for (int i = 0; i < 1000; i++) {
       rows.add(SegmentFixtures.row(rng, i));
     }
-    segment.append(SegmentFixtures.batch(rows, true), ts(10));
+    segment.append(SegmentFixtures.batch(rows, /* stringKeys= */ true), ts(10));
     FieldId added = schema.nextFieldId();
     SearchSpec spec =
         new SearchSpec(
@@ -119,7 +122,7 @@ class GrowingSegmentTest {
       for (int i = 0; i < 1000; i++) {
         rows.add(SegmentFixtures.row(rng, first + i));
       }
-      segment.append(SegmentFixtures.batch(rows, true), ts(10 + first));
+      segment.append(SegmentFixtures.batch(rows, /* stringKeys= */ true), ts(10 + first));
     }
     segment.applyDeletes(PrimaryKeys.of(SegmentFixtures.stringKey(20_000)), new long[] {100_000});
     SegmentFilter filter =
@@ -192,7 +195,7 @@ class GrowingSegmentTest {
       for (int i = 0; i < perBatch; i++) {
         rows.add(SegmentFixtures.row(rng, (long) b * perBatch + i));
       }
-      segment.append(SegmentFixtures.batch(rows, true), ts(10 + 2L * b));
+      segment.append(SegmentFixtures.batch(rows, /* stringKeys= */ true), ts(10 + 2L * b));
       segment.applyDeletes(
           PrimaryKeys.of(SegmentFixtures.stringKey((long) b * perBatch)), new long[] {11 + 2L * b});
     }
@@ -244,7 +247,9 @@ class GrowingSegmentTest {
     MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
     GrowingSegment segment = new GrowingSegment(schema, budget);
     for (int i = 0; i < 3000; i++) {
-      segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, i)), true), ts(5));
+      segment.append(
+          SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, i)), /* stringKeys= */ true),
+          ts(5));
     }
     segment.applyDeletes(segment.keysAt(new int[] {1, 2999}), new long[] {9, 9});
 

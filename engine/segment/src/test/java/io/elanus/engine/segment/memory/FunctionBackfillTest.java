@@ -44,7 +44,7 @@ class FunctionBackfillTest {
       output(103, "signature", DataType.BINARY_VECTOR).withTypeParams(Map.of("dim", "64"));
 
   private static final CollectionSchema OLD =
-      new CollectionSchema("c", "", false, 0, List.of(KEY, TEXT));
+      new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 0, List.of(KEY, TEXT));
   private static final CollectionSchema NEW =
       OLD.nextVersion(
           List.of(KEY, TEXT, TERMS, SIGNATURE),
@@ -166,7 +166,8 @@ class FunctionBackfillTest {
     CollectionSchema schema =
         NEW.nextVersion(List.of(KEY, title, TERMS), List.of(), List.of(NEW.functions().getFirst()));
     GrowingSegment segment =
-        new GrowingSegment(new CollectionSchema("c", "", false, 0, List.of(KEY)));
+        new GrowingSegment(
+            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 0, List.of(KEY)));
     segment.append(rows(), TICK);
     segment.updateSchema(schema);
 

@@ -37,12 +37,12 @@ import org.junit.jupiter.api.Test;
 
 /// Compares grouping search with ranking and grouping every row.
 class GroupSearchProperties {
-  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
+  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(/* stringKeys= */ false);
   private static final HybridTs TS = new HybridTs(7);
 
   private record Hit(int row, double distance) {}
 
-  /// Returns rows with skewed group sizes; the largest group is centred on the origin.
+  /// Returns rows with skewed group sizes; the largest group is centered on the origin.
   private static List<SegmentFixtures.Row> rows(Rng rng, int firstKey, int count, int groups) {
     List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -101,8 +101,8 @@ class GroupSearchProperties {
     return new GroupKey(
         by == GroupBy.TEXT ? text : number,
         List.of(),
-        null,
-        false,
+        /* jsonType= */ null,
+        /* strict= */ false,
         by == GroupBy.BOTH ? List.of(text) : List.of());
   }
 
@@ -176,7 +176,7 @@ class GroupSearchProperties {
   private static SealedSegment seal(List<SegmentFixtures.Row> rows) {
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segments/1", SCHEMA);
-    writer.add(SegmentFixtures.batch(rows, false), TS);
+    writer.add(SegmentFixtures.batch(rows, /* stringKeys= */ false), TS);
     assertThat(writer.finish().rows()).isEqualTo(rows.size());
     return SealedSegment.open(store, "segments/1");
   }
@@ -192,7 +192,7 @@ class GroupSearchProperties {
           for (int step = 0; step < 3; step++) {
             List<SegmentFixtures.Row> batch =
                 rows(rng, rows.size(), 1 + rng.nextInt(2000), 2 + rng.nextInt(40));
-            growing.append(SegmentFixtures.batch(batch, false), TS);
+            growing.append(SegmentFixtures.batch(batch, /* stringKeys= */ false), TS);
             rows.addAll(batch);
             compare(rng, rows, growing);
           }

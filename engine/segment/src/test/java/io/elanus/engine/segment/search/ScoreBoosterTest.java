@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests how [ScoreBooster] combines boosts with scores.
 class ScoreBoosterTest {
-  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
+  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(/* stringKeys= */ false);
 
   private final GrowingSegment segment = new GrowingSegment(SCHEMA);
 
@@ -28,7 +28,7 @@ class ScoreBoosterTest {
       rows.add(
           new SegmentFixtures.Row(100 + i, new float[SegmentFixtures.DIM], (long) i, "", 0, null));
     }
-    segment.append(SegmentFixtures.batch(rows, false), new HybridTs(5));
+    segment.append(SegmentFixtures.batch(rows, /* stringKeys= */ false), new HybridTs(5));
   }
 
   /// Returns the rows 2, 5 and 8 with the scores 3, 2 and 1.
@@ -59,28 +59,42 @@ class ScoreBoosterTest {
 
   @Test
   void rescoresAndReordersMatchingHits() {
-    assertThat(apply(false, false, boost("num > 4", 10))).isEqualTo("5:20.0 8:10.0 2:3.0 ");
-    assertThat(apply(true, false, boost("num > 4", 10))).isEqualTo("5:12.0 8:11.0 2:3.0 ");
-    assertThat(apply(false, false, boost("", 2))).isEqualTo("2:6.0 5:4.0 8:2.0 ");
+    assertThat(apply(/* sumWithScore= */ false, /* sumWithOthers= */ false, boost("num > 4", 10)))
+        .isEqualTo("5:20.0 8:10.0 2:3.0 ");
+    assertThat(apply(/* sumWithScore= */ true, /* sumWithOthers= */ false, boost("num > 4", 10)))
+        .isEqualTo("5:12.0 8:11.0 2:3.0 ");
+    assertThat(apply(/* sumWithScore= */ false, /* sumWithOthers= */ false, boost("", 2)))
+        .isEqualTo("2:6.0 5:4.0 8:2.0 ");
   }
 
   @Test
   void combinesMultipleBoosts() {
     ScoreBooster.Boost all = boost("", 2);
     ScoreBooster.Boost last = boost("num == 8", 5);
-    assertThat(apply(false, false, all, last)).isEqualTo("8:10.0 2:6.0 5:4.0 ");
-    assertThat(apply(false, true, all, last)).isEqualTo("8:7.0 2:6.0 5:4.0 ");
+    assertThat(apply(/* sumWithScore= */ false, /* sumWithOthers= */ false, all, last))
+        .isEqualTo("8:10.0 2:6.0 5:4.0 ");
+    assertThat(apply(/* sumWithScore= */ false, /* sumWithOthers= */ true, all, last))
+        .isEqualTo("8:7.0 2:6.0 5:4.0 ");
   }
 
   @Test
   void randomScoreIsDeterministicPerSeed() {
     FieldSchema field = Objects.requireNonNull(SCHEMA.field(SegmentFixtures.NUMBER));
     String first =
-        apply(true, false, new ScoreBooster.Boost(null, 1, new ScoreBooster.RandomScore(1, field)));
+        apply(
+            /* sumWithScore= */ true,
+            /* sumWithOthers= */ false,
+            new ScoreBooster.Boost(null, 1, new ScoreBooster.RandomScore(1, field)));
     String again =
-        apply(true, false, new ScoreBooster.Boost(null, 1, new ScoreBooster.RandomScore(1, field)));
+        apply(
+            /* sumWithScore= */ true,
+            /* sumWithOthers= */ false,
+            new ScoreBooster.Boost(null, 1, new ScoreBooster.RandomScore(1, field)));
     String other =
-        apply(true, false, new ScoreBooster.Boost(null, 1, new ScoreBooster.RandomScore(2, field)));
+        apply(
+            /* sumWithScore= */ true,
+            /* sumWithOthers= */ false,
+            new ScoreBooster.Boost(null, 1, new ScoreBooster.RandomScore(2, field)));
 
     assertThat(again).isEqualTo(first);
     assertThat(other).isNotEqualTo(first);

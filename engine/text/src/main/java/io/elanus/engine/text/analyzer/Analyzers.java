@@ -16,7 +16,8 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Builds analyzers from JSON parameters.
+/// Builds analyzers from JSON parameters. Most error messages use Milvus's wording, including its
+/// misspellings.
 ///
 /// Thread-safe.
 public final class Analyzers {
@@ -90,7 +91,8 @@ public final class Analyzers {
               stopWords(params, context));
       case "chinese" ->
           analyzer(
-              new JiebaTokenizer(JiebaTokenizer.Dictionaries.STANDARD, true, true),
+              new JiebaTokenizer(
+                  JiebaTokenizer.Dictionaries.STANDARD, /* searchMode= */ true, /* useHmm= */ true),
               TokenFilter.filtering(TermOps::hasHanOrAlphanumeric),
               stopWords(params, context));
       default -> throw DbException.invalid("unknown build-in analyzer type: " + type);

@@ -18,10 +18,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class FieldAnalyzer {
+  /// The type parameter that enables text analysis for a field.
   public static final String ENABLE_ANALYZER = "enable_analyzer";
+
+  /// The type parameter that enables text match filters on a field.
   public static final String ENABLE_MATCH = "enable_match";
+
+  /// The type parameter with the JSON definition of a single analyzer.
   public static final String PARAMS = "analyzer_params";
+
+  /// The type parameter with the JSON definition of per-row analyzers.
   public static final String MULTI_PARAMS = "multi_analyzer_params";
+
   private static final String DEFAULT = "default";
 
   /// The catalog cannot store more, so longer parameters are rejected before they are built.

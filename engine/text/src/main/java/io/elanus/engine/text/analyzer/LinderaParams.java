@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Parses the parameters of the `lindera` tokenizer. Dictionaries are bundled, so build directories
-/// and download URLs are ignored.
+/// and download URLs are ignored. Most error messages use Milvus's wording.
 ///
 /// Thread-safe.
 final class LinderaParams {
@@ -42,11 +42,15 @@ final class LinderaParams {
     return new MorphTokenizer(language, filters);
   }
 
+  /// Creates a part-of-speech filter. The default tag of merged tokens is Japanese for "compound
+  /// word".
   private static MorphemeFilter filter(AnalyzerParams params) {
     String kind = params.string("kind", "lindera tokenizer filter must have kind");
     return switch (kind) {
-      case "japanese_stop_tags", "korean_stop_tags" -> MorphemeFilter.tagged(tags(params), false);
-      case "japanese_keep_tags", "korean_keep_tags" -> MorphemeFilter.tagged(tags(params), true);
+      case "japanese_stop_tags", "korean_stop_tags" ->
+          MorphemeFilter.tagged(tags(params), /* keep= */ false);
+      case "japanese_keep_tags", "korean_keep_tags" ->
+          MorphemeFilter.tagged(tags(params), /* keep= */ true);
       case "japanese_compound_word" ->
           MorphemeFilter.joined(
               tags(params),

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Creates a token filter from an entry of the `filter` parameter, which is a name or a JSON
-/// object.
+/// object. Most error messages use Milvus's wording, including its misspellings.
 ///
 /// Thread-safe.
 final class TokenFilters {

@@ -20,7 +20,8 @@ import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Creates a tokenizer from the `tokenizer` parameter, which is a name or a JSON object.
+/// Creates a tokenizer from the `tokenizer` parameter, which is a name or a JSON object. Most error
+/// messages use Milvus's wording, including its misspellings.
 ///
 /// Thread-safe.
 final class Tokenizers {

@@ -19,7 +19,12 @@ public final class PinyinFilter implements TokenFilter {
   /// Selects the tokens to emit, in this order: the original term, one syllable per character, the
   /// joined syllables, and the joined initials.
   public record Options(boolean original, boolean syllables, boolean joined, boolean initials) {
-    public static final Options DEFAULT = new Options(true, true, false, false);
+    public static final Options DEFAULT =
+        new Options(
+            /* original= */ true,
+            /* syllables= */ true,
+            /* joined= */ false,
+            /* initials= */ false);
   }
 
   private final Options options;

@@ -62,6 +62,8 @@ final class MinHasher {
     return out.array();
   }
 
+  /// Returns one component of the signature. Because 2^61 is 1 modulo [#PRIME], adding the top
+  /// three bits to the low 61 reduces a value without a division.
   private int minHash(long factor, long offset, int shingles) {
     long min = 0xFFFFFFFFL;
     for (int i = 0; i < shingles; i++) {

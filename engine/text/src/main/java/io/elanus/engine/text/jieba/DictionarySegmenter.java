@@ -46,6 +46,8 @@ final class DictionarySegmenter {
         || isIdeograph(c);
   }
 
+  /// Returns whether `c` is in the blocks of unified or compatibility CJK ideographs that jieba
+  /// segments.
   private static boolean isIdeograph(int c) {
     return (c >= 0x3400 && c <= 0x4DBF)
         || (c >= 0x4E00 && c <= 0x9FFF)
@@ -54,6 +56,7 @@ final class DictionarySegmenter {
         || (c >= 0x2F800 && c <= 0x2FA1F);
   }
 
+  /// Returns whether `c` is one of the basic CJK ideographs, to which the HMM applies.
   private static boolean isKnownToModel(int c) {
     return c >= 0x4E00 && c <= 0x9FD5;
   }

@@ -93,6 +93,7 @@ final class JiebaDictionary {
     }
   }
 
+  /// Returns a frequency at which `word` is more probable than its current segmentation.
   private int suggestFrequency(int[] word) {
     double logTotal = Math.log((double) total);
     double log = 0;

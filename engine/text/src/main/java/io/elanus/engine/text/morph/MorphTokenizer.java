@@ -55,14 +55,18 @@ public final class MorphTokenizer implements Tokenizer {
 
   private org.apache.lucene.analysis.Tokenizer open() {
     return switch (language) {
-      case JAPANESE -> new JapaneseTokenizer(null, false, JapaneseTokenizer.Mode.NORMAL);
+      case JAPANESE ->
+          new JapaneseTokenizer(
+              /* userDictionary= */ null,
+              /* discardPunctuation= */ false,
+              JapaneseTokenizer.Mode.NORMAL);
       case KOREAN ->
           new KoreanTokenizer(
               TokenStream.DEFAULT_TOKEN_ATTRIBUTE_FACTORY,
-              null,
+              /* userDictionary= */ null,
               KoreanTokenizer.DecompoundMode.NONE,
-              false,
-              false);
+              /* outputUnknownUnigrams= */ false,
+              /* discardPunctuation= */ false);
     };
   }
 

@@ -59,7 +59,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     return null;
   }
 
-  /// Merges runs that cover disjoint, ascending row ranges.
+  /// Merges *runs*: partial postings of one block that cover disjoint, ascending row ranges.
   static PackedTerms merge(List<PackedTerms> runs, SegmentAllocator allocator) {
     record Head(long term, int run, int index) {}
     Builder out =

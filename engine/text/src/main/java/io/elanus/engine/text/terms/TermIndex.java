@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. An incomplete block has its own lock, and a complete one is immutable.
 public final class TermIndex {
+  /// The number of rows that share one term dictionary.
   public static final int BLOCK_ROWS = TermBlock.ROWS;
 
   private static final int MAX_UNINDEXED_BUFFER_BYTES = 1 << 20;
@@ -52,6 +53,7 @@ public final class TermIndex {
     return new TermIndex(capacity, null, allocator);
   }
 
+  /// A block whose rows are analyzed when a query first reaches them.
   private static final class LazyBlock {
     private final TermBlock block;
     private final int firstRow;

@@ -10,6 +10,7 @@ import java.util.function.UnaryOperator;
 ///
 /// Immutable.
 public final class LanguageTokenizer implements Tokenizer {
+  /// The name of the fallback analyzer, which is also reported for an undetected language.
   public static final String DEFAULT = "default";
 
   private final UnaryOperator<String> identifier;

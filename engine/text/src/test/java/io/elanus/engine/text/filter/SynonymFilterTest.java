@@ -19,31 +19,35 @@ class SynonymFilterTest {
 
   @Test
   void expandsEquivalentTerms() {
-    assertThat(apply("b", true, "a, b , c")).containsExactly("a", "b", "c");
-    assertThat(apply("b", false, "a, b , c")).containsExactly("a");
-    assertThat(apply("a", true, "a,b", "a,c")).containsExactly("a", "b", "c");
-    assertThat(apply("x", true, "a, b", "")).containsExactly("x");
+    assertThat(apply("b", /* expand= */ true, "a, b , c")).containsExactly("a", "b", "c");
+    assertThat(apply("b", /* expand= */ false, "a, b , c")).containsExactly("a");
+    assertThat(apply("a", /* expand= */ true, "a,b", "a,c")).containsExactly("a", "b", "c");
+    assertThat(apply("x", /* expand= */ true, "a, b", "")).containsExactly("x");
   }
 
   @Test
   void explicitMappingsAreOneWay() {
-    assertThat(apply("a", true, "a, b => c, d")).containsExactly("a", "c", "d");
-    assertThat(apply("a", false, "a, b => c, d")).containsExactly("c", "d");
-    assertThat(apply("c", false, "a, b => c, d")).containsExactly("c");
-    assertThat(apply("a", false, "a =>")).containsExactly("a");
+    assertThat(apply("a", /* expand= */ true, "a, b => c, d")).containsExactly("a", "c", "d");
+    assertThat(apply("a", /* expand= */ false, "a, b => c, d")).containsExactly("c", "d");
+    assertThat(apply("c", /* expand= */ false, "a, b => c, d")).containsExactly("c");
+    assertThat(apply("a", /* expand= */ false, "a =>")).containsExactly("a");
   }
 
   @Test
   void unescapesSpecialCharacters() {
-    assertThat(apply("x", false, "new\\ york\\,\\\\\\=>, x")).containsExactly("new york,\\=>");
+    assertThat(apply("x", /* expand= */ false, "new\\ york\\,\\\\\\=>, x"))
+        .containsExactly("new york,\\=>");
   }
 
   @Test
   void rejectsAmbiguousRules() {
-    assertThatThrownBy(() -> apply("a", true, "new york, a"))
+    assertThatThrownBy(() -> apply("a", /* expand= */ true, "new york, a"))
         .hasMessageContaining("unescaped space");
-    assertThatThrownBy(() -> apply("a", true, "a => b => c")).hasMessageContaining("more than one");
-    assertThatThrownBy(() -> apply("a", true, "a\\b")).hasMessageContaining("invalid escape");
-    assertThatThrownBy(() -> apply("a", true, "a\\")).hasMessageContaining("invalid escape");
+    assertThatThrownBy(() -> apply("a", /* expand= */ true, "a => b => c"))
+        .hasMessageContaining("more than one");
+    assertThatThrownBy(() -> apply("a", /* expand= */ true, "a\\b"))
+        .hasMessageContaining("invalid escape");
+    assertThatThrownBy(() -> apply("a", /* expand= */ true, "a\\"))
+        .hasMessageContaining("invalid escape");
   }
 }

@@ -31,7 +31,13 @@ class MinHashFunctionTest {
             100, "f", "", FunctionType.MIN_HASH, List.of("text"), List.of("signature"), params);
     return new TextFunctions(
         new CollectionSchema(
-            "c", "", false, 0, List.of(TEXT, SIGNATURE), List.of(), List.of(function)));
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            0,
+            List.of(TEXT, SIGNATURE),
+            List.of(),
+            List.of(function)));
   }
 
   private static int[] signature(Column column, int row) {

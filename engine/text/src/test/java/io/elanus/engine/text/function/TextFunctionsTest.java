@@ -34,7 +34,13 @@ class TextFunctionsTest {
             100, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
     return new TextFunctions(
         new CollectionSchema(
-            "c", "", false, 0, List.of(LANGUAGE, text, TERMS), List.of(), List.of(bm25)));
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            0,
+            List.of(LANGUAGE, text, TERMS),
+            List.of(),
+            List.of(bm25)));
   }
 
   private static Column strings(@Nullable String... values) {

@@ -20,28 +20,43 @@ class HighlighterTest {
 
   @Test
   void cyclesThroughTags() {
-    assertThat(fragments(100, 0, 5, "The Fox, the dog and a fox."))
+    assertThat(
+            fragments(
+                /* size= */ 100, /* offset= */ 0, /* count= */ 5, "The Fox, the dog and a fox."))
         .containsExactly("<Fox>, the {dog} and a <fox>.");
-    assertThat(fragments(100, 0, 5, "A cat.")).isEmpty();
+    assertThat(fragments(/* size= */ 100, /* offset= */ 0, /* count= */ 5, "A cat.")).isEmpty();
   }
 
   @Test
   void startsFragmentBeforeFirstMatch() {
-    assertThat(fragments(8, 4, 5, "one two fox three four five six dog"))
+    assertThat(
+            fragments(
+                /* size= */ 8,
+                /* offset= */ 4,
+                /* count= */ 5,
+                "one two fox three four five six dog"))
         .containsExactly("two <fox> ", "six <dog>");
-    assertThat(fragments(8, 4, 1, "one two fox three four five six dog"))
+    assertThat(
+            fragments(
+                /* size= */ 8,
+                /* offset= */ 4,
+                /* count= */ 1,
+                "one two fox three four five six dog"))
         .containsExactly("two <fox> ");
-    assertThat(fragments(8, 4, 0, "a fox")).isEmpty();
+    assertThat(fragments(/* size= */ 8, /* offset= */ 4, /* count= */ 0, "a fox")).isEmpty();
   }
 
   @Test
   void neverSplitsMatch() {
-    assertThat(fragments(2, 0, 5, "fox")).containsExactly("<fox>");
-    assertThat(fragments(5, 0, 5, "fox dog x")).containsExactly("<fox> {dog}");
+    assertThat(fragments(/* size= */ 2, /* offset= */ 0, /* count= */ 5, "fox"))
+        .containsExactly("<fox>");
+    assertThat(fragments(/* size= */ 5, /* offset= */ 0, /* count= */ 5, "fox dog x"))
+        .containsExactly("<fox> {dog}");
   }
 
   @Test
   void measuresFragmentsInCodePoints() {
-    assertThat(fragments(5, 2, 5, "🐎🐎🐎 fox 🐎🐎")).containsExactly("🐎 <fox>");
+    assertThat(fragments(/* size= */ 5, /* offset= */ 2, /* count= */ 5, "🐎🐎🐎 fox 🐎🐎"))
+        .containsExactly("🐎 <fox>");
   }
 }

@@ -42,6 +42,8 @@ public final class ExactScan {
     this.ids = scratch.ids;
   }
 
+  /// Returns the rows per tile, rounded down to a multiple of 4 because the kernels score four rows
+  /// at a time.
   private static int tileRows(long rowBytes) {
     return Math.clamp((TILE_BYTES / rowBytes) & ~3L, 16, MAX_TILE_ROWS);
   }

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 /// never match. See Khattab and Zaharia, "ColBERT: Efficient and Effective Passage Search via
 /// Contextualized Late Interaction over BERT" (2020).
 ///
-/// With an approximate index, the searcher retrieves the nearest neighbours of each query vector
-/// and scores only the rows that contain them. It retrieves more neighbours in each round until one
-/// of these conditions holds:
+/// With an approximate index, the searcher retrieves the nearest neighbors of each query vector and
+/// scores only the rows that contain them. It retrieves more neighbors in each round until one of
+/// these conditions holds:
 ///
-/// - The worst hit reaches the sum of the last neighbours' scores, which bounds every unseen row.
+/// - The worst hit reaches the sum of the last neighbors' scores, which bounds every unseen row.
 /// - The estimated probability of missing a row as good as the hits is small.
 /// - Scoring every row is cheaper, in which case it does that.
 ///
 /// Immutable. The column's memory must stay open until the last search has returned.
 public final class MaxSimSearcher {
-  /// The minimum number of neighbours per query vector in the first round.
+  /// The minimum number of neighbors per query vector in the first round.
   private static final int MIN_NEAREST = 30;
 
   private static final int NEAREST_PER_HIT = 3;
@@ -36,7 +36,7 @@ public final class MaxSimSearcher {
   /// The accepted probability of missing a row that is as good as the hits.
   private static final double MAX_MISS_PROBABILITY = 0.02;
 
-  /// The cost of retrieving one neighbour from an index, measured in vectors scanned.
+  /// The cost of retrieving one neighbor from an index, measured in vectors scanned.
   private static final int INDEX_HIT_COST = 300;
 
   private final ListOffsets offsets;

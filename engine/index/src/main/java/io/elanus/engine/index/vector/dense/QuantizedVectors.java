@@ -113,7 +113,8 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     }
   }
 
-  /// Subtracts `2 × centroid · residual` from the corrections at positions `[from, to)`.
+  /// Subtracts `2 × centroid · residual` from the corrections at positions `[from, to)`. With the
+  /// centroid as the query, [#estimate] yields that term plus the current correction.
   void subtractCentroidTerm(QuantizedQuery centroid, int from, int to, float[] products) {
     for (int position = from; position < to; position += products.length) {
       int count = Math.min(products.length, to - position);

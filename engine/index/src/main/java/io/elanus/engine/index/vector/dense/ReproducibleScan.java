@@ -73,7 +73,8 @@ final class ReproducibleScan {
     }
   }
 
-  /// Comparisons with NaN, from an absent bound or an overflow, rule nothing out.
+  /// Returns whether the SIMD estimate proves that the row is out of range or worse than all
+  /// collected hits. Comparisons with NaN, from an absent bound or an overflow, rule nothing out.
   private boolean isRuledOut(long vector, TopK out) {
     float worst = out.isFull() ? out.worstScore() : params.radius();
     float best = params.isRange() ? params.rangeFilter() : Float.NaN;

@@ -17,17 +17,31 @@ public final class SearchScratch {
       new ScratchPool<>(SearchScratch::new, SearchScratch::sizeBytes);
 
   public final QueryBatch queries = new QueryBatch();
+
+  /// The rows of the batch that is being scored.
   public int[] ids = new int[64];
 
   /// The graph slots or list positions that correspond to `ids`.
   public int[] auxIds = new int[64];
 
+  /// The similarity of each row in `ids`.
   public float[] similarities = new float[64];
+
+  /// A bit set of the graph nodes that the search has reached.
   public long[] visited = new long[16];
+
   public final CandidatePool pool = new CandidatePool();
+
+  /// The Fast Scan scores of one node's neighbors.
   public short[] codeScores = new short[0];
+
+  /// The Fast Scan lookup table, with 16 entries per subspace.
   public byte[] codeTable = new byte[0];
+
+  /// The entries of `codeTable` before they are rounded to bytes.
   public float[] partialScores = new float[0];
+
+  /// The query, padded with zeros to whole subspaces.
   public float[] codeQuery = new float[0];
 
   public final QuantizedQuery quantizedQuery = new QuantizedQuery();
@@ -48,16 +62,16 @@ public final class SearchScratch {
     }
   }
 
-  /// Sizes the buffers for a 4-bit lookup table and the scores of one neighbour list.
-  public void ensureCodes(int subspaces, int subDim, int neighbours) {
+  /// Sizes the buffers for a 4-bit lookup table and the scores of one neighbor list.
+  public void ensureCodes(int subspaces, int subDim, int neighbors) {
     // The kernels derive the shape from the array lengths, so the lengths must match exactly.
     if (codeTable.length != 16 * subspaces || codeQuery.length != subspaces * subDim) {
       codeTable = new byte[16 * subspaces];
       partialScores = new float[16 * subspaces];
       codeQuery = new float[subspaces * subDim];
     }
-    if (codeScores.length < neighbours) {
-      codeScores = new short[neighbours];
+    if (codeScores.length < neighbors) {
+      codeScores = new short[neighbors];
     }
   }
 

@@ -172,8 +172,8 @@ public final class VectorRows {
     return narrow == null ? (int) matrix.strideBytes() : 4 * matrix.dim();
   }
 
-  /// Returns the address of a row in query form. Narrow types are widened into `buffer`, which must
-  /// hold [#queryBytes] bytes.
+  /// Returns the address of a row in query form. The *narrow* types (float16, bfloat16 and int8)
+  /// are widened to float32 in `buffer`, which must hold [#queryBytes] bytes.
   public long asQuery(int row, long buffer) {
     if (narrow == null) {
       return matrix.addressOf(row);

@@ -5,16 +5,16 @@ import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// The disk-resident part of a DISKANN index. Each row has one block with its level 0 neighbour
-/// list followed by its original vector, padded to a multiple of 64 bytes. Expanding a node thus
-/// also pages in the vector that rescores it. The layout follows Subramanya et al., "DiskANN: Fast
+/// The disk-resident part of a DISKANN index. Each row has one block with its level 0 neighbor list
+/// followed by its original vector, padded to a multiple of 64 bytes. Expanding a node thus also
+/// pages in the vector that rescores it. The layout follows Subramanya et al., "DiskANN: Fast
 /// Accurate Billion-point Nearest Neighbor Search on a Single Node" (2019).
 ///
 /// Immutable.
 record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
   private static final int ALIGNMENT = 64;
 
-  /// Wraps existing blocks.
+  /// Wraps existing blocks. A neighbor list has `2 × m` int32 entries, or `8 × m` bytes.
   static DiskNodeBlocks of(VectorRows rows, int m, MemorySegment memory) {
     return new DiskNodeBlocks(memory, 8 * m, strideBytes(rows, m));
   }
@@ -24,7 +24,7 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
     return (needed + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
 
-  /// Copies the neighbour lists and vectors into new blocks.
+  /// Copies the neighbor lists and vectors into new blocks.
   static DiskNodeBlocks write(VectorRows rows, HnswGraph graph, Workspace workspace) {
     int stride = strideBytes(rows, graph.m);
     DiskNodeBlocks blocks = of(rows, graph.m, workspace.allocate((long) stride * rows.count()));

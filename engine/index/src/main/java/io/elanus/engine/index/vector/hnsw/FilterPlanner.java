@@ -18,7 +18,7 @@ final class FilterPlanner {
   enum Strategy {
     /// Scores every accepted row.
     EXACT,
-    /// Visits accepted nodes only, and reaches past each rejected neighbour to its neighbours.
+    /// Visits accepted nodes only, and reaches past each rejected neighbor to its neighbors.
     TWO_HOP,
     /// Visits all nodes and collects the accepted ones.
     TRAVERSE
@@ -35,10 +35,10 @@ final class FilterPlanner {
   /// The step cost if accepted rows must be collected in a separate heap.
   private static final double FILTERED_STEP_COST = 5;
 
-  /// The filtered step cost with [NeighbourCodes].
+  /// The filtered step cost with [NeighborCodes].
   private static final double QUANTIZED_FILTERED_STEP_COST = 2.4;
 
-  /// The step cost of a two-hop search, which reads many neighbour lists per step.
+  /// The step cost of a two-hop search, which reads many neighbor lists per step.
   private static final double TWO_HOP_STEP_COST = 20;
 
   /// Compensates for the recall that a two-hop search loses if the accepted rows are poorly
@@ -60,9 +60,12 @@ final class FilterPlanner {
     return (int) Math.min(Integer.MAX_VALUE / 2.0, Math.ceil(ef * TWO_HOP_EF_FACTOR));
   }
 
+  /// Returns the strategy for one query.
+  ///
+  /// @param filter the accepted rows, or null for all
   static Strategy choose(
       HnswGraph graph,
-      boolean hasNeighbourCodes,
+      boolean hasNeighborCodes,
       MetricType metric,
       SearchParams params,
       @Nullable RowSet filter,
@@ -83,9 +86,7 @@ final class FilterPlanner {
     double selectivity = (double) matching / rows;
     double exactCost = matching * EXACT_ROW_COST;
     double traversalCost =
-        step
-            * (hasNeighbourCodes ? QUANTIZED_FILTERED_STEP_COST : FILTERED_STEP_COST)
-            / selectivity;
+        step * (hasNeighborCodes ? QUANTIZED_FILTERED_STEP_COST : FILTERED_STEP_COST) / selectivity;
     double twoHopCost = step * TWO_HOP_STEP_COST;
     boolean isExactCheap = exactCost <= EXACT_BONUS * Math.min(traversalCost, twoHopCost);
     if (matching <= ALWAYS_EXACT_ROWS || isExactCheap) {

@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 /// it. The other nodes are inserted in row order. The first 1,000 are inserted on one thread, so
 /// that the parallel inserts start from a connected graph.
 ///
-/// Thread-safe: each neighbour list is written under its lock stripe.
+/// Thread-safe: each neighbor list is written under its lock stripe.
 final class HnswBuilder {
   private static final int SERIAL_ROWS = 1000;
   private static final int MAX_LEVEL = 24;
@@ -27,8 +27,8 @@ final class HnswBuilder {
   private static final long SEED_STRIDE = 0x9E3779B97F4A7C15L;
 
   private final VectorRows rows;
-  private final NeighbourTable table0;
-  private final NeighbourTable upperTable;
+  private final NeighborTable table0;
+  private final NeighborTable upperTable;
   private final HnswGraph graph;
   private final int entryRow;
   private final Workspace temporary;
@@ -69,8 +69,8 @@ final class HnswBuilder {
       }
     }
     NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
-    table0 = new NeighbourTable(count, 2 * m, context.workspace(), temporary);
-    upperTable = new NeighbourTable(listCount, m, context.workspace(), temporary);
+    table0 = new NeighborTable(count, 2 * m, context.workspace(), temporary);
+    upperTable = new NeighborTable(listCount, m, context.workspace(), temporary);
     entryRow = entry;
     graph =
         new HnswGraph(
@@ -93,6 +93,8 @@ final class HnswBuilder {
     }
   }
 
+  /// Draws a node's level as `floor(-ln(u) × scale)`, where `u` is uniform in `(0, 1]` and is
+  /// derived from the top 53 random bits.
   private static int levelOf(long seed, int row, double scale) {
     long bits = new SplittableRandom(seed ^ row * SEED_STRIDE).nextLong();
     double uniform = ((bits >>> 11) + 1) * 0x1.0p-53;
@@ -117,9 +119,9 @@ final class HnswBuilder {
     private final HnswSearcher searcher =
         new HnswSearcher(graph, rows, scratch, temporary.cancellation());
     private final int ef = Math.clamp(graph.rows, 1, Math.max(graph.efConstruction, graph.m));
-    private final NeighbourSelector selected = new NeighbourSelector(rows, ef + 1, temporary);
-    private final NeighbourSelector pruner =
-        new NeighbourSelector(rows, graph.maxDegree0 + 1, temporary);
+    private final NeighborSelector selected = new NeighborSelector(rows, ef + 1, temporary);
+    private final NeighborSelector pruner =
+        new NeighborSelector(rows, graph.maxDegree0 + 1, temporary);
 
     void insert(int row) {
       try {
@@ -136,39 +138,39 @@ final class HnswBuilder {
       searcher.descend(level);
       for (int l = Math.min(level, graph.maxLevel); l > 0; l--) {
         searcher.searchUpperLevel(l, ef);
-        selectNeighbours(slot, true);
+        selectNeighbors(slot, /* isUpper= */ true);
         int ownList = graph.upperListIndex(slot, l);
         connect(upperTable, ownList);
         for (int i = 0; i < selected.count; i++) {
-          int neighbourList = graph.upperListIndex(selected.ids[i], l);
-          link(upperTable, neighbourList, slot, row, selected.scores[i]);
+          int neighborList = graph.upperListIndex(selected.ids[i], l);
+          link(upperTable, neighborList, slot, row, selected.scores[i]);
         }
       }
       searcher.searchLevel0(ef);
-      selectNeighbours(row, false);
+      selectNeighbors(row, /* isUpper= */ false);
       connect(table0, row);
       for (int i = 0; i < selected.count; i++) {
         link(table0, selected.ids[i], row, row, selected.scores[i]);
       }
     }
 
-    /// Selects up to `m` diverse neighbours from the candidate pool, excluding `self`.
-    private void selectNeighbours(int self, boolean isUpper) {
+    /// Selects up to `m` diverse neighbors from the candidate pool, excluding `self`.
+    private void selectNeighbors(int self, boolean isUpper) {
       selected.clear(ef + 1);
       for (int i = 0; i < scratch.pool.size; i++) {
         long key = scratch.pool.keys[i];
         int node = ScoredId.id(key);
         if (node != self) {
           int row = isUpper ? graph.rowOfSlot(node) : node;
-          selected.add(node, row, ScoredId.similarity(key), false);
+          selected.add(node, row, ScoredId.similarity(key), /* isDiverse= */ false);
         }
       }
       selected.select(graph.m);
     }
 
-    /// Writes the new node's own neighbour list. Links that other threads have already added to it
+    /// Writes the new node's own neighbor list. Links that other threads have already added to it
     /// move after the selected ones.
-    private void connect(NeighbourTable table, int list) {
+    private void connect(NeighborTable table, int list) {
       synchronized (table.lockOf(list)) {
         int existing = table.count(list);
         if (existing > 0) {
@@ -181,7 +183,7 @@ final class HnswBuilder {
       }
     }
 
-    private void keepEarlierLinks(NeighbourTable table, int list, int existing) {
+    private void keepEarlierLinks(NeighborTable table, int list, int existing) {
       int[] ids = new int[existing];
       float[] similarities = new float[existing];
       int n = 0;
@@ -208,9 +210,9 @@ final class HnswBuilder {
       return false;
     }
 
-    /// Adds node `id`, whose vector is `row`, to a neighbour list, and prunes the list if it is
+    /// Adds node `id`, whose vector is `row`, to a neighbor list, and prunes the list if it is
     /// full.
-    private void link(NeighbourTable table, int list, int id, int row, float similarity) {
+    private void link(NeighborTable table, int list, int id, int row, float similarity) {
       synchronized (table.lockOf(list)) {
         int n = table.count(list);
         for (int i = 0; i < n; i++) {
@@ -226,7 +228,8 @@ final class HnswBuilder {
       }
     }
 
-    private void prune(NeighbourTable table, int list, int id, int row, float similarity) {
+    /// Selects diverse neighbors among the entries of a full list and the new node `id`.
+    private void prune(NeighborTable table, int list, int id, int row, float similarity) {
       boolean isUpper = table == upperTable;
       pruner.clear(table.width + 1);
       int diverse = table.diverseCount(list);
@@ -235,7 +238,7 @@ final class HnswBuilder {
         int otherRow = isUpper ? graph.rowOfSlot(other) : other;
         float linkSimilarity = table.similarityAt(list, i);
         if (i < diverse) {
-          pruner.add(other, otherRow, linkSimilarity, true);
+          pruner.add(other, otherRow, linkSimilarity, /* isDiverse= */ true);
         } else {
           pruner.addSorted(other, otherRow, linkSimilarity);
         }

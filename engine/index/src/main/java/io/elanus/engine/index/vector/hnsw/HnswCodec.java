@@ -16,16 +16,16 @@ import java.lang.foreign.MemorySegment;
 /// | kind | version | index types | level 0 section | additional sections |
 /// | --- | --- | --- | --- | --- |
 /// | 2 | 1 | HNSW | 10, see [HnswGraph] | none |
-/// | 4 | 1 | AUTOINDEX | 14, see [NeighbourCodes] | 15, the codebooks |
-/// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [io.elanus.engine.index.vector.dense.DenseSections] |
-/// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [io.elanus.engine.index.vector.dense.DenseSections] |
+/// | 4 | 1 | AUTOINDEX | 14, see [NeighborCodes] | 15, the codebooks |
+/// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [DenseSections] |
+/// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [DenseSections] |
 ///
 /// Every kind stores the upper levels in sections 11 to 13.
 ///
 /// Thread-safe: stateless.
 final class HnswCodec implements IndexCodec {
   private static final int KIND_PLAIN = 2;
-  private static final int KIND_NEIGHBOUR_CODES = 4;
+  private static final int KIND_NEIGHBOR_CODES = 4;
   private static final int KIND_QUANTIZED = 6;
   private static final int KIND_DISKANN = 8;
 
@@ -40,14 +40,14 @@ final class HnswCodec implements IndexCodec {
   private static final int UPPER_ROWS = 11;
   private static final int UPPER_STARTS = 12;
   private static final int UPPER_LINKS = 13;
-  private static final int NEIGHBOUR_BLOCKS = 14;
+  private static final int NEIGHBOR_BLOCKS = 14;
   private static final int CODEBOOKS = 15;
   private static final int DISK_NODES = 16;
 
   @Override
   public boolean reads(int kind) {
     return kind == KIND_PLAIN
-        || kind == KIND_NEIGHBOUR_CODES
+        || kind == KIND_NEIGHBOR_CODES
         || kind == KIND_QUANTIZED
         || kind == KIND_DISKANN;
   }
@@ -56,12 +56,12 @@ final class HnswCodec implements IndexCodec {
   public IndexFileWriter encode(VectorIndex index) {
     HnswIndex hnsw = (HnswIndex) index;
     HnswGraph graph = hnsw.graph();
-    NeighbourCodes codes = hnsw.neighbourCodes();
+    NeighborCodes codes = hnsw.neighborCodes();
     QuantizedVectors quantized = hnsw.quantized();
     int kind =
         switch (hnsw.type()) {
           case HNSW -> KIND_PLAIN;
-          case AUTOINDEX -> KIND_NEIGHBOUR_CODES;
+          case AUTOINDEX -> KIND_NEIGHBOR_CODES;
           case DISKANN -> KIND_DISKANN;
           default -> KIND_QUANTIZED;
         };
@@ -94,7 +94,7 @@ final class HnswCodec implements IndexCodec {
 
   private static int level0Section(int kind) {
     return switch (kind) {
-      case KIND_NEIGHBOUR_CODES -> NEIGHBOUR_BLOCKS;
+      case KIND_NEIGHBOR_CODES -> NEIGHBOR_BLOCKS;
       case KIND_DISKANN -> DISK_NODES;
       default -> LINKS_0;
     };
@@ -115,21 +115,21 @@ final class HnswCodec implements IndexCodec {
               rows,
               readGraph(file, linkBytes),
               DenseSections.readQuantized(file, rows, /* isFastScan= */ false));
-      case KIND_NEIGHBOUR_CODES -> readWithNeighbourCodes(file, rows, m);
+      case KIND_NEIGHBOR_CODES -> readWithNeighborCodes(file, rows, m);
       case KIND_DISKANN -> readDiskAnn(file, rows, m);
       default -> throw file.unsupportedKind();
     };
   }
 
-  private static HnswIndex readWithNeighbourCodes(IndexFileReader file, VectorRows rows, int m) {
+  private static HnswIndex readWithNeighborCodes(IndexFileReader file, VectorRows rows, int m) {
     int dim = rows.dim();
     int subDim = file.param(PARAM_SUB_DIM);
-    if (subDim < 1 || subDim > dim || !NeighbourCodes.supportsDim(dim)) {
+    if (subDim < 1 || subDim > dim || !NeighborCodes.supportsDim(dim)) {
       throw file.corrupt("invalid subspace dimension " + subDim + " for dimension " + dim);
     }
-    HnswGraph graph = readGraph(file, NeighbourCodes.blockBytes(dim, subDim, m));
-    MemorySegment codebooks = file.section(CODEBOOKS, NeighbourCodes.codebookBytes(dim, subDim));
-    return new HnswIndex(rows, graph, new NeighbourCodes(dim, subDim, m, graph.links0, codebooks));
+    HnswGraph graph = readGraph(file, NeighborCodes.blockBytes(dim, subDim, m));
+    MemorySegment codebooks = file.section(CODEBOOKS, NeighborCodes.codebookBytes(dim, subDim));
+    return new HnswIndex(rows, graph, new NeighborCodes(dim, subDim, m, graph.links0, codebooks));
   }
 
   private static HnswIndex readDiskAnn(IndexFileReader file, VectorRows rows, int m) {

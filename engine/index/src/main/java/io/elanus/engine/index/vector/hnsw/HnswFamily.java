@@ -91,7 +91,8 @@ public final class HnswFamily extends DenseIndexFamily {
         IndexParamParser.buildIntOrDefault(
             params, "search_list_size", DEFAULT_SEARCH_LIST_SIZE, Integer.MAX_VALUE);
     // One byte per two dimensions is an eighth of the size of float32 vectors.
-    Quantization quantization = Quantization.productBySubDim(2, 8, true);
+    Quantization quantization =
+        Quantization.productBySubDim(/* subDim= */ 2, /* bits= */ 8, /* isRefined= */ true);
     return BuildParams.hnsw(Math.max(2, (maxDegree + 1) / 2), listSize)
         .withQuantization(IndexType.DISKANN, quantization);
   }
@@ -100,7 +101,9 @@ public final class HnswFamily extends DenseIndexFamily {
   public BuildParams resolve(BuildParams params, int dim) {
     if (params.type() == IndexType.DISKANN && dim % 2 != 0) {
       // The dimensions cannot be paired; four bits for each one give the same code size.
-      return params.withQuantization(IndexType.DISKANN, Quantization.product(dim, 4, 1, true));
+      return params.withQuantization(
+          IndexType.DISKANN,
+          Quantization.product(dim, /* bits= */ 4, /* stages= */ 1, /* isRefined= */ true));
     }
     return super.resolve(params, dim);
   }
@@ -137,7 +140,7 @@ public final class HnswFamily extends DenseIndexFamily {
   protected DenseIndex buildIndex(VectorRows rows, BuildParams params, BuildContext context) {
     HnswGraph graph = HnswBuilder.build(rows, params.m(), params.efConstruction(), context);
     if (params.type() == IndexType.AUTOINDEX) {
-      return NeighbourCodesTrial.chooseIndex(rows, graph, context);
+      return NeighborCodesTrial.chooseIndex(rows, graph, context);
     }
     if (params.quantization() == null) {
       return new HnswIndex(rows, graph);

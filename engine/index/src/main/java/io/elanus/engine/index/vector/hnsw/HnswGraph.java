@@ -3,17 +3,17 @@ package io.elanus.engine.index.vector.hnsw;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// The neighbour lists of an HNSW graph, searchable in place in native or mapped memory.
+/// The neighbor lists of an HNSW graph, searchable in place in native or mapped memory.
 ///
 /// Level 0 identifies nodes by row. The `U` nodes of the upper levels are identified by *slot*,
 /// their index in `upperRows`. A list that is not full ends with -1.
 ///
 /// | section | int32 values | content |
 /// | --- | --- | --- |
-/// | `links0` | `rows × 2M` | neighbours of each row at level 0, in no guaranteed order |
+/// | `links0` | `rows × 2M` | neighbors of each row at level 0, in no guaranteed order |
 /// | `upperRows` | `U` | rows present above level 0, ascending |
 /// | `upperStarts` | `U + 1` | each slot's first list in `upperLinks` |
-/// | `upperLinks` | `lists × M` | neighbour slots; one list per slot and level, from level 1 |
+/// | `upperLinks` | `lists × M` | neighbor slots; one list per slot and level, from level 1 |
 ///
 /// A search enters at `entrySlot` on `maxLevel`, or at row 0 if there are no upper levels.
 ///
@@ -77,12 +77,12 @@ final class HnswGraph {
     return new HnswGraph(shape(), sections, strideBytes);
   }
 
-  /// Returns the address of a row's neighbour list at level 0.
+  /// Returns the address of a row's neighbor list at level 0.
   long list0(int row) {
     return links0Address + linkStrideBytes * row;
   }
 
-  /// Returns the address of a slot's neighbour list at `level`, which is at least 1.
+  /// Returns the address of a slot's neighbor list at `level`, which is at least 1.
   long upperList(int slot, int level) {
     return upperLinksAddress + 4L * m * upperListIndex(slot, level);
   }

@@ -22,9 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// Nearest Neighbor Search Using Hierarchical Navigable Small World Graphs" (2016).
 ///
 /// An unfiltered search is a best-first traversal with `ef` candidates. It ranks them by the
-/// original vectors, by [NeighbourCodes] or by
-/// [io.elanus.engine.index.vector.dense.QuantizedVectors]. Candidates ranked by codes are rescored,
-/// so the returned scores are always exact.
+/// original vectors, by [NeighborCodes] or by [QuantizedVectors]. Candidates ranked by codes are
+/// rescored, so the returned scores are always exact.
 ///
 /// For a filtered search, [FilterPlanner] chooses a scan, a two-hop search or a traversal that
 /// collects the accepted rows. A range search traverses until it leaves the range; under IP it
@@ -38,7 +37,7 @@ public final class HnswIndex implements DenseIndex {
 
   private final VectorRows rows;
   private final HnswGraph graph;
-  private final @Nullable NeighbourCodes neighbourCodes;
+  private final @Nullable NeighborCodes neighborCodes;
   private final @Nullable QuantizedVectors quantized;
 
   /// The vectors that rescore quantized candidates. For DISKANN, they are the copies in the node
@@ -49,9 +48,9 @@ public final class HnswIndex implements DenseIndex {
     this(rows, graph, null, null, rows);
   }
 
-  /// Creates an AUTOINDEX graph. `graph` must read its level 0 lists from `neighbourCodes`.
-  HnswIndex(VectorRows rows, HnswGraph graph, NeighbourCodes neighbourCodes) {
-    this(rows, graph, neighbourCodes, null, rows);
+  /// Creates an AUTOINDEX graph. `graph` must read its level 0 lists from `neighborCodes`.
+  HnswIndex(VectorRows rows, HnswGraph graph, NeighborCodes neighborCodes) {
+    this(rows, graph, neighborCodes, null, rows);
   }
 
   /// Creates a quantized index whose codes are in row order.
@@ -59,7 +58,7 @@ public final class HnswIndex implements DenseIndex {
     this(rows, graph, null, quantized, rows);
   }
 
-  /// Creates a DISKANN index, which reads neighbour lists and vectors from `blocks`.
+  /// Creates a DISKANN index, which reads neighbor lists and vectors from `blocks`.
   HnswIndex(VectorRows rows, HnswGraph graph, QuantizedVectors quantized, DiskNodeBlocks blocks) {
     this(rows, blocks.graphView(graph), null, quantized, blocks.vectorView(rows));
   }
@@ -67,38 +66,37 @@ public final class HnswIndex implements DenseIndex {
   private HnswIndex(
       VectorRows rows,
       HnswGraph graph,
-      @Nullable NeighbourCodes neighbourCodes,
+      @Nullable NeighborCodes neighborCodes,
       @Nullable QuantizedVectors quantized,
       VectorRows rerankRows) {
     this.rows = rows;
     this.graph = graph;
-    this.neighbourCodes = neighbourCodes;
+    this.neighborCodes = neighborCodes;
     this.quantized = quantized;
     this.rerankRows = rerankRows;
   }
 
-  /// Returns the quantized type if there is one, AUTOINDEX with neighbour codes, and otherwise
-  /// HNSW.
+  /// Returns the quantized type if there is one, AUTOINDEX with neighbor codes, and otherwise HNSW.
   @Override
   public IndexType type() {
     if (quantized != null) {
       return quantized.type;
     }
-    return neighbourCodes == null ? IndexType.HNSW : IndexType.AUTOINDEX;
+    return neighborCodes == null ? IndexType.HNSW : IndexType.AUTOINDEX;
   }
 
   @Nullable QuantizedVectors quantized() {
     return quantized;
   }
 
-  @Nullable NeighbourCodes neighbourCodes() {
-    return neighbourCodes;
+  @Nullable NeighborCodes neighborCodes() {
+    return neighborCodes;
   }
 
   @Override
   public long sizeBytes() {
     MemorySegment norms = rows.norms();
-    long codebooks = neighbourCodes == null ? 0 : neighbourCodes.codebooks.byteSize();
+    long codebooks = neighborCodes == null ? 0 : neighborCodes.codebooks.byteSize();
     long codeBytes = quantized == null ? codebooks : quantized.sizeBytes();
     return graph.sizeBytes() + codeBytes + (norms == null ? 0 : norms.byteSize());
   }
@@ -152,7 +150,7 @@ public final class HnswIndex implements DenseIndex {
   private void runStrategy(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int ef, TopK out) {
     switch (FilterPlanner.choose(
-        graph, neighbourCodes != null, rows.metric(), params, accepted, ef)) {
+        graph, neighborCodes != null, rows.metric(), params, accepted, ef)) {
       case EXACT -> ExactScan.scan(rows, params, accepted, scratch);
       case TWO_HOP -> searchTwoHop(scratch, Objects.requireNonNull(accepted), ef, out);
       case TRAVERSE -> traverse(scratch, params, accepted, ef, out);
@@ -182,8 +180,8 @@ public final class HnswIndex implements DenseIndex {
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int ef, TopK out) {
     boolean isUnfiltered = accepted == null && !params.isRange();
     HnswSearcher searcher = enterLevel0(scratch, isUnfiltered ? quantized : null);
-    if (isUnfiltered && neighbourCodes != null) {
-      new QuantizedHnswSearcher(neighbourCodes, rows, scratch).search(searcher.entryRow(), ef, out);
+    if (isUnfiltered && neighborCodes != null) {
+      new QuantizedHnswSearcher(neighborCodes, rows, scratch).search(searcher.entryRow(), ef, out);
     } else if (isUnfiltered && quantized != null) {
       searcher.searchLevel0(ef);
       int reranked = rerankCount(quantized, out.k(), ef, params);
@@ -191,9 +189,9 @@ public final class HnswIndex implements DenseIndex {
     } else if (isUnfiltered) {
       searcher.searchLevel0(ef);
       collect(scratch, null, out);
-    } else if (accepted != null && !params.isRange() && neighbourCodes != null) {
+    } else if (accepted != null && !params.isRange() && neighborCodes != null) {
       int visitLimit = FilterPlanner.visitLimit(graph, accepted);
-      if (!new QuantizedHnswSearcher(neighbourCodes, rows, scratch)
+      if (!new QuantizedHnswSearcher(neighborCodes, rows, scratch)
           .search(searcher.entryRow(), ef, accepted, visitLimit, out)) {
         ExactScan.scan(rows, params, accepted, scratch);
       }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class HnswSearcher {
-  /// Marks a candidate whose neighbours have been visited.
+  /// Marks a candidate whose neighbors have been visited.
   static final long EXPANDED = 1L << 31;
 
   private final HnswGraph graph;
@@ -93,6 +93,7 @@ final class HnswSearcher {
     }
   }
 
+  /// Moves the entry point to its best neighbor on `level`. Returns false if no neighbor is better.
   private boolean greedyStep(int level) {
     int[] slots = scratch.auxIds;
     int[] ids = scratch.ids;
@@ -141,7 +142,7 @@ final class HnswSearcher {
         continue;
       }
       pool.keys[cursor++] = key | EXPANDED;
-      int n = unvisitedNeighbours(ScoredId.id(key));
+      int n = unvisitedNeighbors(ScoredId.id(key));
       score(ids, n);
       for (int i = 0; i < n; i++) {
         if (similarities[i] > floor) {
@@ -154,23 +155,25 @@ final class HnswSearcher {
     }
   }
 
-  private int unvisitedNeighbours(int row) {
+  /// Collects the unvisited level 0 neighbors of `row` in `scratch.ids`, marks them as visited and
+  /// returns their number.
+  private int unvisitedNeighbors(int row) {
     cancellation.check();
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
     long list = graph.list0(row);
     int n = 0;
     for (int i = 0; i < graph.maxDegree0; i++) {
-      int neighbour = NativeMemory.intAt(list + 4L * i);
-      if (neighbour < 0) {
+      int neighbor = NativeMemory.intAt(list + 4L * i);
+      if (neighbor < 0) {
         break;
       }
-      // Branchless, because the CPU cannot predict whether a neighbour was visited.
-      int wordIndex = neighbour >> 6;
+      // Branchless, because the CPU cannot predict whether a neighbor was visited.
+      int wordIndex = neighbor >> 6;
       long word = visited[wordIndex];
-      ids[n] = neighbour;
-      n += (int) (~word >>> neighbour) & 1;
-      visited[wordIndex] = word | 1L << neighbour;
+      ids[n] = neighbor;
+      n += (int) (~word >>> neighbor) & 1;
+      visited[wordIndex] = word | 1L << neighbor;
     }
     return n;
   }
@@ -210,21 +213,21 @@ final class HnswSearcher {
     long list = graph.upperList(slot, level);
     int n = 0;
     for (int i = 0; i < graph.m; i++) {
-      int neighbour = NativeMemory.intAt(list + 4L * i);
-      if (neighbour < 0) {
+      int neighbor = NativeMemory.intAt(list + 4L * i);
+      if (neighbor < 0) {
         break;
       }
-      long bit = 1L << neighbour;
-      if ((visited[neighbour >> 6] & bit) == 0) {
-        visited[neighbour >> 6] |= bit;
-        scratch.auxIds[n] = neighbour;
-        scratch.ids[n++] = graph.rowOfSlot(neighbour);
+      long bit = 1L << neighbor;
+      if ((visited[neighbor >> 6] & bit) == 0) {
+        visited[neighbor >> 6] |= bit;
+        scratch.auxIds[n] = neighbor;
+        scratch.ids[n++] = graph.rowOfSlot(neighbor);
       }
     }
     return n;
   }
 
-  /// Returns the fraction of the entry point's second-degree neighbours that `filter` accepts.
+  /// Returns the fraction of the entry point's second-degree neighbors that `filter` accepts.
   double selectivityNearEntry(RowSet filter) {
     int accepted = 0;
     int seen = 0;
@@ -236,19 +239,19 @@ final class HnswSearcher {
       }
       long next = graph.list0(via);
       for (int j = 0; j < graph.maxDegree0; j++) {
-        int neighbour = NativeMemory.intAt(next + 4L * j);
-        if (neighbour < 0) {
+        int neighbor = NativeMemory.intAt(next + 4L * j);
+        if (neighbor < 0) {
           break;
         }
-        accepted += filter.contains(neighbour) ? 1 : 0;
+        accepted += filter.contains(neighbor) ? 1 : 0;
         seen++;
       }
     }
     return seen == 0 ? 1 : (double) accepted / seen;
   }
 
-  /// Searches level 0 through accepted nodes only, replacing each rejected neighbour with its
-  /// accepted neighbours, similar to ACORN-1 (Patel et al., 2024). The pool then holds accepted
+  /// Searches level 0 through accepted nodes only, replacing each rejected neighbor with its
+  /// accepted neighbors, similar to ACORN-1 (Patel et al., 2024). The pool then holds accepted
   /// rows, and possibly the entry point even if it is rejected.
   void searchTwoHop(RowSet filter, int ef) {
     start(entryRow, entrySimilarity, graph.rows, ef);
@@ -285,19 +288,19 @@ final class HnswSearcher {
     long list = graph.list0(row);
     int n = 0;
     for (int i = 0; i < graph.maxDegree0 && n < limit; i++) {
-      int neighbour = NativeMemory.intAt(list + 4L * i);
-      if (neighbour < 0) {
+      int neighbor = NativeMemory.intAt(list + 4L * i);
+      if (neighbor < 0) {
         break;
       }
-      long bit = 1L << neighbour;
-      if ((visited[neighbour >> 6] & bit) != 0) {
+      long bit = 1L << neighbor;
+      if ((visited[neighbor >> 6] & bit) != 0) {
         continue;
       }
-      visited[neighbour >> 6] |= bit;
-      if (filter.contains(neighbour)) {
-        ids[n++] = neighbour;
+      visited[neighbor >> 6] |= bit;
+      if (filter.contains(neighbor)) {
+        ids[n++] = neighbor;
       } else {
-        n = addAccepted(neighbour, filter, n, limit);
+        n = addAccepted(neighbor, filter, n, limit);
       }
     }
     return n;
@@ -309,14 +312,14 @@ final class HnswSearcher {
     long list = graph.list0(via);
     int n = from;
     for (int i = 0; i < graph.maxDegree0 && n < limit; i++) {
-      int neighbour = NativeMemory.intAt(list + 4L * i);
-      if (neighbour < 0) {
+      int neighbor = NativeMemory.intAt(list + 4L * i);
+      if (neighbor < 0) {
         break;
       }
-      long bit = 1L << neighbour;
-      if ((visited[neighbour >> 6] & bit) == 0 && filter.contains(neighbour)) {
-        visited[neighbour >> 6] |= bit;
-        ids[n++] = neighbour;
+      long bit = 1L << neighbor;
+      if ((visited[neighbor >> 6] & bit) == 0 && filter.contains(neighbor)) {
+        visited[neighbor >> 6] |= bit;
+        ids[n++] = neighbor;
       }
     }
     return n;
@@ -344,7 +347,7 @@ final class HnswSearcher {
       if (canPrune(ScoredId.similarity(key), params)) {
         break;
       }
-      int n = unvisitedNeighbours(ScoredId.id(key));
+      int n = unvisitedNeighbors(ScoredId.id(key));
       scored += n;
       if (scored > visitLimit) {
         return false;

@@ -14,8 +14,8 @@ import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.engine.index.vector.util.LongHeap;
 import io.elanus.engine.index.vector.util.ScoredId;
 
-/// Best-first search of level 0 with [NeighbourCodes]. Neighbours are ranked by their codes, and
-/// only the final candidates are scored with the original vectors.
+/// Best-first search of level 0 with [NeighborCodes]. Neighbors are ranked by their codes, and only
+/// the final candidates are scored with the original vectors.
 ///
 /// A key holds `0x7FFF - code score` in its high half and the row in its low half, with
 /// [HnswSearcher#EXPANDED] as the flag bit.
@@ -35,12 +35,12 @@ final class QuantizedHnswSearcher {
   /// Compensates for accepted rows that are reachable only through rejected ones.
   private static final double CLUSTERED_EF_FACTOR = 1.5;
 
-  private final NeighbourCodes codes;
+  private final NeighborCodes codes;
   private final VectorRows rows;
   private final SearchScratch scratch;
   private final Cancellation cancellation = WorkScope.cancellation();
 
-  QuantizedHnswSearcher(NeighbourCodes codes, VectorRows rows, SearchScratch scratch) {
+  QuantizedHnswSearcher(NeighborCodes codes, VectorRows rows, SearchScratch scratch) {
     this.codes = codes;
     this.rows = rows;
     this.scratch = scratch;
@@ -108,7 +108,7 @@ final class QuantizedHnswSearcher {
     for (int s = 0; s < sampled; s++) {
       long block = codes.block(scratch.ids[s]);
       for (int i = 0; i < 16 * codes.groups; i++) {
-        int row = NeighbourCodes.linkAt(block, i);
+        int row = NeighborCodes.linkAt(block, i);
         if (row < 0) {
           break;
         }
@@ -169,7 +169,7 @@ final class QuantizedHnswSearcher {
         while (above != 0) {
           int i = 16 * group + Integer.numberOfTrailingZeros(above);
           above &= above - 1;
-          int row = NeighbourCodes.linkAt(block, i);
+          int row = NeighborCodes.linkAt(block, i);
           if (row < 0) {
             break;
           }
@@ -220,7 +220,7 @@ final class QuantizedHnswSearcher {
         while (above != 0) {
           int i = 16 * group + Integer.numberOfTrailingZeros(above);
           above &= above - 1;
-          int row = NeighbourCodes.linkAt(block, i);
+          int row = NeighborCodes.linkAt(block, i);
           if (row < 0) {
             break;
           }

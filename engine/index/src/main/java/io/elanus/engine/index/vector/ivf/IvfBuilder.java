@@ -27,7 +27,8 @@ final class IvfBuilder {
       BinaryKMeans means = new BinaryKMeans(rows.matrix(), nlist, context);
       try (Workspace training = context.workspace().phase()) {
         MemorySegment centroids = means.train(Math.max(1, rows.count() / sampled));
-        return group(rows, nlist, centroids, means.assign(1, training), true, context);
+        return group(
+            rows, nlist, centroids, means.assign(1, training), /* withVectors= */ true, context);
       } finally {
         rows.keepAlive();
       }
@@ -49,6 +50,10 @@ final class IvfBuilder {
     }
   }
 
+  /// Groups the rows by list with a counting sort.
+  ///
+  /// @param lists the list of each row
+  /// @param withVectors whether to copy the vectors in list order
   private static IvfLists group(
       VectorRows rows,
       int nlist,

@@ -96,6 +96,8 @@ final class KMeans {
     finishCentroids();
   }
 
+  /// Returns the largest cluster and halves its weight, so that the next empty cluster may split
+  /// another one.
   private static int halveLargest(int[] weights) {
     int best = 0;
     for (int i = 1; i < weights.length; i++) {

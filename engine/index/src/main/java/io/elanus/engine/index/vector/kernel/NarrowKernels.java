@@ -55,8 +55,10 @@ public abstract class NarrowKernels {
     }
   }
 
+  /// Stores the dot products of the entries `[pos, pos + 4)` at the same indexes of `out`.
   abstract void dot4(long query, Rows rows, int pos, float[] out);
 
+  /// Like [#dot4], for squared Euclidean distances.
   abstract void squaredL2x4(long query, Rows rows, int pos, float[] out);
 
   /// Converts the `dim` elements at address `from` to float32 values at address `to`.

@@ -21,10 +21,12 @@ public final class SimdFastScanKernels implements FastScanKernels {
     return ByteVector.fromMemorySegment(BYTES, NativeMemory.ALL, address, LE);
   }
 
+  /// Looks up the low nibble of each byte in the table of `subspace`.
   private static ByteVector low(ByteVector codes, byte[] table, int subspace) {
     return codes.and((byte) 15).selectFrom(ByteVector.fromArray(BYTES, table, 16 * subspace));
   }
 
+  /// Looks up the high nibble of each byte in the table of `subspace`.
   private static ByteVector high(ByteVector codes, byte[] table, int subspace) {
     ByteVector shifted =
         codes.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();

@@ -49,6 +49,7 @@ public final class SimdKernels implements VectorKernels {
     return FloatVector.fromMemorySegment(S, NativeMemory.ALL, address, LE);
   }
 
+  /// Zeroes all lanes except the last `count`.
   static FloatVector keepLast(FloatVector vector, int count) {
     return masked(vector, tailMask(count));
   }

@@ -39,7 +39,8 @@ final class MinHashCodec implements IndexCodec {
       throw file.unsupportedKind();
     }
     Column vectors = file.vectors();
-    MinHashParams params = new MinHashParams(file.param(0), file.param(1), false);
+    MinHashParams params =
+        new MinHashParams(file.param(0), file.param(1), /* scoreByJaccard= */ false);
     if (params.elementBytes() < 1 || 8L * params.elementBytes() > vectors.dim()) {
       throw file.corrupt("invalid element width of " + params.elementBytes() + " bytes");
     }

@@ -17,7 +17,7 @@ import io.elanus.engine.index.vector.spi.IndexParamParser;
 import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
 
-/// Implements the index type MINHASH_LSH.
+/// Implements the index type MINHASH_LSH. The error for a range search uses Milvus's wording.
 ///
 /// Thread-safe: stateless.
 public final class MinHashFamily implements IndexFamily {
@@ -46,7 +46,7 @@ public final class MinHashFamily implements IndexFamily {
     // Validated for compatibility only: the band tables are not divided into blocks.
     IndexParamParser.buildInt(
         params, "mh_lsh_aligned_block_size", MIN_BLOCK_BYTES, MIN_BLOCK_BYTES, Integer.MAX_VALUE);
-    return BuildParams.minHash(parseBands(params, false));
+    return BuildParams.minHash(parseBands(params, /* scoreByJaccard= */ false));
   }
 
   @Override

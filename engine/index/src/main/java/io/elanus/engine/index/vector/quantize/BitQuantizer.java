@@ -33,7 +33,7 @@ final class BitQuantizer extends Quantizer {
     this.rotation = kind == Quantization.Kind.RABITQ ? new HadamardRotation(dim, parameters) : null;
     this.encodedDim = rotation == null ? dim : HadamardRotation.padded(dim);
     this.bits = kind == Quantization.Kind.RABITQ ? 1 : kind == Quantization.Kind.SQ4U ? 4 : 6;
-    this.codeBytes = codeBytes(Quantization.of(kind, false), dim);
+    this.codeBytes = codeBytes(Quantization.of(kind, /* isRefined= */ false), dim);
   }
 
   static BitQuantizer rabitq(int dim, long seed) {

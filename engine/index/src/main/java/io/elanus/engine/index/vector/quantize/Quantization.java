@@ -31,6 +31,7 @@ public record Quantization(Kind kind, int subspaces, int bits, int stages, boole
   /// The largest accepted `nbits`.
   public static final int MAX_BITS = 24;
 
+  /// The largest accepted `nrq`.
   public static final int MAX_STAGES = 16;
 
   /// Returns whether this product quantization is valid for vectors of `dim` dimensions.

@@ -45,7 +45,7 @@ final class QuantizationRanges {
     return trained;
   }
 
-  /// Returns the level in `[0, levels]` that is nearest to `value`.
+  /// Returns the level in `[0, maxLevel]` that is nearest to `value`.
   static int level(float value, float low, float step, int maxLevel) {
     return step > 0 ? Math.clamp(Math.round((value - low) / step), 0, maxLevel) : 0;
   }

@@ -52,7 +52,10 @@ final class ScalarQuantizer extends Quantizer {
     int dim = sample.dim();
     if (kind == Quantization.Kind.SQ8) {
       return new ScalarQuantizer(
-          kind, dim, QuantizationRanges.train(sample, cancellation, 255, false));
+          kind,
+          dim,
+          QuantizationRanges.train(
+              sample, cancellation, /* maxLevel= */ 255, /* isUniform= */ false));
     }
     float[] parameters = new float[2 * dim];
     Arrays.fill(parameters, dim, 2 * dim, 1);
@@ -74,7 +77,8 @@ final class ScalarQuantizer extends Quantizer {
     return squaredNorm;
   }
 
-  /// Encodes dimension `i` and returns its decoded value.
+  /// Encodes dimension `i` and returns its decoded value. FP16 is clamped to its finite range of
+  /// ±65504. BF16 is rounded to the nearest value, with ties to even.
   private float put(float value, int i, long to) {
     return switch (kind) {
       case FP16 -> {

@@ -26,6 +26,8 @@ final class PostingsCursor {
   private final long blocks;
 
   private final long bitmap;
+
+  /// The base-2 logarithm of the number of rows per block.
   private final int shift;
 
   private int nextPosting;
@@ -132,6 +134,7 @@ final class PostingsCursor {
     return posting < 0 ? 0 : weight * postings.impact(posting, scoring);
   }
 
+  /// Returns the posting of `row`, or -1 if there is none, by scanning the postings.
   private int search(int row) {
     int posting = blocks == 0 ? nextPosting : NativeMemory.intAt(blockOf(row));
     while (posting < end && postings.rowAt(posting) < row) {
@@ -140,6 +143,8 @@ final class PostingsCursor {
     return posting < end && postings.rowAt(posting) == row ? posting : -1;
   }
 
+  /// Returns the posting of `row`, or -1 if there is none. It adds the bits that precede the row
+  /// within its block to the block's first posting.
   private int rank(int row) {
     if (bitAt(row) == 0) {
       return -1;

@@ -84,11 +84,12 @@ public final class SparseFamily implements IndexFamily {
       throw IndexParamParser.outOfRange(params, ratioKey, "[0.500000, 1.300000]");
     }
     if (metric != MetricType.BM25) {
-      return new SparseParams(dropRatio, false, 0, 0, 1);
+      return new SparseParams(
+          dropRatio, /* isBm25= */ false, /* k1= */ 0, /* b= */ 0, /* averageLength= */ 1);
     }
     return new SparseParams(
         dropRatio,
-        true,
+        /* isBm25= */ true,
         IndexParamParser.nonNegativeFloat(params, K1, DEFAULT_K1, MAX_K1),
         IndexParamParser.nonNegativeFloat(params, B, DEFAULT_B, 1),
         IndexParamParser.nonNegativeFloat(

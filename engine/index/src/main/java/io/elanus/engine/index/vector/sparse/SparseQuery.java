@@ -15,6 +15,7 @@ final class SparseQuery {
   /// Marks an empty slot; 2^32 - 1 is not a valid sparse index.
   private static final int EMPTY = -1;
 
+  /// The multiplier of Fibonacci hashing: 2^32 divided by the golden ratio.
   private static final int GOLDEN_RATIO = 0x9E3779B9;
 
   /// The heap size of a term, its weight and up to four table slots.

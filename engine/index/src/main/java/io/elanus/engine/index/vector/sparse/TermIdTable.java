@@ -53,6 +53,8 @@ final class TermIdTable {
     return counts.get(id);
   }
 
+  /// Returns the slot that holds `term`, or the empty slot where it belongs. Uses Fibonacci hashing
+  /// and linear probing.
   private int slotOf(int term) {
     int mask = slots.length() - 1;
     int slot = (int) ((term * 0x9E3779B97F4A7C15L) >>> 32) & mask;

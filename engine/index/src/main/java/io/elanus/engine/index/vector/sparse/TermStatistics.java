@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class TermStatistics {
+  /// The terms with their sign bits flipped, so that a signed binary search follows their unsigned
+  /// order.
   private final int[] terms;
+
   private final long[] docFreqs;
   private long docCount;
   private long sumTotalTermFreq;
@@ -70,8 +73,10 @@ public final class TermStatistics {
     return sumTotalTermFreq == 0 ? 1 : (double) sumTotalTermFreq / docCount;
   }
 
-  /// Returns a copy of `queries` with each term frequency multiplied by the term's IDF, `ln(1 + (N
-  /// - n + 0.5) / (n + 0.5))`. The queries must contain only terms of these statistics.
+  /// Returns a copy of `queries` with each term frequency multiplied by the term's IDF. The queries
+  /// must contain only terms of these statistics.
+  ///
+  /// The IDF is `ln(1 + (docCount - docFreq + 0.5) / (docFreq + 0.5))`.
   public Column applyIdf(Column queries) {
     double[] idf = new double[terms.length];
     for (int i = 0; i < terms.length; i++) {
@@ -155,6 +160,7 @@ public final class TermStatistics {
     }
   }
 
+  /// Adds one row to the statistics if `sign` is 1, and removes it if `sign` is -1.
   private void count(SparseRows source, int row, int sign) {
     docCount += sign;
     sumTotalTermFreq += sign * (long) source.length(row);

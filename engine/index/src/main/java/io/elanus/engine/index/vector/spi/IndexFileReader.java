@@ -20,11 +20,18 @@ import java.util.Locale;
 public final class IndexFileReader {
   private static final int VERSION_OFFSET = 8;
   private static final int KIND_OFFSET = 12;
+
+  /// The int32 at this offset holds the metric in its low half and the element type in its high
+  /// half.
   private static final int METRIC_OFFSET = 16;
+
   private static final int DIM_OFFSET = 20;
   private static final int ROWS_OFFSET = 24;
   private static final int PARAMS_OFFSET = 28;
   private static final int SECTION_COUNT_OFFSET = 52;
+  private static final int ENTRY_CHECKSUM_OFFSET = 4;
+  private static final int ENTRY_START_OFFSET = 8;
+  private static final int ENTRY_LENGTH_OFFSET = 16;
   private static final int MAX_SECTIONS = 16;
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -88,13 +95,13 @@ public final class IndexFileReader {
       long entry =
           IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
       if (intAt(entry) == id) {
-        long offset = bytes.get(LONG, entry + 8);
-        long actual = bytes.get(LONG, entry + 16);
+        long offset = bytes.get(LONG, entry + ENTRY_START_OFFSET);
+        long actual = bytes.get(LONG, entry + ENTRY_LENGTH_OFFSET);
         if (actual != length || offset < 0 || offset > bytes.byteSize() - length) {
           throw corrupt("section " + id + " has invalid bounds: " + actual + " bytes at " + offset);
         }
         MemorySegment section = bytes.asSlice(offset, length);
-        if (IndexFileLayout.checksum(section) != intAt(entry + 4)) {
+        if (IndexFileLayout.checksum(section) != intAt(entry + ENTRY_CHECKSUM_OFFSET)) {
           throw corrupt("checksum of section " + id + " does not match");
         }
         return section;

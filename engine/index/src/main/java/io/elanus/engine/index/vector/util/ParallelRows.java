@@ -60,6 +60,7 @@ public final class ParallelRows {
     }
   }
 
+  /// Runs on a helper thread. A phase other than 0 means that the loop has already ended.
   private void help(WorkerFactory factory) {
     if (running.register() != 0) {
       running.arriveAndDeregister();

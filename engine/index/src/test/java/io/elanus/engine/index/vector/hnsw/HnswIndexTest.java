@@ -22,7 +22,8 @@ class HnswIndexTest {
 
   @Test
   void singleThreadedBuildIsDeterministic() {
-    TestVectors base = TestVectors.clustered(8, 3000, 10, 30);
+    TestVectors base =
+        TestVectors.clustered(/* seed= */ 8, /* count= */ 3000, /* dim= */ 10, /* clusters= */ 30);
     HnswIndex first = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
     HnswIndex second = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
 
@@ -32,7 +33,8 @@ class HnswIndexTest {
 
   @Test
   void autoIndexReturnsExactScoresAndFindsEntryPoint() {
-    TestVectors base = TestVectors.clustered(17, 3000, 40, 12);
+    TestVectors base =
+        TestVectors.clustered(/* seed= */ 17, /* count= */ 3000, /* dim= */ 40, /* clusters= */ 12);
     HnswIndex index =
         (HnswIndex) build(new BuildParams(IndexType.AUTOINDEX, 6, 40, 0), MetricType.L2, base);
     int entry = index.graph().rowOfSlot(index.graph().entrySlot);

@@ -94,9 +94,9 @@ class NarrowKernelsTest {
             query.address(), new NarrowKernels.Rows(matrix, null, rows - count, count), block);
         for (int i = 0; i < count; i++) {
           String description = type + " dim " + dim + " row " + i + " of " + count;
-          assertNear(description, dots[i], query, values[ids[i]], false);
-          assertNear(description, distances[i], query, values[ids[i]], true);
-          assertNear(description, block[i], query, values[rows - count + i], false);
+          assertNear(description, dots[i], query, values[ids[i]], /* isL2= */ false);
+          assertNear(description, distances[i], query, values[ids[i]], /* isL2= */ true);
+          assertNear(description, block[i], query, values[rows - count + i], /* isL2= */ false);
         }
       }
     }

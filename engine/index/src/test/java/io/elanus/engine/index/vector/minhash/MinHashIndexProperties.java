@@ -39,6 +39,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MinHashIndexProperties {
   private static final int ROWS = 700;
   private static final int BYTES = 48;
+  private static final int HEADER_BYTES = 84;
+  private static final int FIRST_SECTION_OFFSET = 128;
 
   /// Returns signatures with few distinct values per byte, so that bands of every size sometimes
   /// match.
@@ -93,7 +95,8 @@ class MinHashIndexProperties {
   }
 
   private static SearchParams params(MinHashParams bands) {
-    return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, SparseParams.DEFAULT, bands);
+    return new SearchParams(
+        /* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN, 1, SparseParams.DEFAULT, bands);
   }
 
   private static VectorIndex build(Column rows, MinHashParams bands) {
@@ -107,7 +110,8 @@ class MinHashIndexProperties {
     Column rows = signatures(bandCount, ROWS);
     Column queries = signatures(100 + bandCount, 8);
     RowSet odd = RowSet.of(odd(), ROWS);
-    VectorIndex built = build(rows, new MinHashParams(bandCount, elementBytes, false));
+    VectorIndex built =
+        build(rows, new MinHashParams(bandCount, elementBytes, /* scoreByJaccard= */ false));
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     VectorIndexFormat.write(built, file);
     VectorIndex opened =
@@ -133,8 +137,10 @@ class MinHashIndexProperties {
             }
           }
         }
-        MinHashParams plain = new MinHashParams(bandCount, elementBytes, false);
-        MinHashParams byJaccard = new MinHashParams(bandCount, elementBytes, true);
+        MinHashParams plain =
+            new MinHashParams(bandCount, elementBytes, /* scoreByJaccard= */ false);
+        MinHashParams byJaccard =
+            new MinHashParams(bandCount, elementBytes, /* scoreByJaccard= */ true);
 
         TopK found = new TopK();
         opened.search(queries, query, ROWS, params(plain), filter, found);
@@ -160,7 +166,10 @@ class MinHashIndexProperties {
   @Test
   void chunkedScanMatchesFullScan() {
     Column rows = signatures(5, ROWS);
-    SearchParams params = params(new MinHashParams(8, 4, true));
+    SearchParams params =
+        params(
+            new MinHashParams(
+                /* bandCount= */ 8, /* elementBytes= */ 4, /* scoreByJaccard= */ true));
     TopK full = new TopK();
     TopK[] chunked = {new TopK()};
     chunked[0].reset(10, MetricType.MHJACCARD);
@@ -178,10 +187,15 @@ class MinHashIndexProperties {
   void detectsEveryCorruptByte() throws IOException {
     Column rows = signatures(9, 100);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(build(rows, new MinHashParams(2, 4, false)), out);
+    VectorIndexFormat.write(
+        build(
+            rows,
+            new MinHashParams(
+                /* bandCount= */ 2, /* elementBytes= */ 4, /* scoreByJaccard= */ false)),
+        out);
     byte[] file = out.toByteArray();
     for (int offset = 0; offset < file.length; offset++) {
-      boolean isPadding = offset >= 84 && offset < 128;
+      boolean isPadding = offset >= HEADER_BYTES && offset < FIRST_SECTION_OFFSET;
       byte[] bad = file.clone();
       bad[offset] ^= 4;
       if (!isPadding) {
@@ -198,7 +212,9 @@ class MinHashIndexProperties {
     Map<String, String> supplied = Map.of("mh_lsh_band", "8", "mh_element_bit_width", "32");
 
     assertThat(IndexParams.parseBuild(IndexType.MINHASH_LSH, supplied).minHashParams())
-        .isEqualTo(new MinHashParams(8, 4, false));
+        .isEqualTo(
+            new MinHashParams(
+                /* bandCount= */ 8, /* elementBytes= */ 4, /* scoreByJaccard= */ false));
     assertThat(
             IndexParams.parseSearch(
                     IndexType.MINHASH_LSH,
@@ -206,7 +222,9 @@ class MinHashIndexProperties {
                     10,
                     Map.of("mh_search_with_jaccard", "\"True\""))
                 .minHash())
-        .isEqualTo(new MinHashParams(1, 1, true));
+        .isEqualTo(
+            new MinHashParams(
+                /* bandCount= */ 1, /* elementBytes= */ 1, /* scoreByJaccard= */ true));
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(

@@ -31,7 +31,18 @@ import org.junit.jupiter.api.Test;
 
 /// Compares sparse search with float64 reference scores, and MaxScore with a scan.
 class SparseIndexProperties {
-  private static final SparseParams BM25 = new SparseParams(0, true, 1.5f, 0.75f, 30);
+  private static final int VERSION_OFFSET = 8;
+  private static final int KIND_OFFSET = 12;
+  private static final int SECTION_COUNT_OFFSET = 52;
+  private static final int SECTION_TABLE_OFFSET = 56;
+  private static final int SECTION_ENTRY_BYTES = 24;
+  private static final SparseParams BM25 =
+      new SparseParams(
+          /* dropRatio= */ 0,
+          /* isBm25= */ true,
+          /* k1= */ 1.5f,
+          /* b= */ 0.75f,
+          /* averageLength= */ 30);
 
   private static SearchParams params(SparseParams sparse) {
     return SearchParams.ofSparse(sparse);
@@ -94,8 +105,20 @@ class SparseIndexProperties {
 
   @Test
   void findsTheBestRowsForEveryFilterAndK() {
-    Column rows = SparseTestVectors.random(1, 2500, 900, 60, false);
-    Column queries = SparseTestVectors.random(2, 12, 900, 25, false);
+    Column rows =
+        SparseTestVectors.random(
+            /* seed= */ 1,
+            /* rows= */ 2500,
+            /* terms= */ 900,
+            /* entries= */ 60,
+            /* integerValues= */ false);
+    Column queries =
+        SparseTestVectors.random(
+            /* seed= */ 2,
+            /* rows= */ 12,
+            /* terms= */ 900,
+            /* entries= */ 25,
+            /* integerValues= */ false);
     VectorIndex index = build(rows, MetricType.IP);
     List<Map<Long, Float>> vectors = vectors(rows);
     for (int query = 0; query < queries.rows(); query++) {
@@ -111,8 +134,20 @@ class SparseIndexProperties {
 
   @Test
   void scoresByBm25WithTheGivenStatistics() {
-    Column rows = SparseTestVectors.random(3, 2500, 500, 60, true);
-    Column queries = SparseTestVectors.random(4, 10, 500, 8, false);
+    Column rows =
+        SparseTestVectors.random(
+            /* seed= */ 3,
+            /* rows= */ 2500,
+            /* terms= */ 500,
+            /* entries= */ 60,
+            /* integerValues= */ true);
+    Column queries =
+        SparseTestVectors.random(
+            /* seed= */ 4,
+            /* rows= */ 10,
+            /* terms= */ 500,
+            /* entries= */ 8,
+            /* integerValues= */ false);
     VectorIndex index = build(rows, MetricType.BM25);
     List<Map<Long, Float>> vectors = vectors(rows);
     for (int query = 0; query < queries.rows(); query++) {
@@ -125,8 +160,20 @@ class SparseIndexProperties {
   void maxScoreMatchesExhaustiveScan() {
     for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
       SparseParams scoring = metric == MetricType.BM25 ? BM25 : SparseParams.DEFAULT;
-      Column rows = SparseTestVectors.random(5, 40_000, 3000, 40, metric == MetricType.BM25);
-      Column queries = SparseTestVectors.random(6, 40, 3000, 30, false);
+      Column rows =
+          SparseTestVectors.random(
+              /* seed= */ 5,
+              /* rows= */ 40_000,
+              /* terms= */ 3000,
+              /* entries= */ 40,
+              metric == MetricType.BM25);
+      Column queries =
+          SparseTestVectors.random(
+              /* seed= */ 6,
+              /* rows= */ 40,
+              /* terms= */ 3000,
+              /* entries= */ 30,
+              /* integerValues= */ false);
       VectorIndex pruned = build(rows, metric);
       VectorIndex scanned = VectorIndexBuilder.exact(rows, metric);
       RowSet half = TestVectors.randomSet(8, rows.rows(), 0.5);
@@ -163,7 +210,13 @@ class SparseIndexProperties {
     index.search(queries, 0, 9, SearchParams.DEFAULT, null, out);
     assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2, 0);
 
-    SparseParams half = new SparseParams(0.5f, false, 0, 0, 1);
+    SparseParams half =
+        new SparseParams(
+            /* dropRatio= */ 0.5f,
+            /* isBm25= */ false,
+            /* k1= */ 0,
+            /* b= */ 0,
+            /* averageLength= */ 1);
     index.search(queries, 0, 9, params(half), null, out);
     assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2);
   }
@@ -208,16 +261,29 @@ class SparseIndexProperties {
   /// Simulates a file of kind 5, which predates skip data.
   @Test
   void rebuildsLegacyPostingsWithoutSkipData() throws IOException {
-    Column rows = SparseTestVectors.random(11, 700, 300, 30, true);
-    Column queries = SparseTestVectors.random(12, 20, 300, 20, false);
+    Column rows =
+        SparseTestVectors.random(
+            /* seed= */ 11,
+            /* rows= */ 700,
+            /* terms= */ 300,
+            /* entries= */ 30,
+            /* integerValues= */ true);
+    Column queries =
+        SparseTestVectors.random(
+            /* seed= */ 12,
+            /* rows= */ 20,
+            /* terms= */ 300,
+            /* entries= */ 20,
+            /* integerValues= */ false);
     VectorIndex built = build(rows, MetricType.BM25);
     ByteArrayOutputStream written = new ByteArrayOutputStream();
     VectorIndexFormat.write(built, written);
     byte[] old = written.toByteArray();
     ByteBuffer header = ByteBuffer.wrap(old).order(ByteOrder.LITTLE_ENDIAN);
-    header.putInt(8, 1);
-    header.putInt(12, 5);
-    int checksumOffset = 56 + 24 * header.getInt(52);
+    header.putInt(VERSION_OFFSET, 1);
+    header.putInt(KIND_OFFSET, 5);
+    int checksumOffset =
+        SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * header.getInt(SECTION_COUNT_OFFSET);
     CRC32C crc = new CRC32C();
     crc.update(old, 0, checksumOffset);
     header.putInt(checksumOffset, (int) crc.getValue());
@@ -237,8 +303,20 @@ class SparseIndexProperties {
     for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
       SearchParams params = params(metric == MetricType.IP ? SparseParams.DEFAULT : BM25);
       for (int count : new int[] {0, 700}) {
-        Column rows = SparseTestVectors.random(9, count, 300, 30, true);
-        Column queries = SparseTestVectors.random(10, 20, 300, 20, false);
+        Column rows =
+            SparseTestVectors.random(
+                /* seed= */ 9,
+                count,
+                /* terms= */ 300,
+                /* entries= */ 30,
+                /* integerValues= */ true);
+        Column queries =
+            SparseTestVectors.random(
+                /* seed= */ 10,
+                /* rows= */ 20,
+                /* terms= */ 300,
+                /* entries= */ 20,
+                /* integerValues= */ false);
         VectorIndex built = build(rows, metric);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         VectorIndexFormat.write(built, bytes);

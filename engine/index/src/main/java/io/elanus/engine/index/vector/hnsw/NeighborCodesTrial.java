@@ -6,11 +6,11 @@ import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.dense.VectorRows;
 
-/// Decides whether an AUTOINDEX graph gets [NeighbourCodes], by measuring their recall with sample
+/// Decides whether an AUTOINDEX graph gets [NeighborCodes], by measuring their recall with sample
 /// rows as queries.
 ///
 /// Thread-safe: stateless.
-final class NeighbourCodesTrial {
+final class NeighborCodesTrial {
   private static final int QUERIES = 100;
   private static final int EF = 64;
   private static final int K = 10;
@@ -18,15 +18,15 @@ final class NeighbourCodesTrial {
   /// The required recall, relative to a search of the same graph with exact distances.
   private static final double MIN_RECALL = 0.85;
 
-  private NeighbourCodesTrial() {}
+  private NeighborCodesTrial() {}
 
-  /// Returns an index with neighbour codes if they suit the vectors, otherwise a plain HNSW index.
+  /// Returns an index with neighbor codes if they suit the vectors, otherwise a plain HNSW index.
   static HnswIndex chooseIndex(VectorRows rows, HnswGraph graph, BuildContext context) {
     HnswIndex plain = new HnswIndex(rows, graph);
-    if (rows.isBinary() || !NeighbourCodes.supportsDim(rows.dim())) {
+    if (rows.isBinary() || !NeighborCodes.supportsDim(rows.dim())) {
       return plain;
     }
-    NeighbourCodes codes = NeighbourCodesBuilder.build(rows, graph, context);
+    NeighborCodes codes = NeighborCodesBuilder.build(rows, graph, context);
     HnswIndex quantized =
         new HnswIndex(rows, graph.withLinks(codes.blocks, codes.blockBytes), codes);
     return preservesRecall(quantized, plain) ? quantized : plain;

@@ -5,12 +5,12 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
-/// Neighbour lists under construction: `lists × width` ids, with -1 for an unused entry. The table
+/// Neighbor lists under construction: `lists × width` ids, with -1 for an unused entry. The table
 /// also records the similarity of each link, and how many leading links of each list are known to
-/// be diverse (see [NeighbourSelector]).
+/// be diverse (see [NeighborSelector]).
 ///
 /// Thread-safe: a writer holds the list's lock stripe ([#lockOf]); ids may be read without a lock.
-final class NeighbourTable {
+final class NeighborTable {
   private static final int STRIPES = 1024;
 
   final int width;
@@ -20,7 +20,7 @@ final class NeighbourTable {
   private final Object[] stripes = new Object[STRIPES];
 
   /// The links are allocated in `result`, everything else in `temporary`.
-  NeighbourTable(int lists, int width, Workspace result, Workspace temporary) {
+  NeighborTable(int lists, int width, Workspace result, Workspace temporary) {
     this.width = width;
     links = result.allocate(4L * lists * width);
     for (int list = 0; list < lists; list++) {
@@ -60,7 +60,7 @@ final class NeighbourTable {
     NativeMemory.putInt(links.address() + pos, id);
   }
 
-  /// Returns the number of neighbours in a list.
+  /// Returns the number of neighbors in a list.
   int count(int list) {
     int n = 0;
     while (n < width && idAt(list, n) >= 0) {

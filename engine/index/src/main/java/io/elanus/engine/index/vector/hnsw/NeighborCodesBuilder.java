@@ -12,11 +12,11 @@ import java.lang.foreign.ValueLayout;
 import java.lang.ref.Reference;
 import java.util.SplittableRandom;
 
-/// Trains the codebooks of [NeighbourCodes] on a sample and writes the blocks for a finished graph.
+/// Trains the codebooks of [NeighborCodes] on a sample and writes the blocks for a finished graph.
 /// For a given seed and graph, the result does not depend on the parallelism.
 ///
 /// Thread-safe: workers write disjoint ranges.
-final class NeighbourCodesBuilder {
+final class NeighborCodesBuilder {
   private static final int SAMPLE_ROWS = 8192;
   private static final int ITERATIONS = 12;
 
@@ -27,17 +27,17 @@ final class NeighbourCodesBuilder {
   private final int subspaces;
   private final float[] centroids;
 
-  private NeighbourCodesBuilder(VectorRows rows, HnswGraph graph, BuildContext context) {
+  private NeighborCodesBuilder(VectorRows rows, HnswGraph graph, BuildContext context) {
     this.rows = rows;
     this.graph = graph;
     this.context = context;
-    subDim = NeighbourCodes.subDimOf(rows.dim());
-    subspaces = NeighbourCodes.subspaces(rows.dim(), subDim);
+    subDim = NeighborCodes.subDimOf(rows.dim());
+    subspaces = NeighborCodes.subspaces(rows.dim(), subDim);
     centroids = new float[16 * subspaces * subDim];
   }
 
-  static NeighbourCodes build(VectorRows rows, HnswGraph graph, BuildContext context) {
-    NeighbourCodesBuilder builder = new NeighbourCodesBuilder(rows, graph, context);
+  static NeighborCodes build(VectorRows rows, HnswGraph graph, BuildContext context) {
+    NeighborCodesBuilder builder = new NeighborCodesBuilder(rows, graph, context);
     builder.train();
     MemorySegment codes = context.allocate((long) rows.count() * builder.subspaces);
     builder.encode(codes);
@@ -82,6 +82,8 @@ final class NeighbourCodesBuilder {
     System.arraycopy(means, 0, centroids, 16 * s * subDim, 16 * subDim);
   }
 
+  /// Runs one k-means iteration on the 16 centroids of a subspace. An empty cluster restarts at a
+  /// random point.
   private void iterate(float[] points, float[] means, SplittableRandom random) {
     int n = points.length / subDim;
     double[] sums = new double[16 * subDim];
@@ -89,7 +91,7 @@ final class NeighbourCodesBuilder {
     float[] point = new float[subDim];
     for (int i = 0; i < n; i++) {
       System.arraycopy(points, i * subDim, point, 0, subDim);
-      int k = NeighbourCodes.nearest(means, point, 0, subDim);
+      int k = NeighborCodes.nearest(means, point, 0, subDim);
       counts[k]++;
       for (int j = 0; j < subDim; j++) {
         sums[16 * j + k] += point[j];
@@ -115,7 +117,7 @@ final class NeighbourCodesBuilder {
           return row -> {
             read(row, buffer, vector);
             for (int s = 0; s < subspaces; s++) {
-              int code = NeighbourCodes.nearest(centroids, vector, s, subDim);
+              int code = NeighborCodes.nearest(centroids, vector, s, subDim);
               codes.set(ValueLayout.JAVA_BYTE, (long) row * subspaces + s, (byte) code);
             }
           };
@@ -134,13 +136,13 @@ final class NeighbourCodesBuilder {
     }
   }
 
-  private NeighbourCodes write(MemorySegment codes) {
+  private NeighborCodes write(MemorySegment codes) {
     int dim = rows.dim();
-    MemorySegment codebooks = context.allocate(NeighbourCodes.codebookBytes(dim, subDim));
+    MemorySegment codebooks = context.allocate(NeighborCodes.codebookBytes(dim, subDim));
     NativeMemory.copy(centroids, 0, codebooks.address(), centroids.length);
-    int blockBytes = NeighbourCodes.blockBytes(dim, subDim, graph.m);
+    int blockBytes = NeighborCodes.blockBytes(dim, subDim, graph.m);
     MemorySegment blocks = context.allocate((long) blockBytes * rows.count());
-    NeighbourCodes built = new NeighbourCodes(dim, subDim, graph.m, blocks, codebooks);
+    NeighborCodes built = new NeighborCodes(dim, subDim, graph.m, blocks, codebooks);
     ParallelRows.run(
         0,
         rows.count(),
@@ -152,7 +154,7 @@ final class NeighbourCodesBuilder {
     return built;
   }
 
-  private void writeBlock(NeighbourCodes built, int row, MemorySegment codes) {
+  private void writeBlock(NeighborCodes built, int row, MemorySegment codes) {
     long list = graph.list0(row);
     long block = built.block(row);
     boolean isPastEnd = false;

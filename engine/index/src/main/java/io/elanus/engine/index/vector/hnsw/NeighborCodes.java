@@ -7,28 +7,30 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
-/// Stores each node's level 0 neighbour list together with 4-bit product quantization codes of
-/// those neighbours. Expanding a node then reads one contiguous block instead of one vector per
-/// neighbour at a random address.
+/// Stores each node's level 0 neighbor list together with 4-bit product quantization codes of those
+/// neighbors. Expanding a node then reads one contiguous block instead of one vector per neighbor
+/// at a random address.
 ///
 /// A vector is split into subspaces of `subDim` dimensions, padded with zeros. Its code in each
 /// subspace is the nearest of 16 centroids.
 ///
-/// `blocks` has `blockBytes` per row: `16 × groups` int32 neighbours (-1 if unused), then `groups`
-/// code groups in the layout of [io.elanus.engine.index.vector.kernel.FastScanKernels], then zeros
-/// up to a multiple of 64.
+/// `blocks` has `blockBytes` per row: `16 × groups` int32 neighbors (-1 if unused), then `groups`
+/// code groups in the layout of [FastScanKernels], then zeros up to a multiple of 64.
 ///
 /// `codebooks` has `subspaces × subDim × 16` float32 values. Coordinate `j` of centroid `k` in
 /// subspace `s` is at index `(s × subDim + j) × 16 + k`.
 ///
 /// Immutable.
-final class NeighbourCodes {
+final class NeighborCodes {
   /// Codes save too little below this dimension, and are too coarse above [#MAX_DIM].
   static final int MIN_DIM = 32;
 
   static final int MAX_DIM = 2048;
+
+  /// The largest lookup table entry that the Fast Scan kernels accept.
   static final int MAX_ENTRY = 63;
 
+  /// The number of neighbors whose codes are interleaved and scored together.
   private static final int GROUP = 16;
 
   /// The number of centroids at each end of a coordinate's range that may be outliers.
@@ -54,7 +56,7 @@ final class NeighbourCodes {
   /// table's resolution; 0 if there are no outliers.
   private final float clipRange;
 
-  NeighbourCodes(int dim, int subDim, int m, MemorySegment blocks, MemorySegment codebooks) {
+  NeighborCodes(int dim, int subDim, int m, MemorySegment blocks, MemorySegment codebooks) {
     this.dim = dim;
     this.subDim = subDim;
     this.subspaces = subspaces(dim, subDim);
@@ -118,7 +120,7 @@ final class NeighbourCodes {
     return 64L * subspaces(dim, subDim) * subDim;
   }
 
-  /// Returns the number of neighbours that a block can hold.
+  /// Returns the number of neighbors that a block can hold.
   int width() {
     return GROUP * groups;
   }

@@ -4,15 +4,15 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import java.lang.foreign.MemorySegment;
 
-/// Selects a node's neighbours with the diversity heuristic (Malkov and Yashunin, algorithm 4,
+/// Selects a node's neighbors with the diversity heuristic (Malkov and Yashunin, algorithm 4,
 /// without keeping pruned connections). From best to worst, a candidate is kept unless it is closer
-/// to a kept neighbour than to the node.
+/// to a kept neighbor than to the node.
 ///
-/// Neighbours that survived one selection together are marked *diverse* and are never compared with
+/// Neighbors that survived one selection together are marked *diverse* and are never compared with
 /// each other again. This saves most of the work when a full list is pruned.
 ///
 /// Not thread-safe. The caller must keep the instance reachable during [#select].
-final class NeighbourSelector {
+final class NeighborSelector {
   private static final int BATCH = 4;
 
   private final VectorRows rows;
@@ -27,7 +27,7 @@ final class NeighbourSelector {
   int count;
   private int[] kept;
 
-  NeighbourSelector(VectorRows rows, int capacity, Workspace workspace) {
+  NeighborSelector(VectorRows rows, int capacity, Workspace workspace) {
     this.workspace = workspace;
     this.rows = rows;
     wideRow = workspace.allocate(rows.queryBytes());
@@ -92,6 +92,7 @@ final class NeighbourSelector {
     count = n;
   }
 
+  /// Returns whether the candidate is closer to one of the kept neighbors than to the node.
   private boolean isOccluded(int candidate, int keptCount) {
     long query = rows.asQuery(rowIds[candidate], wideRow.address());
     float factor = rows.rowFactor(rowIds[candidate]);
