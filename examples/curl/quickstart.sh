@@ -23,9 +23,9 @@ for i, row in enumerate(r for r in rows if r["kind"] == "question"):
 PY
 
 post() { # ROUTE BODY
-  local reply
-  reply=$(curl -sS -X POST "$uri/v2/vectordb/$1" -H 'Content-Type: application/json' -d "$2")
-  case $reply in '{"code":0,'*) echo "$reply" ;; *) echo "$1 failed: $reply" >&2; return 1 ;; esac
+  local response
+  response=$(curl -sS -X POST "$uri/v2/vectordb/$1" -H 'Content-Type: application/json' -d "$2")
+  case $response in '{"code":0,'*) echo "$response" ;; *) echo "$1 failed: $response" >&2; return 1 ;; esac
 }
 
 post collections/drop '{"collectionName":"glosses_curl"}' >/dev/null

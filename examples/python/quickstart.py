@@ -37,7 +37,7 @@ def main():
     client.insert(NAME, glosses)
 
     results = client.search(NAME, data=[q["vector"] for q in questions], limit=3,
-                         output_fields=["word", "gloss"], consistency_level="Strong")
+                            output_fields=["word", "gloss"], consistency_level="Strong")
     for question, hits in zip(questions, results):
         print(question["gloss"])
         for hit in hits:

@@ -13,22 +13,22 @@ DIRECTORY = Path(__file__).resolve().parents[2] / "docs" / "benchmarks"
 MARGIN, PANEL_WIDTH, GROUP_HEIGHT = 24, 272, 158
 LABEL_WIDTH, MAX_BAR_WIDTH, BAR_HEIGHT = 86, 116, 20
 TEXT, MUTED, BORDER = "#1f2328", "#59636e", "#d1d9e0"
-BAR_COLOURS = ["#0969da", "#9aa4af"]
+BAR_COLORS = ["#0969da", "#9aa4af"]
 
 
-def text(x, y, content, size=13, colour=TEXT, weight="normal"):
-    return f'<text x="{x}" y="{y}" font-size="{size}" font-weight="{weight}" fill="{colour}">{escape(content)}</text>'
+def text(x, y, content, size=13, color=TEXT, weight="normal"):
+    return f'<text x="{x}" y="{y}" font-size="{size}" font-weight="{weight}" fill="{color}">{escape(content)}</text>'
 
 
 def draw_panel(x, y, panel, systems):
     values = panel["values"]
     best = max(values) if panel["better"] == "higher" else min(values)
     yield text(x, y, panel["title"], size=14)
-    yield text(x, y + 18, f"{panel['unit']}, {panel['better']} is better", size=12, colour=MUTED)
-    for row, (system, value, colour) in enumerate(zip(systems, values, BAR_COLOURS)):
+    yield text(x, y + 18, f"{panel['unit']}, {panel['better']} is better", size=12, color=MUTED)
+    for row, (system, value, color) in enumerate(zip(systems, values, BAR_COLORS)):
         top, width = y + 30 + row * (BAR_HEIGHT + 6), round(MAX_BAR_WIDTH * value / max(values))
         yield text(x, top + 15, system, size=12)
-        yield f'<rect x="{x + LABEL_WIDTH}" y="{top}" width="{width}" height="{BAR_HEIGHT}" fill="{colour}"/>'
+        yield f'<rect x="{x + LABEL_WIDTH}" y="{top}" width="{width}" height="{BAR_HEIGHT}" fill="{color}"/>'
         yield text(x + LABEL_WIDTH + width + 6, top + 15, f"{value:,}", weight="bold" if value == best else "normal")
 
 

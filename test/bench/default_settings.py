@@ -17,7 +17,7 @@ import numpy as np
 from pymilvus import MilvusClient
 
 from harness.cli import report, server_parser
-from harness.dataset import Dataset, exact_neighbours, widen
+from harness.dataset import Dataset, exact_neighbors, widen
 from harness.process import Usage, cpu_seconds, memory_mib
 from harness.stats import Latencies, hit_ids, recall
 
@@ -52,7 +52,7 @@ def ingest(client, data, args):
     initial_cpu_s = cpu_seconds(args.pid)
 
     def measure_searches(stage, rows):
-        ground_truth = exact_neighbours(base[:rows], queries, TOP_K)
+        ground_truth = exact_neighbors(base[:rows], queries, TOP_K)
         count = client.query("ingest", output_fields=["count(*)"], consistency_level="Strong")[0]["count(*)"]
         assert count == rows, f"expected {rows} rows, found {count}"
         total_cpu_s = cpu_seconds(args.pid) - initial_cpu_s

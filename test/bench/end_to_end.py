@@ -17,7 +17,7 @@ from harness import collection
 from harness.cli import report, server_parser
 from harness.clients import ClientProcess, search_concurrently
 from harness.collection import NAME, TIMEOUT_S, TOP_K
-from harness.dataset import Dataset, exact_neighbours
+from harness.dataset import Dataset, exact_neighbors
 from harness.process import Usage, memory_mib
 from harness.stats import Latencies, hit_ids, recall
 from harness.workloads import QueryByKey, Search, SteadyInsert, bounded_range
@@ -36,8 +36,8 @@ class Benchmark:
         self.data = Dataset(args.data)
         self.base = np.array(self.data.base[:args.rows])
         self.words = self.data.words
-        self.ground_truth = exact_neighbours(self.base, self.data.queries, TOP_K)
-        self.filtered_ground_truth = {permille: self._filtered_neighbours(permille) for permille in (10, 100, 500)}
+        self.ground_truth = exact_neighbors(self.base, self.data.queries, TOP_K)
+        self.filtered_ground_truth = {permille: self._filtered_neighbors(permille) for permille in (10, 100, 500)}
         self.client = pymilvus.MilvusClient(args.uri, timeout=TIMEOUT_S)
         self.processes = [ClientProcess(args.uri, args.data) for _ in range(max(2, *args.clients))]
 
@@ -152,9 +152,9 @@ class Benchmark:
         rows = self.client.query(NAME, f"id < {len(ids)}", ["id"], TIMEOUT_S, consistency_level="Strong", limit=10)
         report("query_after_delete", elapsed_ms=1000 * (time.perf_counter() - start), remaining_rows=len(rows))
 
-    def _filtered_neighbours(self, permille):
+    def _filtered_neighbors(self, permille):
         ids = np.flatnonzero(collection.buckets(range(len(self.base))) < permille)
-        return ids[exact_neighbours(self.base[ids], self.data.queries[:500], TOP_K)]
+        return ids[exact_neighbors(self.base[ids], self.data.queries[:500], TOP_K)]
 
     def _rows(self, ids):
         return collection.make_rows(ids, self.base[ids], self.words)

@@ -14,7 +14,7 @@ import time
 import numpy as np
 
 from harness.cli import new_parser
-from harness.dataset import Dataset, exact_neighbours, normalize
+from harness.dataset import Dataset, exact_neighbors, normalize
 from harness.stats import recall
 
 FAISS_FACTORY_STRINGS = {
@@ -112,7 +112,7 @@ def main():
     start = time.process_time()
     index = LIBRARIES[args.library](base, args)
     build_cpu_s = time.process_time() - start
-    ground_truth = exact_neighbours(base, queries, args.k, args.metric)
+    ground_truth = exact_neighbors(base, queries, args.k, args.metric)
     print(f"ready {args.library} {len(base)} x {data.dim}, {build_cpu_s:.1f} s of CPU", flush=True)
 
     batches = np.split(queries, len(queries)) if args.unbatched else [queries]

@@ -17,7 +17,7 @@ import numpy as np
 from pymilvus import DataType, MilvusClient
 
 from harness.cli import report, server_parser
-from harness.dataset import Dataset, exact_neighbours
+from harness.dataset import Dataset, exact_neighbors
 from harness.process import Usage, process_tree
 from harness.stats import hit_ids, recall
 
@@ -106,7 +106,7 @@ def main():
 
     count = client.query(NAME, output_fields=["count(*)"], consistency_level="Strong")[0]["count(*)"]
     base = np.vstack([vectors for _, vectors in data.extended_batches(args.rows)])
-    report("check", inserted=args.rows, count=count, recall=recall(results, exact_neighbours(base, queries, TOP_K)))
+    report("check", inserted=args.rows, count=count, recall=recall(results, exact_neighbors(base, queries, TOP_K)))
 
 
 if __name__ == "__main__":

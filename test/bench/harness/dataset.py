@@ -42,14 +42,14 @@ def widen(vectors, dim):
     return normalize(np.sin(1.5 * normalize(vectors) @ projection))
 
 
-def exact_neighbours(base, queries, k, metric="COSINE"):
+def exact_neighbors(base, queries, k, metric="COSINE"):
     """Returns the row numbers of each query's `k` nearest rows by COSINE or L2, in no particular order."""
     if metric == "COSINE":
         base, queries = normalize(base), normalize(queries)
     squared_norms = (base * base).sum(axis=1) if metric == "L2" else 0
     k = min(k, len(base))
-    neighbours = np.empty((len(queries), k), np.int64)
+    neighbors = np.empty((len(queries), k), np.int64)
     for start in range(0, len(queries), 100):  # Blocks bound the size of the distance matrix.
         distances = squared_norms - 2 * (queries[start:start + 100] @ base.T)
-        neighbours[start:start + 100] = np.argpartition(distances, k - 1, axis=1)[:, :k]
-    return neighbours
+        neighbors[start:start + 100] = np.argpartition(distances, k - 1, axis=1)[:, :k]
+    return neighbors

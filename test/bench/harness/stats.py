@@ -21,7 +21,7 @@ class Latencies(list):
 
 
 def recall(results, ground_truth):
-    """Returns the mean fraction of true neighbours found. Both arguments have one sequence of IDs per query."""
+    """Returns the mean fraction of true neighbors found. Both arguments have one sequence of IDs per query."""
     return float(np.mean([len(set(ids) & set(expected)) / len(expected)
                           for ids, expected in zip(results, ground_truth, strict=True)]))
 

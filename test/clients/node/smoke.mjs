@@ -4,10 +4,10 @@ import { DataType, MilvusClient } from '@zilliz/milvus2-sdk-node';
 
 const client = new MilvusClient({ address: process.argv[2] ?? '127.0.0.1:19530' });
 const name = `node_${Date.now()}`;
-const ok = (reply) => {
-  const status = reply.status ?? reply;
+const ok = (response) => {
+  const status = response.status ?? response;
   assert.equal(status.error_code, 'Success', JSON.stringify(status));
-  return reply;
+  return response;
 };
 
 await client.connectPromise;

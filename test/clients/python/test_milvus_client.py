@@ -1,4 +1,7 @@
-"""Tests the MilvusClient and ORM APIs of pymilvus against the server at $URI."""
+"""Tests the MilvusClient and ORM APIs of pymilvus against the server at $URI.
+
+The expected error codes and the wording of the expected messages follow Milvus.
+"""
 import asyncio
 import json
 import math
@@ -169,13 +172,13 @@ def raw_search(name, vector, **params):
     placeholder = common_pb2.PlaceholderValue(
         tag="$0", type=common_pb2.PlaceholderType.FloatVector, values=[np.array(vector, np.float32).tobytes()] * 2)
     params = {"anns_field": "v", "topk": 50, "params": "{}", **params}
-    reply = stub.Search(milvus_pb2.SearchRequest(
+    response = stub.Search(milvus_pb2.SearchRequest(
         collection_name=name, output_fields=["text"], nq=2, dsl_type=common_pb2.DslType.BoolExprV1,
         placeholder_group=common_pb2.PlaceholderGroup(placeholders=[placeholder]).SerializeToString(),
         search_params=[common_pb2.KeyValuePair(key=k, value=str(v)) for k, v in params.items()]))
-    assert reply.status.code == 0, reply.status.reason
-    ids = list(reply.results.ids.int_id.data)
-    assert reply.results.topks[0] == reply.results.topks[1] and ids[:len(ids) // 2] == ids[len(ids) // 2:]
+    assert response.status.code == 0, response.status.reason
+    ids = list(response.results.ids.int_id.data)
+    assert response.results.topks[0] == response.results.topks[1] and ids[:len(ids) // 2] == ids[len(ids) // 2:]
     return ids[:len(ids) // 2]
 
 
@@ -275,11 +278,11 @@ def test_query_orders_and_groups_rows(client, name):
     stub = milvus_pb2_grpc.MilvusServiceStub(grpc.insecure_channel(URI.split("//")[-1]))
 
     def query(outputs, **params):
-        reply = stub.Query(milvus_pb2.QueryRequest(
+        response = stub.Query(milvus_pb2.QueryRequest(
             collection_name=name, output_fields=outputs,
             query_params=[common_pb2.KeyValuePair(key=k, value=str(v)) for k, v in params.items()]))
-        assert reply.status.code == 0, reply.status.reason
-        return {f.field_name: list(getattr(f.scalars, f.scalars.WhichOneof("data")).data) for f in reply.fields_data}
+        assert response.status.code == 0, response.status.reason
+        return {f.field_name: list(getattr(f.scalars, f.scalars.WhichOneof("data")).data) for f in response.fields_data}
 
     found = query(["text"], order_by_fields="text:desc,real:asc", limit=30, offset=5)
     expected = sorted(data, key=lambda r: (-int(r["text"][1:]), r["real"]))[5:35]
@@ -615,8 +618,8 @@ def test_run_analyzer(client):
     body = {"text": ["Grüße, Welt"], "analyzerParams": '{"type": "standard"}', "withDetail": True}
     request = urllib.request.Request(URI + "/v2/vectordb/common/run_analyzer", json.dumps(body).encode(),
                                      {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as reply:
-        tokens = json.load(reply)["data"]["results"][0]["tokens"]
+    with urllib.request.urlopen(request) as response:
+        tokens = json.load(response)["data"]["results"][0]["tokens"]
     assert tokens[1] == {"token": "welt", "startOffset": 9, "endOffset": 13, "position": 1, "positionLength": 1}
     with pytest.raises(MilvusException) as error:
         client.run_analyzer("x", {"tokenizer": "nothing"})

@@ -73,7 +73,8 @@ final class BackupCommand {
             .addOption(Option.builder().longOpt("login").hasArg().get())
             .addOption(Option.builder("h").longOpt("help").get());
     try {
-      return new DefaultParser(false).parse(options, args.toArray(new String[0]));
+      return new DefaultParser(/* allowPartialMatching= */ false)
+          .parse(options, args.toArray(new String[0]));
     } catch (ParseException e) {
       throw new UsageException(String.valueOf(e.getMessage()), command);
     }

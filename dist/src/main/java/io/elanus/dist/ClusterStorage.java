@@ -70,7 +70,7 @@ final class ClusterStorage {
     return new LazyBackends(threads);
   }
 
-  /// Confined to the startup thread.
+  /// Connects to each backend on first use. Confined to the startup thread.
   private final class LazyBackends implements StorageBackends {
     private final Threads threads;
     private @Nullable MetaStore meta;

@@ -151,8 +151,8 @@ final class DataDirectoryBackup {
         : realPath(parent).resolve(parent.relativize(absolute));
   }
 
-  /// Lists dangling symbolic links too, so that the backup fails instead of silently omitting their
-  /// data.
+  /// Returns the sorted relative paths of the files to back up. Includes dangling symbolic links,
+  /// so that the backup fails instead of silently omitting their data.
   private static List<String> list(Path root) throws IOException {
     try (Stream<Path> all = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
       return all.filter(file -> !Files.isDirectory(file))

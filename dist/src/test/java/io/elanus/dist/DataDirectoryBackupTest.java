@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests offline backup and restore, including incremental, interrupted and corrupt backups.
 class DataDirectoryBackupTest {
   @TempDir Path temp = Path.of("unset");
 

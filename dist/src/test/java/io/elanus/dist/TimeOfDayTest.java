@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// The API layer converts hybrid timestamps to wall-clock time only where rule T-04 lists it.
+/// Checks that the API layer converts hybrid timestamps to wall-clock time only in the places that
+/// rule T-04 lists, by counting each class's calls of `physicalMs`.
 class TimeOfDayTest {
   @Test
   void onlyDocumentedFieldsUseThePhysicalPartOfATimestamp() {
@@ -33,7 +34,7 @@ class TimeOfDayTest {
             Map.entry("CollectionCalls", 2L), // created_utc_timestamp(s)
             Map.entry("PartitionCalls", 1L), // created_utc_timestamps
             Map.entry("FlushCalls", 1L), // coll_seal_times
-            Map.entry("ExplainPage", 2L), // a lag
-            Map.entry("ClusterView", 1L)); // a lag
+            Map.entry("ExplainPage", 2L), // ServiceTime lag
+            Map.entry("ClusterView", 1L)); // ServiceTime lag
   }
 }

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// Reads the little-endian encodings of [ByteWriter] from a byte array. Reading past the end throws
-/// a [io.elanus.base.error.DbException] with `DATA_INTEGRITY` rather than an index exception.
+/// a [DbException] with `DATA_INTEGRITY` rather than an index exception.
 ///
 /// Not thread-safe.
 public final class ByteReader {

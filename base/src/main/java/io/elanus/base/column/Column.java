@@ -179,8 +179,7 @@ public final class Column {
     return data.get(ValueLayout.JAVA_BYTE, row) != 0;
   }
 
-  /// Returns the value of an [integer-backed][io.elanus.base.schema.DataType#isIntegerBacked]
-  /// column, widened to `long`.
+  /// Returns the value of an [integer-backed][DataType#isIntegerBacked] column, widened to `long`.
   public long integerAt(int row) {
     return switch (type.physicalType()) {
       case INT64 -> data.get(LONG, 8L * row);

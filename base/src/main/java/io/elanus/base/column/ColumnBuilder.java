@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /// Builds a heap-backed [Column] row by row. Each `add` method appends one row and must match the
-/// column's type. The buffers are reserved in the current [io.elanus.base.work.WorkScope].
+/// column's type. The buffers are reserved in the current [WorkScope].
 ///
 /// Not thread-safe.
 public final class ColumnBuilder {
@@ -126,8 +126,8 @@ public final class ColumnBuilder {
     endRow(true);
   }
 
-  /// Appends a value to an [integer-backed][io.elanus.base.schema.DataType#isIntegerBacked] column.
-  /// The value must fit the type.
+  /// Appends a value to an [integer-backed][DataType#isIntegerBacked] column. The value must fit
+  /// the type.
   public void addInteger(long value) {
     ensureCapacity(width);
     switch (width) {

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /// One part of a request, such as the read of a shard: schedules its steps and accounts for the
-/// memory that they allocate in the request's [io.elanus.base.memory.Reservation].
+/// memory that they allocate in the request's [Reservation].
 ///
 /// A step waits, without holding a thread, for the bytes that it expects to need. Inside the step,
 /// [WorkScope#reserve] draws on these bytes and takes any excess from the pool without waiting.

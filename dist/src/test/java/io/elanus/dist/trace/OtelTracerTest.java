@@ -38,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests trace context propagation, sampling, and the OTLP and stdout exporters.
 final class OtelTracerTest {
   private static final String CLIENT_TRACEPARENT =
       "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";

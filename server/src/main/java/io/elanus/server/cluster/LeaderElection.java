@@ -96,8 +96,9 @@ public final class LeaderElection implements Leadership, AutoCloseable {
     threads.timers().after(pause, executor, this::tryAcquire);
   }
 
-  /// Tries to create the leader key under `candidate`. Returns the lease on success and null if the
-  /// key exists. The lease is revoked unless it won, including when the outcome is unknown.
+  /// Tries to create the leader key under the lease `candidate`. Returns that lease on success and
+  /// null if the key exists. In every case but success, including an unknown outcome, the lease is
+  /// revoked.
   private CompletableFuture<@Nullable LeaseKeeper> acquireLeaderKey(LeaseKeeper candidate) {
     Txn txn =
         Txn.builder()

@@ -26,7 +26,8 @@ public record MemoryConfig(
   /// thread stacks and the metadata store.
   private static final long NATIVE_OVERHEAD_BYTES = 192 * MB;
 
-  /// The rest of the heap is for the young generation and for small objects that are not counted.
+  /// The share of the heap that can be reserved. The rest is for the young generation and for small
+  /// objects that are not counted.
   private static final int RESERVABLE_HEAP_PERCENT = 60;
 
   private static final long MIN_OFF_HEAP_BYTES = 32 * MB;
@@ -52,6 +53,7 @@ public record MemoryConfig(
     return totalBytes(machineBytes(), Runtime.getRuntime().maxMemory());
   }
 
+  /// Returns the budget for a machine or container with `machineBytes` of memory.
   public long totalBytes(long machineBytes, long maxHeapBytes) {
     return budgetMb > 0 ? budgetMb * MB : Math.min(machineBytes / 10 * 9, 2 * maxHeapBytes);
   }
@@ -70,6 +72,8 @@ public record MemoryConfig(
     return splitBudget(totalBytes(), Runtime.getRuntime().maxMemory());
   }
 
+  /// Splits the budget into reservable heap and off-heap memory, leaving room for the JVM's own
+  /// overhead.
   static MemoryBudget splitBudget(long totalBytes, long maxHeapBytes) {
     // A heap that would take nearly all of the budget is shared with an application or oversized.
     long heap = isOversized(maxHeapBytes, totalBytes) ? totalBytes / 2 : maxHeapBytes;

@@ -34,7 +34,7 @@ import java.util.List;
 /// Immutable.
 public record NodeSettings(Frontend frontend, Coord coord, Workers workers, MemoryConfig memory) {
 
-  /// Settings of the ports and the proxy.
+  /// Settings of the process, its ports and the proxy.
   public record Frontend(
       ServerConfig server,
       PortConfig port,
@@ -50,6 +50,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
   /// Settings of the coordinator.
   public record Coord(
       CoordConfig coord, DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
+    /// Returns the settings of the coordinator's DataCoord, QueryCoord and ImportCoord.
     public Coordinator.Options options() {
       return new Coordinator.Options(segments, loads, imports);
     }

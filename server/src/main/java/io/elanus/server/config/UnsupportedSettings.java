@@ -5,8 +5,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.List;
 
-/// Settings of a Milvus configuration file that turn on a protection that this server does not
-/// provide. Unknown settings only cause a warning; these prevent the start.
+/// The Milvus settings that enable a security or isolation feature that Elanus lacks. Other unknown
+/// settings only cause a warning, but ignoring these would be unsafe, so they fail startup.
 ///
 /// Thread-safe: stateless.
 final class UnsupportedSettings {
@@ -35,7 +35,7 @@ final class UnsupportedSettings {
     return RULES.stream().map(Rule::key).toList();
   }
 
-  /// Throws `PARAMETER_INVALID` if `settings` enable an unsupported protection.
+  /// Throws `PARAMETER_INVALID` if `settings` enable one of these features.
   static void reject(Settings settings) {
     for (Rule rule : RULES) {
       String value = settings.get(rule.key());

@@ -4,7 +4,7 @@
 /// record, and [SettingsPage] generates the reference documentation from the same records.
 ///
 /// Settings are validated once at startup and are immutable afterwards. A Milvus setting that
-/// enables a protection that Elanus lacks fails startup instead of being ignored.
+/// enables an unsupported security feature fails startup instead of being ignored.
 @NullMarked
 package io.elanus.server.config;
 

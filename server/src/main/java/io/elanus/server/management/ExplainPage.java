@@ -49,7 +49,7 @@ final class ExplainPage {
   }
 
   CompletableFuture<HttpReply> handle(HttpCall call) {
-    StringBuilder html = Html.begin("Elanus: a read explained", 0);
+    StringBuilder html = Html.begin("Elanus: explain a read", /* refreshSeconds= */ 0);
     html.append("<p><a href=\"/\">status</a></p>\n");
     appendForm(html, call.query());
     if (parameter(call, "collection").isEmpty()) {

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class ManagementHandler implements HttpHandler {
-  /// A role's health: `code` is `Healthy`, `StandBy`, `Initializing`, `Abnormal` or `Stopping`.
+  /// A role's health. `code` is one of Milvus's state codes: `Healthy`, `StandBy` or `Abnormal`.
   public record ComponentHealth(String name, String code) {
     boolean isHealthy() {
       return code.equals("Healthy") || code.equals("StandBy");
@@ -114,8 +114,8 @@ public final class ManagementHandler implements HttpHandler {
     };
   }
 
-  /// Returns 503 on other processes, where an empty list would wrongly suggest that nothing is
-  /// pending.
+  /// Responds with the result of `query` on the active coordinator. Other processes return 503,
+  /// because an empty list would wrongly suggest that nothing is pending.
   private <T> CompletableFuture<HttpReply> cluster(Function<Cluster, CompletableFuture<T>> query) {
     Cluster cluster = sources.cluster();
     return cluster == null

@@ -4,6 +4,7 @@ package io.elanus.server.node;
 ///
 /// Immutable.
 public final class BuildVersion {
+  /// The version of Elanus.
   public static final String PRODUCT = "0.1.0";
 
   /// The Milvus release whose wire contract is implemented.

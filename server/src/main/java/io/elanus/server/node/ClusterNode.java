@@ -47,6 +47,7 @@ public final class ClusterNode implements AutoCloseable {
   /// Connects a process to its storage backends.
   @FunctionalInterface
   public interface StorageOpener {
+    /// Returns the backends, which the node closes on shutdown.
     StorageBackends open(Threads threads) throws StartupException;
   }
 
@@ -218,7 +219,7 @@ public final class ClusterNode implements AutoCloseable {
                           .serveAll(process.services())),
                   _ -> CompletableFuture.completedFuture(notFound),
                   runtime.admission(Runnable::run),
-                  null));
+                  /* callTimeout= */ null));
       return server.port();
     } catch (IOException e) {
       throw internalListenAddress(cluster).bindFailure(e);

@@ -156,14 +156,17 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /// Returns the directory of the metadata store.
   public Path meta() {
     return root.resolve("meta");
   }
 
+  /// Returns the directory of the embedded WAL.
   public Path wal() {
     return root.resolve("wal");
   }
 
+  /// Returns the directory of the object store.
   public Path objects() {
     return root.resolve("objects");
   }

@@ -91,7 +91,8 @@ final class NodeStateCollector implements ManagementHandler.Sources {
     Coordinator active = coordinator;
     if (active == null || !isLeader.getAsBoolean()) {
       return CompletableFuture.completedFuture(
-          new NodeState(server(0), List.of(), List.of(), List.of(), List.of(), List.of()));
+          new NodeState(
+              server(/* term= */ 0), List.of(), List.of(), List.of(), List.of(), List.of()));
     }
     ClusterView cluster = new ClusterView(active, clock);
     CompletableFuture<List<Collection>> collections = collections(active);
@@ -206,6 +207,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
         meta.shards());
   }
 
+  /// Converts an index status, whose state is a number of Milvus's `IndexState` enum.
   private static Index index(IndexStatus status) {
     return new Index(
         status.index().name(),

@@ -21,7 +21,7 @@ import io.elanus.server.config.StartupException;
 public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore objects)
     implements StorageBackends {
 
-  /// Opens the embedded engines in a data directory.
+  /// Opens the embedded backends in a data directory.
   static OpenStorageBackends embedded(DataDirectory directory, Threads threads, ServerConfig config)
       throws StartupException {
     EmbeddedWalOptions walOptions =
@@ -44,7 +44,7 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
     }
   }
 
-  /// Creates engines that keep their data in memory.
+  /// Creates backends that keep their data in memory.
   static OpenStorageBackends inMemory(Threads threads) {
     return new OpenStorageBackends(
         new MemoryMetaStore(threads.clock(), threads.timers()),

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Creates directories that only their owner can access, for rows and password hashes.
+/// Creates directories that only their owner can access, because they will contain user data and
+/// password hashes.
 ///
 /// Thread-safe.
 public final class PrivateDirectory {

@@ -211,7 +211,8 @@ final class ServerRuntime implements AutoCloseable {
   void openClientPort(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
     PortConfig config = settings.frontend().port();
     EventLoops network = loops();
-    Executor largeRequestExecutor = threads().pool("proxy/large", 2, 1024);
+    Executor largeRequestExecutor =
+        threads().pool("proxy/large", /* threads= */ 2, /* queueBound= */ 1024);
     HealthStatusManager health = new HealthStatusManager();
     health.setStatus("", ServingStatus.SERVING);
     ProxyInfo info =
@@ -301,6 +302,7 @@ final class ServerRuntime implements AutoCloseable {
         settings.frontend().security().browsers(), address.host(), address.isLoopback(), handler);
   }
 
+  /// Logs a component's unexpected failure and marks the process as unhealthy.
   void onFault(String component, Throwable thrown) {
     fault.compareAndSet(null, thrown);
     log.atError().setCause(thrown).addKeyValue("component", component).log("component failed");

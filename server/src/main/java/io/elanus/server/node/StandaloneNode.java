@@ -69,7 +69,7 @@ public final class StandaloneNode implements AutoCloseable {
   private void startOrClose(@Nullable Path path, Runnable onLocked) throws StartupException {
     long startNanos = SystemClock.INSTANCE.nanoTime();
     try {
-      runtime.checkAddresses(true);
+      runtime.checkAddresses(/* withClients= */ true);
       DataDirectory directory = path == null ? null : runtime.register(DataDirectory.open(path));
       onLocked.run();
       start(directory);

@@ -79,9 +79,10 @@ public final class StandbyWarmup {
             .withTypeParams(Map.of(TypeParamKeys.DIM, "2"));
     return new DdlRequest.CreateCollection(
         DatabaseMeta.DEFAULT_NAME,
-        new CollectionSchema(name, "", false, 0, List.of(id, vector)),
-        1,
-        0,
+        new CollectionSchema(
+            name, "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(id, vector)),
+        /* shards= */ 1,
+        /* partitions= */ 0,
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 }

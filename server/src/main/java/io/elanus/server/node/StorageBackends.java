@@ -6,11 +6,11 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Supplies the storage backends of a process. An engine is requested only if a role needs it, so a
+/// Supplies the storage backends of a process. A backend is requested only if a role needs it, so a
 /// proxy needs no credentials for the WAL or the object store.
 ///
-/// The methods are called on the startup thread. The returned engines are thread-safe and owned by
-/// this source.
+/// The methods are called on the startup thread. The returned backends are thread-safe and are
+/// closed together with this object.
 public interface StorageBackends extends AutoCloseable {
   /// Returns the metadata store, connecting on first use.
   MetaStore meta();

@@ -78,8 +78,9 @@ record Endpoint<S, Q, R>(
     return READ_RESPONSES.contains(response);
   }
 
-  /// Returns whether cancelling the caller's context cancels the call: reads and DataNode tasks.
-  /// Other calls may be shared between requests, or their outcome must be known.
+  /// Returns whether cancelling the caller's context cancels the call, which is true for reads and
+  /// DataNode tasks. Other calls always run to completion, because several requests may share them
+  /// or the caller must learn their outcome.
   boolean isCancellable() {
     return isRead() || name().startsWith(DataNodeService.class.getSimpleName() + "/");
   }

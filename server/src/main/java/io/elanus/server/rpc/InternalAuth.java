@@ -61,7 +61,7 @@ public final class InternalAuth implements ServerInterceptor {
     return tls == null ? null : tls.server();
   }
 
-  /// Returns `services`, each of which requires the secret if there is one.
+  /// Wraps `services` so that they reject calls without the shared secret, if one is configured.
   public List<ServerServiceDefinition> protect(List<ServerServiceDefinition> services) {
     return services.stream().map(service -> ServerInterceptors.intercept(service, this)).toList();
   }

@@ -22,23 +22,27 @@ public record InternalAuthConfig(
     @Key(
             value = "internaltls.serverPemPath",
             defaultValue = "configs/cert/server.pem",
-            doc = "This process's certificate chain as PEM, used as both server and client.")
+            doc =
+                "PEM file with this process's certificate chain for internal RPC, as both"
+                    + " server and client.")
         String certificate,
     @Key(
             value = "internaltls.serverKeyPath",
             defaultValue = "configs/cert/server.key",
-            doc = "The private key of that certificate, as unencrypted PEM.")
+            doc = "PEM file with the unencrypted private key of `internaltls.serverPemPath`.")
         String key,
     @Key(
             value = "internaltls.caPemPath",
             defaultValue = "configs/cert/ca.pem",
-            doc = "Certificate authorities of the cluster's processes, as PEM.")
+            doc =
+                "PEM file with the CA certificates that verify the other processes of the cluster.")
         String authorities,
     @Key(
             value = "internaltls.sni",
             defaultValue = "",
             doc =
-                "Name expected in other processes' certificates; empty: their advertised address.")
+                "Name expected in other processes' certificates. Defaults to their advertised"
+                    + " address.")
         String serverName) {
   private static final int MIN_SECRET_CHARS = 16;
 

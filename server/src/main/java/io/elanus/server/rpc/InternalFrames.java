@@ -39,6 +39,8 @@ import java.util.Map;
 /// Thread-safe: stateless.
 final class InternalFrames {
   private static final int VERSION = 4;
+  private static final int SUCCESS = 0;
+  private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
 
@@ -106,7 +108,7 @@ final class InternalFrames {
 
   static byte[] writeResponse(Object body, Class<?> type) {
     byte[] json = InternalJson.write(body, type);
-    return new ByteWriter(json.length + 8).u8(0).blob(json).toArray();
+    return new ByteWriter(json.length + 8).u8(SUCCESS).blob(json).toArray();
   }
 
   static byte[] writeFailure(Throwable fault) {
@@ -115,16 +117,17 @@ final class InternalFrames {
         (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
             | (error.isRetriable() ? FLAG_RETRIABLE : 0);
     return new ByteWriter(128)
-        .u8(1)
+        .u8(FAILURE)
         .varint(error.code().number())
         .u8(flags)
         .string(String.valueOf(error.getMessage()))
         .toArray();
   }
 
+  /// Returns the body of a success frame, or throws the error of a failure frame.
   static <R> R readResponse(byte[] frame, Class<R> type) {
     ByteReader in = new ByteReader(frame);
-    if (in.u8() == 0) {
+    if (in.u8() == SUCCESS) {
       return InternalJson.read(in.blob(), type);
     }
     ErrorCode code = errorCodeOf(Math.toIntExact(in.varint()));

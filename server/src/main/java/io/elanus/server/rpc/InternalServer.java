@@ -25,14 +25,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Serves internal services over gRPC. Each call has its own reservation, and is cancelled when its
-/// caller cancels it, disconnects or runs out of time.
+/// Serves internal services over gRPC. Each call has its own memory reservation, and is cancelled
+/// when its caller cancels it, disconnects or times out.
 ///
 /// Thread-safe: stateless.
 public final class InternalServer {
-  /// Encoding holds three copies of a result in base64 at its peak.
+  /// The peak memory for encoding a result, as a multiple of its size: three copies in base64.
   private static final int ENCODING_FACTOR = 4;
 
+  /// The maximum time before its deadline at which a read stops waiting for memory.
   private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Clock clock;
@@ -129,7 +130,8 @@ public final class InternalServer {
     private CompletableFuture<R> invoke(byte[] received) {
       long requestBytes = received.length;
       try {
-        // Other calls keep the cluster running and must not fail because clients fill the pool.
+        // Only reads can be rejected. Other calls keep the cluster running and must not fail
+        // because clients have filled the pool.
         if (endpoint.isRead()) {
           memory.grow(requestBytes);
         } else {
@@ -144,7 +146,7 @@ public final class InternalServer {
         }
         stopWaitingBefore(context.deadline());
         return result.thenCompose(response -> {
-          // A finished read leaves just the size of its result reserved.
+          // After a read, the reservation holds only the request and the result.
           CompletableFuture<Void> granted =
               context.reserve(ENCODING_FACTOR * Math.max(0, memory.bytes() - requestBytes));
           return granted.isDone()
@@ -172,7 +174,8 @@ public final class InternalServer {
     }
   }
 
-  /// Never throws, because a caller without a deadline would wait forever.
+  /// Encodes the response or the failure. Never throws, because a caller without a deadline would
+  /// then wait forever.
   private static <R> byte[] encodeResponse(
       Endpoint<?, ?, R> endpoint, @Nullable R response, @Nullable Throwable fault) {
     if (fault != null) {

@@ -40,14 +40,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class RpcConnection implements AutoCloseable {
-  /// Decoding holds a copy of the JSON and two of the values in it, besides the frame.
+  /// The memory for decoding a frame, as a multiple of its size: one copy of the JSON and two
+  /// copies of its values.
   private static final long DECODING_FACTOR = 3;
 
   private final ManagedChannel channel;
   private final Clock clock;
   private final Executor executor;
 
-  /// Creates a link that connects on the first call.
+  /// Creates a connection, which is established on the first call.
   ///
   /// @param maxReceiveBytes the maximum size of a response
   public RpcConnection(
@@ -139,7 +140,8 @@ public final class RpcConnection implements AutoCloseable {
     return decoded;
   }
 
-  /// Decodes the result of a read within the request's memory, where its size stays reserved.
+  /// Decodes the result of a read once memory for decoding is available. Afterwards, only the size
+  /// of the result stays in the request's reservation.
   private <R> void reserveAndDecode(
       Endpoint<?, ?, R> endpoint, CallContext context, byte[] frame, CompletableFuture<R> decoded) {
     Reservation memory = context.memory();

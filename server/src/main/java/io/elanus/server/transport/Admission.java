@@ -5,9 +5,11 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import java.util.concurrent.Executor;
 
-/// The services with which a port admits connections and requests.
+/// The dependencies of a port's admission control, which reserves memory for each connection and
+/// request before accepting it.
 ///
 /// Thread-safe.
 ///
+/// @param rng generates request ids
 /// @param largeRequestExecutor parses and starts requests that are too large for an event loop
 public record Admission(Clock clock, Rng rng, MemoryBudget budget, Executor largeRequestExecutor) {}

@@ -26,6 +26,8 @@ public final class BrowserGuard implements HttpHandler {
   private final boolean checksHost;
   private final HttpHandler next;
 
+  /// Creates a guard that passes accepted requests to `next`.
+  ///
   /// @param bind the name or address that the port listens on
   /// @param isLoopback whether `bind` is a loopback address
   public BrowserGuard(BrowserConfig config, String bind, boolean isLoopback, HttpHandler next) {
@@ -73,7 +75,8 @@ public final class BrowserGuard implements HttpHandler {
                 call.headers().getOrDefault("access-control-request-headers", "")));
   }
 
-  /// Images, scripts and frames are fetched without `Origin`. A plain link to a page is harmless.
+  /// Returns whether another site triggered a request that has no `Origin`, as happens for images,
+  /// scripts and frames. Following a plain link is harmless and does not count.
   private static boolean isCrossSite(HttpCall call) {
     String site = call.header("sec-fetch-site");
     if (site == null || site.equals("same-origin") || site.equals("none")) {

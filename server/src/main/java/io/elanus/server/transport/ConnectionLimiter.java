@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe.
 final class ConnectionLimiter {
+  /// The estimated memory of an idle connection.
   static final int CONNECTION_BYTES = 16 * 1024;
 
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimiter.class);
@@ -37,7 +38,7 @@ final class ConnectionLimiter {
       connections.force(CONNECTION_BYTES);
       return true;
     }
-    if (Long.bitCount(++rejected) == 1) { // A flood of connections must not flood the log.
+    if (Long.bitCount(++rejected) == 1) { // Logs only at powers of two, to avoid a flood.
       log.atWarn()
           .addKeyValue("open", connections.bytes() / CONNECTION_BYTES)
           .addKeyValue("rejected", rejected)

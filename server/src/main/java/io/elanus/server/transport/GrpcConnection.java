@@ -32,14 +32,16 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
   /// The bytes that a stream may send before it is admitted.
   static final int STREAM_WINDOW_BYTES = 128 * 1024;
 
-  /// The most concurrent streams of a connection; clients queue further calls.
+  /// The maximum number of concurrent streams per connection. Clients queue further calls.
   static final int MAX_STREAMS = 1024;
 
-  /// Waiting streams must never use up the window that admitted ones share with them. Netty renews
-  /// a window only when half of it has been consumed.
+  /// The flow control window that all streams share. Streams that wait for memory can occupy only a
+  /// quarter of it. They must stay below half, because Netty renews a window only when half of it
+  /// has been consumed.
   private static final int CONNECTION_WINDOW_BYTES = 4 * MAX_STREAMS * STREAM_WINDOW_BYTES;
 
-  /// With a direct executor, interceptors run while the stream's headers are being read.
+  /// Passes a new stream to the interceptor. With a direct executor, interceptors run on the same
+  /// thread while the stream's headers are being read.
   private static final ThreadLocal<@Nullable GrpcStream> OPENING = new ThreadLocal<>();
 
   private final GrpcHttp2ConnectionHandler handler;
@@ -130,7 +132,7 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
       return super.onDataRead(context, id, data, padding, endOfStream);
     }
     int consumed = stream.onData(data);
-    // The library still tracks liveness and the end of the stream.
+    // grpc-java still needs the frame, to track liveness and the end of the stream.
     return consumed + super.onDataRead(context, id, Unpooled.EMPTY_BUFFER, padding, endOfStream);
   }
 

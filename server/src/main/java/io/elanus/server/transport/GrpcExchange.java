@@ -51,7 +51,10 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   private final AtomicBoolean closed = new AtomicBoolean();
   private Listener<Q> service = new Listener<>() {};
   private @Nullable String encoding;
+
+  /// The message prefix: the length in the low 32 bits, and the compression flag above them.
   private long prefix;
+
   private int prefixBytes;
   private @Nullable InboundBody body;
   private boolean halfClosed;
@@ -256,7 +259,9 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     }
   }
 
-  /// Clients look for the code and the retriable flag in the response's status.
+  /// Sends `error` in the `status` field of a response message, where Milvus clients expect the
+  /// code and the retriable flag. Falls back to a gRPC status if the response type has no such
+  /// field.
   private synchronized void reject(DbException error) {
     R response = MethodMessages.errorResponse(getMethodDescriptor(), error);
     if (response == null) {

@@ -19,7 +19,7 @@ final class GrpcStream {
   /// The window of an admitted stream, large enough for links with a high latency.
   private static final int OPEN_WINDOW_BYTES = 8 << 20;
 
-  /// Receives the stream's events in place of the library.
+  /// Receives the stream's events instead of grpc-java.
   interface Receiver {
     /// Takes the payload of a DATA frame without retaining it.
     void onData(ByteBuf data);
@@ -54,7 +54,8 @@ final class GrpcStream {
     return receiver != null;
   }
 
-  /// Returns how many of the bytes may be credited to the client's window now.
+  /// Passes `data` to the receiver and returns the number of bytes to credit to the client's window
+  /// now.
   int onData(ByteBuf data) {
     int count = data.readableBytes();
     requireNonNull(receiver).onData(data);
@@ -98,7 +99,7 @@ final class GrpcStream {
       return;
     }
     try {
-      // The library releases its own state as if the client had cancelled.
+      // Makes grpc-java release its state as if the client had cancelled.
       handler
           .decoder()
           .frameListener()
@@ -110,6 +111,7 @@ final class GrpcStream {
     }
   }
 
+  /// Called when the stream has closed, normally or by a reset.
   void onClosed() {
     if (receiver != null) {
       receiver.onClosed();

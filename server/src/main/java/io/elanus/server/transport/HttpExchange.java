@@ -63,6 +63,8 @@ final class HttpExchange {
   private State state = State.RECEIVING;
   private long sentBytes;
 
+  /// Starts an exchange for the request line and headers in `head`.
+  ///
   /// @param stateChanged runs when the exchange is no longer paused, or is done
   HttpExchange(
       ChannelHandlerContext channel,

@@ -24,7 +24,8 @@ final class InboundBody {
   /// A client must send this much before it can claim memory by declaring a length.
   private static final int STAGED_BYTES = 32 * 1024;
 
-  /// A body is admitted only when there is also room for its typical expansion.
+  /// The typical memory of a parsed request as a multiple of its body's size. A body is admitted
+  /// only when that much is free.
   private static final int EXPANSION = 4;
 
   private final RequestScope scope;
@@ -39,7 +40,10 @@ final class InboundBody {
   private byte @Nullable [] bytes;
   private @Nullable DbException failure;
 
-  /// @param resume runs on the event loop when a wait has ended
+  /// Creates an empty body.
+  ///
+  /// @param length the declared length in bytes, or [#UNKNOWN_LENGTH]
+  /// @param resume runs on the event loop when a wait for memory has ended
   InboundBody(RequestScope scope, ByteBufAllocator allocator, int length, Runnable resume) {
     this.scope = scope;
     this.allocator = allocator;
@@ -80,13 +84,15 @@ final class InboundBody {
     received += count;
   }
 
-  /// Marks the end of the body. [#take] may be called once it neither waits nor has failed.
+  /// Marks the end of the body. [#take] may be called once [#isWaiting] is false, unless there is a
+  /// [#failure()].
   void finish() {
     length = received;
     reserve();
   }
 
-  /// Hands over the body. Its length stays reserved in the scope.
+  /// Returns the complete body and releases the extra memory reserved for parsing it. The body's
+  /// own size stays reserved in the scope.
   byte[] take() {
     byte[] body = requireNonNull(bytes);
     bytes = null;
@@ -95,7 +101,7 @@ final class InboundBody {
     return body;
   }
 
-  /// Drops what was received, and whatever still arrives.
+  /// Discards the received bytes and any that arrive later.
   void close() {
     closed = true;
     bytes = null;

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class RequestScope {
   static final Duration STALL_CHECK_INTERVAL = Duration.ofSeconds(5);
 
-  /// A transfer that moves less between two checks is aborted when others need its memory.
+  /// Under memory pressure, a transfer is aborted if it moves fewer bytes than this between two
+  /// checks.
   private static final int MIN_PROGRESS_BYTES = 64 * 1024;
 
   /// A transfer that moves nothing for this many checks is always aborted.
@@ -48,6 +49,8 @@ final class RequestScope {
   private long sampledPosition;
   private int idleChecks;
 
+  /// Opens the request's reservations and starts its timer.
+  ///
   /// @param abort closes the stream or connection of a stalled client
   RequestScope(EventLoop loop, Admission admission, Duration timeout, Runnable abort) {
     this.loop = loop;
@@ -118,6 +121,8 @@ final class RequestScope {
         TimeUnit.NANOSECONDS);
   }
 
+  /// Runs at every stall check, at the start of the margin before the deadline, and at the
+  /// deadline. Progress is judged only after a `fullPeriod`.
   private void onTimer(boolean fullPeriod) {
     long remainingNanos = deadline.remaining(clock).toNanos();
     if (remainingNanos > marginNanos) {

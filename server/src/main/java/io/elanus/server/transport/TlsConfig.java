@@ -29,6 +29,7 @@ public record TlsConfig(
             doc = "PEM file with the CA certificates that verify clients under mutual TLS.")
         String authorities) {
 
+  /// The `mode` in which clients must present a certificate.
   public static final int MUTUAL = 2;
 
   public boolean isEnabled() {

@@ -9,6 +9,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
+import io.elanus.engine.storage.meta.LeaseId;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.server.cluster.Session.Member;
@@ -22,6 +23,7 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -41,6 +43,8 @@ final class MembershipAndElectionTest {
   private final List<Member> unreachable = new ArrayList<>();
   private final Connector connector = new RecordingConnector();
 
+  /// Records disconnects. Calls to a reachable member fail with its address, which shows where they
+  /// were routed.
   private final class RecordingConnector implements Connector {
     @Override
     public <S> S connect(Member member, Class<S> service) {
@@ -101,7 +105,7 @@ final class MembershipAndElectionTest {
   void losesLeadershipWhenLeaseCannotBeRenewed() {
     LeaderElection first = candidate(1);
     threads.await(first.campaign());
-    // Simulates a network partition: no keepalive succeeds from now on.
+    // Simulates lease expiry: no keepalive succeeds from now on.
     threads.await(meta.revokeLease(leaseOfLeader()));
     LeaderElection second = candidate(2);
     CompletableFuture<Void> elected = second.campaign();
@@ -112,7 +116,7 @@ final class MembershipAndElectionTest {
     assertThat(elected).isCompleted();
   }
 
-  private io.elanus.engine.storage.meta.LeaseId leaseOfLeader() {
+  private LeaseId leaseOfLeader() {
     return threads.await(meta.get(LeaderElection.LEADER_KEY)).orElseThrow().lease();
   }
 
@@ -292,8 +296,7 @@ final class MembershipAndElectionTest {
     ProxyCacheService target = (_, _) -> CompletableFuture.completedFuture(Done.INSTANCE);
     ProxyCacheService guarded = SessionGuard.guard(ProxyCacheService.class, target, () -> alive[0]);
     CallContext context = CallContext.background("test");
-    InvalidateCache request =
-        new InvalidateCache("default", List.of(), new io.elanus.base.id.CollectionId(1));
+    InvalidateCache request = new InvalidateCache("default", List.of(), new CollectionId(1));
 
     assertThat(guarded.invalidate(context, request)).isCompletedWithValue(Done.INSTANCE);
     alive[0] = false;
@@ -322,7 +325,7 @@ final class MembershipAndElectionTest {
     threads.await(meta.txn(Txn.delete("p/new")));
     threads.pump();
 
-    assertThat(seen).containsExactly(java.util.Map.entry("p/old", "3"));
+    assertThat(seen).containsExactly(Map.entry("p/old", "3"));
     watcher.close();
     threads.await(meta.txn(Txn.put("p/late", new byte[] {4})));
     threads.pump();

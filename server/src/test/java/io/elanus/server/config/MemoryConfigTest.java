@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.memory.MemoryUse;
 import org.junit.jupiter.api.Test;
 
+/// Tests the default memory budget and its division into pools.
 class MemoryConfigTest {
   private static final long GB = 1L << 30;
 

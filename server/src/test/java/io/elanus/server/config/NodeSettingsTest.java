@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the defaults, ranges and units of all server settings.
 final class NodeSettingsTest {
   @Test
   void defaultsAreValid() {

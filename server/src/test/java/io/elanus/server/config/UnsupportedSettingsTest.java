@@ -9,6 +9,7 @@ import io.elanus.base.config.Settings;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests that Milvus settings for unsupported security features fail startup.
 class UnsupportedSettingsTest {
   @Test
   void rejectsUnsupportedSecuritySettings() {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests the content, escaping and size limit of the status page.
 final class StatusPageTest {
   private static final Server SERVER =
       new Server(
@@ -28,8 +29,8 @@ final class StatusPageTest {
           "2.6",
           "127.0.0.1:1",
           "data",
-          90_061,
-          3,
+          /* uptimeSeconds= */ 90_061,
+          /* coordinatorTerm= */ 3,
           new Memory(1, 2, null));
 
   private static Collection collection(String name) {
@@ -37,12 +38,12 @@ final class StatusPageTest {
         "default",
         name,
         "loading",
-        40,
-        1_234,
+        /* loadedPercent= */ 40,
+        /* rows= */ 1_234,
         List.of(new Index("v", "HNSW", "in progress", 10, 20, "")),
-        3,
-        1,
-        2);
+        /* fields= */ 3,
+        /* partitions= */ 1,
+        /* shards= */ 2);
   }
 
   private static String page(List<Collection> collections) {
@@ -55,7 +56,12 @@ final class StatusPageTest {
             90,
             List.of("DB_NAME:d"),
             new Progress(
-                List.of(new Copy("v0", true, true), new Copy("v1", true, false)), 1, 2, "full"));
+                List.of(
+                    new Copy("v0", /* appended= */ true, /* acked= */ true),
+                    new Copy("v1", /* appended= */ true, /* acked= */ false)),
+                /* appendRetries= */ 1,
+                /* callbackRetries= */ 2,
+                "full"));
     Waiting waiting = new Waiting("request-2", 80, List.of("CLUSTER:c"), "DB_NAME:d");
     Lock free = new Lock("DB_NAME:e", true, List.of("request-4"), List.of());
     Lock lock =
@@ -65,7 +71,15 @@ final class StatusPageTest {
         new NodeState(
             SERVER,
             collections,
-            List.of(new Channel("dml_0", true, 4L, 5, "124", 250L, List.of(shard))),
+            List.of(
+                new Channel(
+                    "dml_0",
+                    /* open= */ true,
+                    /* node= */ 4L,
+                    /* term= */ 5,
+                    /* lastTick= */ "124",
+                    /* lagMs= */ 250L,
+                    List.of(shard))),
             List.of(stuck),
             List.of(waiting),
             List.of(free, lock));

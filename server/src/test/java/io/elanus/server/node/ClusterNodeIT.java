@@ -54,6 +54,12 @@ import tools.jackson.databind.json.JsonMapper;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class ClusterNodeIT {
+  // Milvus's error codes.
+  private static final int COLLECTION_NOT_FOUND = 100;
+  private static final int COLLECTION_NOT_LOADED = 101;
+  private static final int NODE_NOT_AVAILABLE = 905;
+  private static final int ALIAS_COLLECTION_NAME_CONFLICT = 1601;
+
   private static final JsonMapper JSON = new JsonMapper();
   private static final int ROWS = 1500;
 
@@ -293,7 +299,7 @@ class ClusterNodeIT {
     assertThat(nearest(700.2, "")).doesNotContain(700L, 701L);
     ok("collections/release", "{\"collectionName\":\"c\"}");
     JsonNode released = post("entities/query", "{\"collectionName\":\"c\",\"filter\":\"id >= 0\"}");
-    assertThat(released.get("code").asInt()).isEqualTo(101);
+    assertThat(released.get("code").asInt()).isEqualTo(COLLECTION_NOT_LOADED);
     ok("collections/load", "{\"collectionName\":\"c\"}");
     awaitLoaded();
     assertThat(count("")).isEqualTo(11);
@@ -373,13 +379,13 @@ class ClusterNodeIT {
   @Test
   void preservesErrorsAcrossInternalRpc() throws Exception {
     JsonNode missing = post("collections/get_stats", "{\"collectionName\":\"none\"}");
-    assertThat(missing.get("code").asInt()).isEqualTo(100);
+    assertThat(missing.get("code").asInt()).isEqualTo(COLLECTION_NOT_FOUND);
     assertThat(missing.get("message").asString())
         .contains("collection not found[database=default][collection=none]");
 
     create();
     JsonNode twice = post("aliases/create", "{\"collectionName\":\"c\",\"aliasName\":\"c\"}");
-    assertThat(twice.get("code").asInt()).isEqualTo(1601);
+    assertThat(twice.get("code").asInt()).isEqualTo(ALIAS_COLLECTION_NAME_CONFLICT);
   }
 
   @Test
@@ -448,7 +454,7 @@ class ClusterNodeIT {
 
     other.process().leave();
 
-    assertThat(post("collections/list", "{}").get("code").asInt()).isEqualTo(905);
+    assertThat(post("collections/list", "{}").get("code").asInt()).isEqualTo(NODE_NOT_AVAILABLE);
   }
 
   @Test

@@ -176,9 +176,10 @@ class DdlRaceIT {
         FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
     return new DdlRequest.CreateCollection(
         DB,
-        new CollectionSchema(name, "", false, 0, List.of(id, vector)),
-        2,
-        0,
+        new CollectionSchema(
+            name, "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(id, vector)),
+        /* shards= */ 2,
+        /* partitions= */ 0,
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests that the standby coordinator's warm-up succeeds and stops its threads.
 class StandbyWarmupTest {
   @Test
   void completesWithoutLeakingThreads() {

@@ -97,6 +97,8 @@ final class GoldenFile {
     return candidates;
   }
 
+  /// Adds the record types, non-default components and enum constants that occur in `value` to
+  /// `covered`.
   private static void collect(@Nullable Object value, Set<Object> covered)
       throws ReflectiveOperationException {
     switch (value) {

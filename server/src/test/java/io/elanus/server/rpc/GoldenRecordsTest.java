@@ -33,7 +33,8 @@ import tools.jackson.databind.json.JsonMapper;
 class GoldenRecordsTest {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  /// Storage location and class of every JSON record. Named, because many classes are not public.
+  /// The storage location and class of every stored JSON record. Classes are given by name because
+  /// many are not public.
   private static final String STORED =
       """
       balance/channel role.coord.balance.ChannelAssignment

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests the authentication of internal RPC by shared secret and by mutual TLS.
 @Timeout(60)
 class InternalAuthTest {
   private static final String SECRET = "0123456789abcdef";
@@ -55,15 +56,16 @@ class InternalAuthTest {
   }
 
   private static InternalAuth secret(String secret) throws IOException {
-    return InternalAuth.load(new InternalAuthConfig(secret, false, "", "", "", ""));
+    return InternalAuth.load(
+        new InternalAuthConfig(secret, /* tlsEnabled= */ false, "", "", "", ""));
   }
 
   private static InternalAuth tls(Certificates.Pair own, Certificates trusted, String name)
       throws IOException {
     return InternalAuth.load(
         new InternalAuthConfig(
-            "",
-            true,
+            /* secret= */ "",
+            /* tlsEnabled= */ true,
             own.certificate().toString(),
             own.key().toString(),
             trusted.authority().toString(),

@@ -11,12 +11,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests that requests from older builds, which lack newer members, get safe defaults.
 class InternalJsonTest {
   @Test
   void defaultsMissingOutputLimitToMaximum() {
     ReadRequest.Query query =
         new ReadRequest.Query(
-            new ReadRequest.Scope(new VChannel("c_7v0"), new CollectionId(7), List.of(), false),
+            new ReadRequest.Scope(
+                new VChannel("c_7v0"), new CollectionId(7), List.of(), /* ignoreGrowing= */ false),
             new ReadRequest.Guarantee(HybridTs.ZERO, null),
             "",
             List.of(),

@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// The network stack of one process in a test: servers on free loopback ports and links to other
-/// ports, sharing one event loop. Closing it closes all of them.
+/// The network stack of one process in a test: servers on free loopback ports and connections to
+/// other ports, sharing one event loop. Closing it closes all of them.
 ///
 /// Not thread-safe.
 public final class LoopbackNetwork implements AutoCloseable {

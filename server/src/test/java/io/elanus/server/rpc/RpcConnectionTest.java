@@ -101,8 +101,10 @@ class RpcConnectionTest {
 
         assertThat(received.code()).isEqualTo(code);
         assertThat(received).hasMessage(sent.getMessage());
-        assertThat(received.type()).as("blame of %s", code).isEqualTo(sent.type());
-        assertThat(received.isRetriable()).as("retry of %s", code).isEqualTo(sent.isRetriable());
+        assertThat(received.type()).as("error type of %s", code).isEqualTo(sent.type());
+        assertThat(received.isRetriable())
+            .as("retriable flag of %s", code)
+            .isEqualTo(sent.isRetriable());
       }
     }
   }

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests the checks of the `Host`, `Origin` and `Sec-Fetch-Site` headers, and CORS responses.
 class BrowserGuardTest {
   private static HttpReply send(
       String hosts, boolean isLoopback, String method, Map<String, String> headers) {
@@ -68,7 +69,11 @@ class BrowserGuardTest {
   void rejectsUnlistedOrigins(String origin) {
     for (String method : List.of("POST", "GET", "OPTIONS")) {
       HttpReply response =
-          send("", false, method, Map.of("origin", origin, "host", "site.example"));
+          send(
+              /* hosts= */ "",
+              /* isLoopback= */ false,
+              method,
+              Map.of("origin", origin, "host", "site.example"));
 
       assertThat(response.status()).isEqualTo(403);
       assertThat(response.headers()).isEmpty();
@@ -80,10 +85,10 @@ class BrowserGuardTest {
     Map<String, String> headers =
         Map.of("origin", "https://app.example", "access-control-request-headers", "authorization");
 
-    assertThat(send("", true, "OPTIONS", headers).headers())
+    assertThat(send(/* hosts= */ "", /* isLoopback= */ true, "OPTIONS", headers).headers())
         .containsEntry("Access-Control-Allow-Origin", "https://app.example")
         .containsEntry("Access-Control-Allow-Headers", "authorization");
-    assertThat(send("", true, "POST", headers).headers())
+    assertThat(send(/* hosts= */ "", /* isLoopback= */ true, "POST", headers).headers())
         .containsEntry("Access-Control-Allow-Origin", "https://app.example");
   }
 
@@ -96,7 +101,11 @@ class BrowserGuardTest {
   })
   void rejectsEmbeddingButNotLinks(String site, String destination, int status) {
     assertThat(
-            send("", true, "GET", Map.of("sec-fetch-site", site, "sec-fetch-dest", destination))
+            send(
+                    /* hosts= */ "",
+                    /* isLoopback= */ true,
+                    "GET",
+                    Map.of("sec-fetch-site", site, "sec-fetch-dest", destination))
                 .status())
         .isEqualTo(status);
   }

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/// Tests memory reservation, backpressure and size limits of gRPC calls over a real connection.
 @Timeout(60)
 class GrpcAdmissionTest {
   private static final int MB = 1 << 20;
@@ -54,7 +55,8 @@ class GrpcAdmissionTest {
   private final ManagedChannel channel;
   private final MilvusServiceGrpc.MilvusServiceFutureStub stub;
 
-  /// Returns the length of the filter, unless the collection is named "hold".
+  /// Echoes the length of a query's filter in the `session_ts` field. A query of the collection
+  /// "hold" is instead queued for the test to complete.
   private final class Service extends MilvusServiceGrpc.MilvusServiceImplBase {
     @Override
     public void query(QueryRequest request, StreamObserver<QueryResults> response) {
@@ -155,7 +157,7 @@ class GrpcAdmissionTest {
     StreamObserver<QueryResults> response = held.take();
 
     call.cancel(true);
-    stub.query(query(0)).get(); // Follows the cancellation on the connection.
+    stub.query(query(0)).get(); // Ensures that the cancellation has arrived.
 
     assertThat(requests.reservedBytes()).isGreaterThan(MB);
     response.onNext(QueryResults.getDefaultInstance());

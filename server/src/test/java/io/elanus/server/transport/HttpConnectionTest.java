@@ -30,6 +30,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/// Tests malformed requests, memory reservation, backpressure and cancellation on HTTP/1.1
+/// connections.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class HttpConnectionTest {
   /// Sends a raw request and reads until the server closes the connection.

@@ -19,7 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests the supported key formats, the errors for invalid PEM files, and certificate reloading.
 class TlsIdentityTest {
+  private static final int ONE_WAY_TLS = 1;
+  private static final int PKCS8_RSA_HEADER_BYTES = 26;
+
   @TempDir private static Path directory;
   private static Certificates certificates;
   private static Pair rsa;
@@ -41,7 +45,8 @@ class TlsIdentityTest {
   void acceptsEcAndEdDsaKeys(String algorithm) throws IOException {
     Pair pair = certificates.issue("as" + algorithm, algorithm);
 
-    assertThat(identity(2, pair.certificate(), pair.key()).context().isServer()).isTrue();
+    assertThat(identity(TlsConfig.MUTUAL, pair.certificate(), pair.key()).context().isServer())
+        .isTrue();
   }
 
   /// PKCS #1 is the format of `openssl genrsa` before OpenSSL 3.
@@ -49,7 +54,7 @@ class TlsIdentityTest {
   void acceptsPkcs1RsaKey() throws IOException {
     String text = Files.readString(rsa.key()).replaceAll("-----.*-----", "");
     byte[] pkcs8 = Base64.getMimeDecoder().decode(text);
-    byte[] pkcs1 = Arrays.copyOfRange(pkcs8, 26, pkcs8.length);
+    byte[] pkcs1 = Arrays.copyOfRange(pkcs8, PKCS8_RSA_HEADER_BYTES, pkcs8.length);
     Path key = directory.resolve("bare.key");
     Files.writeString(
         key,
@@ -57,7 +62,7 @@ class TlsIdentityTest {
             + Base64.getEncoder().encodeToString(pkcs1)
             + "\n-----END RSA PRIVATE KEY-----\n");
 
-    assertThat(identity(1, rsa.certificate(), key).context().isServer()).isTrue();
+    assertThat(identity(ONE_WAY_TLS, rsa.certificate(), key).context().isServer()).isTrue();
   }
 
   @Test
@@ -90,7 +95,7 @@ class TlsIdentityTest {
   }
 
   private static void assertRejected(Path certificate, Path key, String... fragments) {
-    assertThatThrownBy(() -> identity(1, certificate, key))
+    assertThatThrownBy(() -> identity(ONE_WAY_TLS, certificate, key))
         .isInstanceOf(IOException.class)
         .hasMessageContainingAll(fragments);
   }
@@ -99,7 +104,7 @@ class TlsIdentityTest {
   void reloadsOnlyMatchingCertificateAndKey() throws IOException {
     Path certificate = Files.copy(rsa.certificate(), directory.resolve("server.pem"));
     Path key = Files.copy(rsa.key(), directory.resolve("server.key"));
-    TlsIdentity identity = identity(1, certificate, key);
+    TlsIdentity identity = identity(ONE_WAY_TLS, certificate, key);
     SslContext first = identity.context();
     Pair next = certificates.issue("next", "RSA");
 
@@ -134,6 +139,6 @@ class TlsIdentityTest {
                 + Base64.getMimeEncoder().encodeToString(sec1)
                 + "\n-----END EC PRIVATE KEY-----\n");
 
-    assertThat(identity(1, pair.certificate(), combined).context().isServer()).isTrue();
+    assertThat(identity(ONE_WAY_TLS, pair.certificate(), combined).context().isServer()).isTrue();
   }
 }

@@ -163,6 +163,7 @@ class DifferentialIT {
       rest.postOk("collections/create", body);
     }
 
+    /// Returns `x` for the struct sub-field `s[x]`.
     private static String subFieldName(FieldSchema field) {
       return field.name().substring(2, field.name().length() - 1);
     }

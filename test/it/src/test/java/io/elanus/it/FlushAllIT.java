@@ -24,9 +24,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Tests the `FlushAll` and `GetFlushAllState` RPCs.
+/// Tests the `FlushAll` and `GetFlushAllState` RPCs. As in Milvus, each channel's time tick is
+/// returned in the message property `_tt`, in base 36.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class FlushAllIT {
+  // Milvus's error code.
+  private static final int PARAMETER_MISSING = 1101;
+
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   @Test
@@ -72,7 +76,7 @@ class FlushAllIT {
             .hasSize(1);
       }
       assertThat(stub.getFlushAllState(GetFlushAllStateRequest.getDefaultInstance()).getStatus())
-          .satisfies(status -> assertThat(status.getCode()).isEqualTo(1101));
+          .satisfies(status -> assertThat(status.getCode()).isEqualTo(PARAMETER_MISSING));
     } finally {
       client.close();
       channel.shutdownNow();

@@ -36,6 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests bulk import and its idempotency over REST and gRPC.
 @Timeout(value = 240, unit = TimeUnit.SECONDS)
 class ImportIT {
+  // Milvus's error code.
+  private static final int IMPORT_FAILED = 2100;
+
   private static final int ROWS = 50_000;
 
   @TempDir Path directory = Path.of("unset");
@@ -194,7 +197,7 @@ class ImportIT {
         assertThat(bad.getState()).isEqualTo(ImportState.ImportFailed);
         assertThat(bad.getInfos(0).getValue()).contains("row 1: ");
 
-        assertThat(start(channel, "rows.txt").getStatus().getCode()).isEqualTo(2100);
+        assertThat(start(channel, "rows.txt").getStatus().getCode()).isEqualTo(IMPORT_FAILED);
         assertThat(
                 MilvusServiceGrpc.newBlockingStub(channel)
                     .listImportTasks(

@@ -51,6 +51,7 @@ import io.milvus.v2.service.vector.request.QueryReq;
 import io.milvus.v2.service.vector.request.SearchIteratorReqV2;
 import io.milvus.v2.service.vector.request.SearchReq;
 import io.milvus.v2.service.vector.request.UpsertReq;
+import io.milvus.v2.service.vector.request.data.BaseVector;
 import io.milvus.v2.service.vector.request.data.FloatVec;
 import io.milvus.v2.service.vector.response.QueryResp;
 import io.milvus.v2.service.vector.response.SearchResp;
@@ -73,6 +74,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// collections.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class JavaSdkIT {
+  // Milvus's error codes.
+  private static final int COLLECTION_NOT_FOUND = 100;
+  private static final int COLLECTION_NOT_LOADED = 101;
+  private static final int PARAMETER_INVALID = 1100;
+  private static final int ALIAS_NOT_FOUND = 1600;
+
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   private static MilvusClientV2 client;
@@ -91,7 +98,7 @@ class JavaSdkIT {
 
   @Test
   void describesListsRenamesAndDropsCollections() {
-    createEveryType("ddl", DataType.Int64, false);
+    createEveryType("ddl", DataType.Int64, /* autoId= */ false);
 
     DescribeCollectionResp described = describe("ddl");
     assertThat(described.getFieldNames())
@@ -122,7 +129,7 @@ class JavaSdkIT {
 
   @Test
   void truncatedCollectionStaysLoadedAndWritable() {
-    createEveryType("truncated", DataType.Int64, false);
+    createEveryType("truncated", DataType.Int64, /* autoId= */ false);
     insert("truncated", List.of(everyType(1), everyType(2)));
     flush("truncated");
     insert("truncated", List.of(everyType(3)));
@@ -140,7 +147,7 @@ class JavaSdkIT {
 
   @Test
   void roundTripsEveryFieldType() {
-    createEveryType("types", DataType.Int64, false);
+    createEveryType("types", DataType.Int64, /* autoId= */ false);
     JsonObject full = everyType(1);
     full.addProperty("n", 77);
     full.addProperty("e", "given");
@@ -180,7 +187,7 @@ class JavaSdkIT {
 
   @Test
   void filtersByEveryTypeOfField() {
-    createEveryType("filters", DataType.Int64, false);
+    createEveryType("filters", DataType.Int64, /* autoId= */ false);
     insert("filters", rows(0, 20));
     flush("filters");
     insert("filters", rows(20, 40));
@@ -199,7 +206,7 @@ class JavaSdkIT {
 
   @Test
   void supportsVarCharPrimaryKey() {
-    createEveryType("text_key", DataType.VarChar, false);
+    createEveryType("text_key", DataType.VarChar, /* autoId= */ false);
     List<JsonObject> rows = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       JsonObject row = everyType(i);
@@ -223,7 +230,7 @@ class JavaSdkIT {
 
   @Test
   void generatesAutoIds() {
-    createEveryType("auto", DataType.Int64, true);
+    createEveryType("auto", DataType.Int64, /* autoId= */ true);
     List<JsonObject> rows = rows(0, 10);
     rows.forEach(row -> row.remove("id"));
     List<Object> keys = insert("auto", rows);
@@ -238,7 +245,7 @@ class JavaSdkIT {
 
   @Test
   void upsertReplacesAndDeleteRemoves() {
-    SdkCalls.createVersioned(client, "writes", 2);
+    SdkCalls.createVersioned(client, "writes", /* dim= */ 2);
     insert("writes", points(0, 100));
     client.upsert(
         UpsertReq.builder()
@@ -266,7 +273,7 @@ class JavaSdkIT {
 
   @Test
   void searchesByRangeOffsetAndSeveralVectors() {
-    SdkCalls.createVersioned(client, "searches", 2);
+    SdkCalls.createVersioned(client, "searches", /* dim= */ 2);
     insert("searches", points(0, 1500));
     flush("searches");
     insert("searches", points(1500, 1600));
@@ -301,7 +308,7 @@ class JavaSdkIT {
 
   @Test
   void iteratesOverQueriesAndSearches() {
-    SdkCalls.createVersioned(client, "iterators", 2);
+    SdkCalls.createVersioned(client, "iterators", /* dim= */ 2);
     insert("iterators", points(0, 300));
 
     var queries =
@@ -348,7 +355,7 @@ class JavaSdkIT {
       names = {"STRONG", "BOUNDED", "SESSION", "EVENTUALLY"})
   void readsAtEveryConsistencyLevel(ConsistencyLevel level) {
     String name = "level_" + level;
-    SdkCalls.createVersioned(client, name, 2);
+    SdkCalls.createVersioned(client, name, /* dim= */ 2);
     insert(name, points(0, 10));
     // After a Strong read has seen the rows, weaker reads on the same server must see them too.
     assertThat(SdkCalls.count(client, name, "")).isEqualTo(10);
@@ -362,7 +369,7 @@ class JavaSdkIT {
 
   @Test
   void partitionsIsolateRows() {
-    SdkCalls.createVersioned(client, "parts", 2);
+    SdkCalls.createVersioned(client, "parts", /* dim= */ 2);
     client.createPartition(
         CreatePartitionReq.builder().collectionName("parts").partitionName("p1").build());
     assertThat(client.listPartitions(ListPartitionsReq.builder().collectionName("parts").build()))
@@ -398,8 +405,8 @@ class JavaSdkIT {
 
   @Test
   void resolvesAliases() {
-    SdkCalls.createVersioned(client, "alias_a", 2);
-    SdkCalls.createVersioned(client, "alias_b", 2);
+    SdkCalls.createVersioned(client, "alias_a", /* dim= */ 2);
+    SdkCalls.createVersioned(client, "alias_b", /* dim= */ 2);
     insert("alias_b", points(0, 3));
     client.createAlias(CreateAliasReq.builder().collectionName("alias_a").alias("current").build());
     assertThat(SdkCalls.count(client, "current", "")).isZero();
@@ -416,19 +423,22 @@ class JavaSdkIT {
                 .getAlias())
         .containsExactly("current");
     client.dropAlias(DropAliasReq.builder().alias("current").build());
-    assertFails(() -> SdkCalls.count(client, "current", ""), 100, "current");
+    assertFails(() -> SdkCalls.count(client, "current", ""), COLLECTION_NOT_FOUND, "current");
     drop("alias_a");
     drop("alias_b");
   }
 
   @Test
   void releasedCollectionIsReadableAfterReload() {
-    SdkCalls.createVersioned(client, "loads", 2);
+    SdkCalls.createVersioned(client, "loads", /* dim= */ 2);
     insert("loads", points(0, 10));
     assertThat(isLoaded("loads")).isTrue();
     client.releaseCollection(ReleaseCollectionReq.builder().collectionName("loads").build());
     assertThat(isLoaded("loads")).isFalse();
-    assertFails(() -> SdkCalls.nearest(client, "loads", new float[] {1, 0}, 1), 101, "not loaded");
+    assertFails(
+        () -> SdkCalls.nearest(client, "loads", new float[] {1, 0}, 1),
+        COLLECTION_NOT_LOADED,
+        "not loaded");
     insert("loads", points(10, 20));
     client.loadCollection(LoadCollectionReq.builder().collectionName("loads").build());
     assertThat(SdkCalls.count(client, "loads", "")).isEqualTo(20);
@@ -437,7 +447,7 @@ class JavaSdkIT {
 
   @Test
   void indexesAreCreatedDescribedAndDropped() {
-    createEveryType("indexes", DataType.Int64, false);
+    createEveryType("indexes", DataType.Int64, /* autoId= */ false);
     insert("indexes", rows(0, 30));
     flush("indexes");
     assertThat(
@@ -475,7 +485,7 @@ class JavaSdkIT {
         () ->
             client.dropIndex(
                 DropIndexReq.builder().collectionName("indexes").indexName("v").build()),
-        1100,
+        PARAMETER_INVALID,
         "loaded");
     drop("indexes");
   }
@@ -484,18 +494,18 @@ class JavaSdkIT {
 
   @Test
   void returnsMilvusErrorCodes() {
-    SdkCalls.createVersioned(client, "mistakes", 2);
-    assertFails(() -> describe("nowhere"), 100, "nowhere");
-    assertFails(() -> insert("nowhere", points(0, 1)), 100, "nowhere");
-    assertFails(() -> query("mistakes", "idd == 1", List.of("id")), 1100, "idd");
-    assertFails(() -> query("mistakes", "id ==", List.of("id")), 1100, "");
+    SdkCalls.createVersioned(client, "mistakes", /* dim= */ 2);
+    assertFails(() -> describe("nowhere"), COLLECTION_NOT_FOUND, "nowhere");
+    assertFails(() -> insert("nowhere", points(0, 1)), COLLECTION_NOT_FOUND, "nowhere");
+    assertFails(() -> query("mistakes", "idd == 1", List.of("id")), PARAMETER_INVALID, "idd");
+    assertFails(() -> query("mistakes", "id ==", List.of("id")), PARAMETER_INVALID, "");
     assertFails(
         () -> client.search(searchOf("mistakes", new float[] {1, 2, 3}).limit(1).build()),
-        1100,
+        PARAMETER_INVALID,
         "dim");
     assertFails(
         () -> client.search(searchOf("mistakes", new float[] {1, 2}).limit(20_000).build()),
-        1100,
+        PARAMETER_INVALID,
         "16384");
     assertFails(
         () ->
@@ -504,24 +514,27 @@ class JavaSdkIT {
                     .partitionNames(List.of("p9"))
                     .limit(1)
                     .build()),
-        1100,
+        PARAMETER_INVALID,
         "p9");
-    assertFails(() -> query("mistakes", "id > 0", List.of("id", "nothing")), 1100, "nothing");
+    assertFails(
+        () -> query("mistakes", "id > 0", List.of("id", "nothing")), PARAMETER_INVALID, "nothing");
     assertFails(
         () -> client.describeAlias(DescribeAliasReq.builder().alias("no_alias").build()),
-        1600,
+        ALIAS_NOT_FOUND,
         "no_alias");
     assertFails(
         () ->
             client.createCollection(
                 CreateCollectionReq.builder().collectionName("1bad name").dimension(2).build()),
-        1100,
+        PARAMETER_INVALID,
         "");
     drop("mistakes");
   }
 
   // Helpers
 
+  /// Creates and loads a collection with a field of each basic scalar type. `n` is nullable, and
+  /// `e` has a default value.
   private static void createEveryType(String name, DataType keyType, boolean autoId) {
     var schema = CreateCollectionReq.CollectionSchema.builder().enableDynamicField(true).build();
     var key = AddFieldReq.builder().fieldName("id").dataType(keyType).isPrimaryKey(true);
@@ -646,7 +659,7 @@ class JavaSdkIT {
   }
 
   private static SearchReq.SearchReqBuilder searchOf(String name, float[]... vectors) {
-    var data = new ArrayList<io.milvus.v2.service.vector.request.data.BaseVector>();
+    var data = new ArrayList<BaseVector>();
     for (float[] vector : vectors) {
       data.add(new FloatVec(vector));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonParser;
 import io.elanus.base.config.Settings;
+import io.elanus.base.time.HybridTs;
 import io.elanus.it.support.SdkCalls;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.wire.proto.milvus.AllocTimestampRequest;
@@ -19,6 +20,7 @@ import io.elanus.wire.proto.milvus.GetMetricsResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.milvus.v2.service.collection.request.DropCollectionReq;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -126,7 +128,7 @@ class ManagementIT {
   @Test
   void statusPageShowsRowsLoadsAndIndexes() throws Exception {
     try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
-      SdkCalls.createVersioned(client.client(), "seen", 2);
+      SdkCalls.createVersioned(client.client(), "seen", /* dim= */ 2);
 
       String json = get("/api/v1/_cluster/info").body();
       assertThat(json)
@@ -134,12 +136,7 @@ class ManagementIT {
           .contains("\"state\":\"finished\"");
       assertThat(get("/").body()).contains("default.seen").contains("loaded").contains("finished");
 
-      client
-          .client()
-          .dropCollection(
-              io.milvus.v2.service.collection.request.DropCollectionReq.builder()
-                  .collectionName("seen")
-                  .build());
+      client.client().dropCollection(DropCollectionReq.builder().collectionName("seen").build());
       assertThat(get("/").body()).doesNotContain("default.seen");
     }
   }
@@ -147,7 +144,7 @@ class ManagementIT {
   @Test
   void explainPageProfilesReadsAndEscapesInput() throws Exception {
     try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
-      SdkCalls.createVersioned(client.client(), "explained", 2);
+      SdkCalls.createVersioned(client.client(), "explained", /* dim= */ 2);
 
       assertThat(get("/explain").body()).contains("<form").doesNotContain(">total<");
       assertThat(get("/explain?collection=explained&filter=id+%3E+1&consistency=Strong").body())
@@ -200,8 +197,9 @@ class ManagementIT {
           .isSorted()
           .doesNotHaveDuplicates();
       assertThat(described.getCreatedUtcTimestamp())
-          .isEqualTo(described.getCreatedTimestamp() >>> 18);
-      assertThat(flush.getCollSealTimesOrThrow("stamped")).isEqualTo((flushed >>> 18) / 1000);
+          .isEqualTo(described.getCreatedTimestamp() >>> HybridTs.LOGICAL_BITS);
+      assertThat(flush.getCollSealTimesOrThrow("stamped"))
+          .isEqualTo((flushed >>> HybridTs.LOGICAL_BITS) / 1000);
     } finally {
       stub.dropCollection(DropCollectionRequest.newBuilder().setCollectionName("stamped").build());
       channel.shutdownNow();

@@ -50,6 +50,7 @@ class MmapAndWarmupIT {
     return StandaloneNode.start(directory, Settings.of(settings));
   }
 
+  /// Returns the bytes of loaded data that are `mapped`, or `held` as copies in memory.
   private static long metric(StandaloneNode node, String name) throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + node.managementPort() + "/metrics");
     try (HttpClient client = HttpClient.newHttpClient()) {
@@ -74,7 +75,7 @@ class MmapAndWarmupIT {
   }
 
   private static void fill(MilvusClientV2 client) {
-    SdkCalls.createVersioned(client, NAME, 2);
+    SdkCalls.createVersioned(client, NAME, /* dim= */ 2);
     List<JsonObject> rows = new ArrayList<>();
     for (int id = 0; id < ROWS; id++) {
       rows.add(SdkCalls.row(id, id % 3, new float[] {id, 0}));
@@ -148,14 +149,14 @@ class MmapAndWarmupIT {
       pool.open("other data").force(2 * pool.limitBytes());
       fill(client);
       release(client);
-      setLoadProperties(client, false, "sync");
+      setLoadProperties(client, /* isMapped= */ false, "sync");
 
       assertThatThrownBy(() -> load(client))
           .isInstanceOf(MilvusClientException.class)
           .hasMessageContaining("memory limit exceeded");
 
       release(client);
-      setLoadProperties(client, true, "sync");
+      setLoadProperties(client, /* isMapped= */ true, "sync");
       load(client);
       assertCorrectResults(client);
     }

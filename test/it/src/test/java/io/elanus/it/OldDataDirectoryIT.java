@@ -70,7 +70,7 @@ class OldDataDirectoryIT {
   @MethodSource("fixtures")
   void returnsRecordedResultsAfterUpgrade(Path fixture, @TempDir Path data) throws Exception {
     unzip(fixture, data);
-    try (Elanus db = start(data, true)) {
+    try (Elanus db = start(data, /* authorization= */ true)) {
       replayReads(fixture, db);
     }
     // An unreadable index is rebuilt without failing any read, so only the log shows it.
@@ -84,7 +84,7 @@ class OldDataDirectoryIT {
   void oldDataCanBeCompactedAndItsSnapshotsRestored(Path fixture, @TempDir Path data)
       throws Exception {
     unzip(fixture, data);
-    try (Elanus db = start(data, false);
+    try (Elanus db = start(data, /* authorization= */ false);
         RestClient rest = new RestClient(db.uri())) {
       for (String name : COLLECTIONS) {
         rest.postOk("collections/flush", "{'collectionName':'%s'}".formatted(name));
@@ -98,7 +98,7 @@ class OldDataDirectoryIT {
       var job = rest.postOk("jobs/snapshot/restore_external", export).getAsJsonObject();
       assertRestored(rest, job.get("jobId").getAsLong(), "from_export");
     }
-    try (Elanus db = start(data, true)) {
+    try (Elanus db = start(data, /* authorization= */ true)) {
       replayReads(fixture, db);
     }
   }
@@ -155,7 +155,8 @@ class OldDataDirectoryIT {
     }
   }
 
-  /// Neither REST nor the Java SDK has this call.
+  /// Starts a restore over raw gRPC, because neither REST nor the Java SDK has this call, and
+  /// returns the job id.
   private static long restoreSnapshot(Elanus db, String target) {
     ManagedChannel channel =
         ManagedChannelBuilder.forTarget(URI.create(db.uri()).getAuthority()).usePlaintext().build();

@@ -81,7 +81,7 @@ class ReplicationIT {
                 .addClusters(cluster("by-dev"))
                 .addCrossClusterTopology(LINK);
 
-        assertThat(update(client, asSecondary, false).getReason()).isEmpty();
+        assertThat(update(client, asSecondary, /* force= */ false).getReason()).isEmpty();
         assertThat(post(http, db, "entities/insert", row)).contains("cluster is not primary");
         assertThat(post(http, db, "collections/drop", "{'collectionName':'a'}"))
             .contains("cluster is not primary");
@@ -94,7 +94,7 @@ class ReplicationIT {
 
         ReplicateConfiguration.Builder asPrimary =
             ReplicateConfiguration.newBuilder().addClusters(cluster("by-dev"));
-        assertThat(update(client, asPrimary, true).getReason()).isEmpty();
+        assertThat(update(client, asPrimary, /* force= */ true).getReason()).isEmpty();
         assertThat(post(http, db, "entities/insert", row)).contains("\"code\":0");
       } finally {
         channel.shutdownNow();

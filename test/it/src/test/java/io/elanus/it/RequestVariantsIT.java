@@ -36,6 +36,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// silently ignored.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class RequestVariantsIT {
+  // Milvus's error code.
+  private static final int PARAMETER_INVALID = 1100;
+
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   private static final String DIM = " type_params {key: 'dim' value: '2'}";
@@ -218,9 +221,9 @@ class RequestVariantsIT {
 
   @Test
   void rejectsUnsupportedSecurityOptions() {
-    assertThat(tryCreate("enable_namespace: true").getCode()).isEqualTo(1100);
+    assertThat(tryCreate("enable_namespace: true").getCode()).isEqualTo(PARAMETER_INVALID);
     assertThat(tryCreate("properties {key: 'cipher.enabled' value: 'true'}").getCode())
-        .isEqualTo(1100);
+        .isEqualTo(PARAMETER_INVALID);
     create("data_type: Bool");
     Map<String, String> requests =
         Map.of(

@@ -6,6 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.elanus.base.time.HybridTs;
 import io.elanus.it.support.RestClient;
 import io.elanus.it.support.SdkCalls;
 import io.elanus.server.embedded.ElanusExtension;
@@ -29,6 +30,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Tests REST v2 with a plain HTTP client. The tests share one server and use separate collections.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 class RestIT {
+  // Milvus's error codes.
+  private static final int COLLECTION_NOT_FOUND = 100;
+  private static final int PARAMETER_INVALID = 1100;
+  private static final int INCORRECT_PARAMETER_FORMAT = 1801;
+  private static final int MISSING_REQUIRED_PARAMETERS = 1802;
+
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   private final HttpClient http =
@@ -73,7 +80,7 @@ class RestIT {
                 .getAsJsonArray())
         .hasSize(2);
 
-    long ahead = guaranteeOf(session) + (100L << 18); // 100 ms later.
+    long ahead = guaranteeOf(session) + (100L << HybridTs.LOGICAL_BITS); // 100 ms later.
     assertThat(
             guaranteeOf(post("entities/query", query.formatted("'guaranteeTimestamp':" + ahead))))
         .isGreaterThanOrEqualTo(ahead);
@@ -81,7 +88,7 @@ class RestIT {
             post("entities/query", query.formatted("'guaranteeTimestamp':-1"))
                 .get("code")
                 .getAsInt())
-        .isEqualTo(1100);
+        .isEqualTo(PARAMETER_INVALID);
   }
 
   private static long guaranteeOf(JsonObject response) {
@@ -299,18 +306,18 @@ class RestIT {
 
   @Test
   void returnsMilvusErrorCodes() throws Exception {
-    assertThat(code("collections/describe", "not json")).isEqualTo(1801);
-    assertThat(code("collections/describe", "")).isEqualTo(1801);
-    assertThat(code("collections/describe", "{}")).isEqualTo(1802);
-    assertThat(code("collections/describe", requestFor("nowhere"))).isEqualTo(100);
-    assertThat(code("entities/insert", rows("nowhere", 1))).isEqualTo(100);
-    assertThat(code("collections/create", requestFor("no_dimension"))).isEqualTo(1100);
+    assertThat(code("collections/describe", "not json")).isEqualTo(INCORRECT_PARAMETER_FORMAT);
+    assertThat(code("collections/describe", "")).isEqualTo(INCORRECT_PARAMETER_FORMAT);
+    assertThat(code("collections/describe", "{}")).isEqualTo(MISSING_REQUIRED_PARAMETERS);
+    assertThat(code("collections/describe", requestFor("nowhere"))).isEqualTo(COLLECTION_NOT_FOUND);
+    assertThat(code("entities/insert", rows("nowhere", 1))).isEqualTo(COLLECTION_NOT_FOUND);
+    assertThat(code("collections/create", requestFor("no_dimension"))).isEqualTo(PARAMETER_INVALID);
     assertThat(code("collections/alter_properties", "{'collectionName':'x','properties':5}"))
-        .isEqualTo(1801);
+        .isEqualTo(INCORRECT_PARAMETER_FORMAT);
     String grouped =
         "{'collectionName':'x','search':[{'data':[[1,2]],'groupingField':'f'}],"
             + "'rerank':{'strategy':'rrf'}}";
-    assertThat(code("entities/hybrid_search", grouped)).isEqualTo(1100);
+    assertThat(code("entities/hybrid_search", grouped)).isEqualTo(PARAMETER_INVALID);
   }
 
   @Test
@@ -365,7 +372,13 @@ class RestIT {
           assertThat(response).contains("none_" + i);
         }
       }
-      assertThat(codes).containsExactly(100, 1802, 100, 1802, 100);
+      assertThat(codes)
+          .containsExactly(
+              COLLECTION_NOT_FOUND,
+              MISSING_REQUIRED_PARAMETERS,
+              COLLECTION_NOT_FOUND,
+              MISSING_REQUIRED_PARAMETERS,
+              COLLECTION_NOT_FOUND);
     }
   }
 
@@ -373,8 +386,8 @@ class RestIT {
     assertThat(in.readLine()).startsWith("HTTP/1.1 200");
     int length = -1;
     for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
-      if (line.regionMatches(true, 0, "content-length:", 0, 15)) {
-        length = Integer.parseInt(line.substring(15).strip());
+      if (line.regionMatches(true, 0, "content-length:", 0, "content-length:".length())) {
+        length = Integer.parseInt(line.substring("content-length:".length()).strip());
       }
     }
     assertThat(length).isPositive();

@@ -23,6 +23,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// ignored.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class UnsupportedFieldsIT {
+  // Milvus's error code.
+  private static final int PARAMETER_INVALID = 1100;
+
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   @Test
@@ -46,7 +49,7 @@ class UnsupportedFieldsIT {
 
       assertThat(statuses)
           .allSatisfy(status -> {
-            assertThat(status.getCode()).isEqualTo(1100);
+            assertThat(status.getCode()).isEqualTo(PARAMETER_INVALID);
             assertThat(status.getReason()).contains("namespaces are not supported yet");
           });
     } finally {

@@ -197,8 +197,8 @@ final class DdlHistory {
         new CollectionSchema(
             collection,
             "",
-            false,
-            0,
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 0,
             List.of(
                 FieldSchema.of(0, "id", DataType.INT64).withFlags(key),
                 FieldSchema.of(0, "value", DataType.INT64).withFlags(sorted),
@@ -208,7 +208,7 @@ final class DdlHistory {
         SimClient.DATABASE,
         schema,
         SimClient.SHARDS,
-        0,
+        /* partitions= */ 0,
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 }

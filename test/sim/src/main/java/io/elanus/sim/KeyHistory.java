@@ -25,6 +25,7 @@ final class KeyHistory {
   /// A read of one key. A Bounded read must reflect all writes with timestamps up to `bound`.
   record Read(long startedAt, Level level, boolean byWriter, HybridTs bound) {}
 
+  /// The consistency level of a read.
   enum Level {
     STRONG,
     SESSION,

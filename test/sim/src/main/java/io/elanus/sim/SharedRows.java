@@ -64,7 +64,11 @@ final class SharedRows {
     int draw = rng.nextInt(10);
     if (draw < 2) {
       // Updates the other fields, which must leave the array alone.
-      return upsert(client, keys, columns(keys), new WriteRequest.Upsert.Options(0, true));
+      return upsert(
+          client,
+          keys,
+          columns(keys),
+          new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ true));
     }
     ArrayHistory.Kind kind =
         draw < 8
@@ -81,8 +85,16 @@ final class SharedRows {
                   client,
                   keys,
                   columns,
-                  new WriteRequest.Upsert.Options(0, true, Map.of(ARRAY.name(), ArrayOp.APPEND)));
-          case REPLACE -> upsert(client, keys, columns, new WriteRequest.Upsert.Options(0, false));
+                  new WriteRequest.Upsert.Options(
+                      /* schemaTimestamp= */ 0,
+                      /* partial= */ true,
+                      Map.of(ARRAY.name(), ArrayOp.APPEND)));
+          case REPLACE ->
+              upsert(
+                  client,
+                  keys,
+                  columns,
+                  new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ false));
           case DELETE -> {
             String filter = "id in " + keys + (rng.nextInt(2) == 0 ? "" : " and value > 0");
             yield client
@@ -119,9 +131,9 @@ final class SharedRows {
     }
     Column numbers = ids.build();
     return List.of(
-        new NamedColumn("id", false, numbers),
-        new NamedColumn("value", false, numbers),
-        new NamedColumn("v", false, vectors.build()));
+        new NamedColumn("id", /* dynamic= */ false, numbers),
+        new NamedColumn("value", /* dynamic= */ false, numbers),
+        new NamedColumn("v", /* dynamic= */ false, vectors.build()));
   }
 
   private static NamedColumn arrays(int rows, long element) {

@@ -40,8 +40,13 @@ final class SimClient {
   static final String DATABASE = "default";
   private static final String COUNT = "count(*)";
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
+
+  /// The number of keys that a client keeps writing.
   private static final int KEYS = 6;
+
+  /// The size of each client's private range of primary keys.
   private static final int KEY_SPACE = 1_000_000;
+
   private static final int MAX_FIELDS = 5;
   static final int SHARDS = 2;
 
@@ -166,7 +171,7 @@ final class SimClient {
       return proxy().flush(context(), DATABASE, COLLECTION);
     }
     if (draw == 92) {
-      return proxy().compact(context(), DATABASE, COLLECTION, true);
+      return proxy().compact(context(), DATABASE, COLLECTION, /* major= */ true);
     }
     return draw == 93 && number == 0 && environment.addedFields().size() < MAX_FIELDS
         ? addField()
@@ -229,7 +234,13 @@ final class SimClient {
     return proxy()
         .insert(
             context(),
-            new WriteRequest.Insert(DATABASE, COLLECTION, "", columns(key, value), 1, 0));
+            new WriteRequest.Insert(
+                DATABASE,
+                COLLECTION,
+                "",
+                columns(key, value),
+                /* rowCount= */ 1,
+                /* schemaTimestamp= */ 0));
   }
 
   private static List<NamedColumn> columns(long key, long value) {
@@ -242,7 +253,12 @@ final class SimClient {
         .upsert(
             context(),
             new WriteRequest.Upsert(
-                DATABASE, collection, "", columns, 1, new WriteRequest.Upsert.Options(0, false)));
+                DATABASE,
+                collection,
+                "",
+                columns,
+                1,
+                new WriteRequest.Upsert.Options(/* schemaTimestamp= */ 0, /* partial= */ false)));
   }
 
   private CompletableFuture<WriteResponse> delete(long key) {
@@ -255,13 +271,13 @@ final class SimClient {
   private static NamedColumn integers(String name, long value) {
     ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
     column.addInteger(value);
-    return new NamedColumn(name, false, column.build());
+    return new NamedColumn(name, /* dynamic= */ false, column.build());
   }
 
   private static NamedColumn vector(long key) {
     ColumnBuilder column = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
     column.addFloatVector(new float[] {key, 0}, 0);
-    return new NamedColumn("v", false, column.build());
+    return new NamedColumn("v", /* dynamic= */ false, column.build());
   }
 
   /// Records the start of a read. The read's timestamp will exceed all timestamps acknowledged so
@@ -386,10 +402,11 @@ final class SimClient {
 
   private Consistency consistency(Level level) {
     return switch (level) {
-      case STRONG -> new Consistency(false, ConsistencyLevel.STRONG, 0);
-      case SESSION -> new Consistency(false, ConsistencyLevel.SESSION, lastWrite.value());
-      case BOUNDED -> new Consistency(false, ConsistencyLevel.BOUNDED, 0);
-      case EVENTUALLY -> new Consistency(false, ConsistencyLevel.EVENTUALLY, 0);
+      case STRONG -> new Consistency(/* useDefault= */ false, ConsistencyLevel.STRONG, 0);
+      case SESSION ->
+          new Consistency(/* useDefault= */ false, ConsistencyLevel.SESSION, lastWrite.value());
+      case BOUNDED -> new Consistency(/* useDefault= */ false, ConsistencyLevel.BOUNDED, 0);
+      case EVENTUALLY -> new Consistency(/* useDefault= */ false, ConsistencyLevel.EVENTUALLY, 0);
     };
   }
 

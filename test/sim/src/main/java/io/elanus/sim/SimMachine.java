@@ -39,7 +39,8 @@ final class SimMachine implements Threads {
     this.faults = faults;
     this.rng = rng;
     this.name = name;
-    this.networkExecutor = queue("net", Integer.MAX_VALUE, 1, false);
+    this.networkExecutor =
+        queue("net", Integer.MAX_VALUE, /* parallelism= */ 1, /* serial= */ false);
   }
 
   String name() {
@@ -108,12 +109,12 @@ final class SimMachine implements Threads {
 
   @Override
   public Loop loop(String loopName, int mailboxBound) {
-    return queue(loopName, mailboxBound, 1, true);
+    return queue(loopName, mailboxBound, /* parallelism= */ 1, /* serial= */ true);
   }
 
   @Override
   public Loop blockingLoop(String loopName, int mailboxBound) {
-    return queue(loopName, mailboxBound, 1, true);
+    return queue(loopName, mailboxBound, /* parallelism= */ 1, /* serial= */ true);
   }
 
   @Override
@@ -123,7 +124,7 @@ final class SimMachine implements Threads {
 
   @Override
   public Executor blocking(String executorName) {
-    return queue(executorName, Integer.MAX_VALUE, 1, false);
+    return queue(executorName, Integer.MAX_VALUE, /* parallelism= */ 1, /* serial= */ false);
   }
 
   @Override

@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 final class SimScheduler {
   private static final int MAX_STEP_NANOS = 20_000;
 
-  /// A task queue of one process.
+  /// A task queue of one process. Its `number` identifies it in the trace hash.
   interface Source {
     int number();
 

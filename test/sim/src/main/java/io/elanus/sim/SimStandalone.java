@@ -53,6 +53,9 @@ final class SimStandalone implements Deployment {
   private boolean serving;
   private int starts;
   private long clockOffsetMs;
+
+  /// The number of disk operations that succeed before a scheduled crash, or -1 if none is
+  /// scheduled.
   private int diskOperationsUntilCrash = -1;
 
   SimStandalone(

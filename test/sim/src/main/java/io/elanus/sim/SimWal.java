@@ -116,6 +116,8 @@ final class SimWal implements WalBackend {
       return response;
     }
 
+    /// Returns the ids that the next `count` records would get, for mutations that acknowledge
+    /// without writing.
     private List<MessageId> predictIds(int count) {
       predicted = Math.max(predicted, handle.lastId().value());
       List<MessageId> ids = new ArrayList<>(count);

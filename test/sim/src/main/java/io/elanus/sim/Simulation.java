@@ -189,7 +189,8 @@ public final class Simulation {
                 new DdlRequest.CreateIndex(database, name, "v", "", index, Map.of())))
         .thenCompose(_ ->
             proxy.ddl(
-                client.context(), new DdlRequest.Load(database, name, List.of(), 0, List.of())))
+                client.context(),
+                new DdlRequest.Load(database, name, List.of(), /* replicas= */ 0, List.of())))
         .thenCompose(_ -> client.readAll(KeyHistory.Level.STRONG));
   }
 

@@ -116,6 +116,8 @@ public final class FaultyDirectory implements FileDirectory {
     }
   }
 
+  /// Returns the directory entries after a power failure. With `tear`, each unsynced creation and
+  /// deletion survives at random.
   private Map<String, Inode> survivingNames(boolean tear, Rng rng) {
     TreeMap<String, Inode> after = new TreeMap<>(disk.syncedNames);
     if (!tear) {
@@ -134,6 +136,8 @@ public final class FaultyDirectory implements FileDirectory {
     return after;
   }
 
+  /// Returns a file's synced content with a random subset of its unsynced sectors and truncations
+  /// applied.
   private static byte[] torn(Inode node, Rng rng) {
     byte[] content = node.synced.clone();
     for (Change change : node.pending) {

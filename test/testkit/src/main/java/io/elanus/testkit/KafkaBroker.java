@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class KafkaBroker implements AutoCloseable {
+  /// An arbitrary KRaft cluster id.
   private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 
   private final Path directory;

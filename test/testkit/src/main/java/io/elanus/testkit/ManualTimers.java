@@ -64,6 +64,7 @@ public final class ManualTimers implements Timers {
     return armed.isEmpty() ? OptionalLong.empty() : OptionalLong.of(armed.firstKey().atNanos());
   }
 
+  /// Returns the number of scheduled tasks that have neither fired nor been cancelled.
   public synchronized int armedCount() {
     return armed.size();
   }

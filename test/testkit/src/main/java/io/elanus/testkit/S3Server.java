@@ -10,7 +10,10 @@ import java.nio.file.Path;
 /// MinIO is unsuitable because it occasionally rejects a put with 403 while a sibling key is being
 /// deleted.
 public final class S3Server implements AutoCloseable {
+  /// The access key of the server's only account.
   public static final String ACCESS_KEY = "elanus";
+
+  /// The secret key of the server's only account.
   public static final String SECRET_KEY = "elanus-secret";
 
   private final Process process;

@@ -162,12 +162,12 @@ public final class TestThreads implements Threads {
 
   @Override
   public Loop loop(String name, int mailboxBound) {
-    return source(name, mailboxBound, 1, true);
+    return source(name, mailboxBound, /* parallelism= */ 1, /* serial= */ true);
   }
 
   @Override
   public Loop blockingLoop(String name, int mailboxBound) {
-    return source(name, mailboxBound, 1, true);
+    return source(name, mailboxBound, /* parallelism= */ 1, /* serial= */ true);
   }
 
   @Override
@@ -177,7 +177,7 @@ public final class TestThreads implements Threads {
 
   @Override
   public Executor blocking(String name) {
-    return source(name, Integer.MAX_VALUE, 1, false);
+    return source(name, Integer.MAX_VALUE, /* parallelism= */ 1, /* serial= */ false);
   }
 
   @Override

@@ -16,7 +16,7 @@ public record KafkaConfig(
             value = "kafka.securityProtocol",
             defaultValue = "",
             doc =
-                "Kafka's security.protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; empty: PLAINTEXT.")
+                "Kafka's security.protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Defaults to PLAINTEXT.")
         String securityProtocol,
     @Key(
             value = "kafka.saslMechanisms",

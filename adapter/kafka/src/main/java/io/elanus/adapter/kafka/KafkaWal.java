@@ -23,8 +23,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-/// A [io.elanus.engine.log.WalBackend] on Kafka 4. Each PChannel has a single-partition topic for
-/// its records and a compacted topic for its writer epochs. Clients connect lazily.
+/// A [WalBackend] on Kafka 4. Each PChannel has a single-partition topic for its records and a
+/// compacted topic for its writer epochs. Clients connect lazily.
 ///
 /// The fencing protocol is described in docs/internals/decisions/0008-kafka-writer-fencing.md.
 ///

@@ -21,7 +21,7 @@ public record ModelConfig(
             defaultValue = "",
             doc =
                 "API keys of model providers, as credential.NAME.apikey. A function may use a"
-                    + " key only if it is its provider's credential or credential.NAME.providers"
+                    + " key only if PROVIDER.credential names the key or credential.NAME.providers"
                     + " lists the provider.")
         Map<String, String> credentials,
     @Key(

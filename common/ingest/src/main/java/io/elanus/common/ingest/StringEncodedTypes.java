@@ -24,8 +24,7 @@ import org.locationtech.jts.io.WKBWriter;
 import org.locationtech.jts.io.WKTReader;
 import org.locationtech.jts.io.WKTWriter;
 
-/// Parses and formats the [string-encoded][io.elanus.base.schema.DataType#isStringEncoded] data
-/// types:
+/// Parses and formats the [string-encoded][DataType#isStringEncoded] data types:
 ///
 /// | type | client form | stored form |
 /// | --- | --- | --- |

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 /// A writer's handle to the log of one PChannel, valid for one term. Obtained from
 /// [WalBackend#open].
 ///
-/// Each record is identified by a [io.elanus.base.id.MessageId]. Ids increase strictly along the
-/// log but need not be consecutive.
+/// Each record is identified by a [MessageId]. Ids increase strictly along the log but need not be
+/// consecutive.
 ///
 /// Appends can be pipelined: batches are written, and their futures completed, in call order.
 /// Futures may complete on a backend thread or before the call returns, so continuations must be
@@ -54,8 +54,8 @@ public interface WalLog extends AutoCloseable {
 
   /// Opens a reader of this log's durable records. May block on I/O.
   ///
-  /// @param from the inclusive start position, or [io.elanus.base.id.MessageId#NONE] for the oldest
-  ///   retained record; may be past the end of the log
+  /// @param from the inclusive start position, or [MessageId#NONE] for the oldest retained record;
+  ///   may be past the end of the log
   /// @return a reader that the caller must close
   /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if `from` has been truncated,
   ///   IO_FAILED on an I/O error
@@ -73,16 +73,14 @@ public interface WalLog extends AutoCloseable {
   /// loss of any record up to it is detected. Call this before persisting a checkpoint. A remote
   /// backend may rely solely on [WalOpenOptions#highWater] for the detection.
   ///
-  /// @return the id of the last durable record, or [io.elanus.base.id.MessageId#NONE] if there is
-  ///   none
+  /// @return the id of the last durable record, or [MessageId#NONE] if there is none
   CompletableFuture<MessageId> persistHighWater();
 
-  /// Returns the id of the oldest retained record, or [io.elanus.base.id.MessageId#NONE] if the log
-  /// is empty.
+  /// Returns the id of the oldest retained record, or [MessageId#NONE] if the log is empty.
   MessageId firstId();
 
   /// Returns the id of the newest durable record, even if it has been truncated, or
-  /// [io.elanus.base.id.MessageId#NONE] if nothing was ever appended.
+  /// [MessageId#NONE] if nothing was ever appended.
   MessageId lastId();
 
   /// Rejects further appends without waiting for those in flight, which still complete. Idempotent.

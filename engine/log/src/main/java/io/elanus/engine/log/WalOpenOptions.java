@@ -7,7 +7,7 @@ import io.elanus.base.id.MessageId;
 /// Immutable.
 ///
 /// @param highWater a position that the caller knows to be durable, typically from a checkpoint, or
-///   [io.elanus.base.id.MessageId#NONE]. A log that ends before it is reported as corrupt.
+///   [MessageId#NONE]. A log that ends before it is reported as corrupt.
 public record WalOpenOptions(MessageId highWater) {
   public static final WalOpenOptions DEFAULT = new WalOpenOptions(MessageId.NONE);
 }

@@ -82,7 +82,7 @@ public interface Segment {
   /// Returns the primary key of each of `rows`.
   PrimaryKeys keysAt(int[] rows);
 
-  /// Returns the insert timestamp of a row as a [io.elanus.base.time.HybridTs] value.
+  /// Returns the insert timestamp of a row as a [HybridTs] value.
   long rowTsAt(int row);
 
   /// Returns a reader for use by one thread. A field that the segment predates reads as its default

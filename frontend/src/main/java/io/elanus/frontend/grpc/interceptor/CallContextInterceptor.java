@@ -20,8 +20,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the [io.elanus.wire.service.CallContext] of each call: its deadline, request ID,
-/// idempotency key and root span. Also records the database named by the `dbname` metadata.
+/// Creates the [CallContext] of each call: its deadline, request ID, idempotency key and root span.
+/// Also records the database named by the `dbname` metadata.
 ///
 /// Thread-safe.
 public final class CallContextInterceptor implements ServerInterceptor {

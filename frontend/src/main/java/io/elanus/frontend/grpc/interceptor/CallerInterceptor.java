@@ -18,8 +18,8 @@ import io.grpc.Status;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Adds the authenticated user and the method's [io.elanus.wire.access.Operation] to the call
-/// context, which the proxy uses for authorization. Must run after [AuthenticationInterceptor].
+/// Adds the authenticated user and the method's [Operation] to the call context, which the proxy
+/// uses for authorization. Must run after [AuthenticationInterceptor].
 ///
 /// Thread-safe.
 public final class CallerInterceptor implements ServerInterceptor {

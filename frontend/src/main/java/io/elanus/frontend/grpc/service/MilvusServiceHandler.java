@@ -20,9 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// The bindable Milvus gRPC service. It consists of the generated 2.6 service, with
-/// [io.elanus.frontend.grpc.convert.BulkMarshaller] for Insert and Upsert, and the RPCs that later
-/// Milvus versions added. Must be bound behind
-/// [io.elanus.frontend.grpc.interceptor.CallContextInterceptor].
+/// [BulkMarshaller] for Insert and Upsert, and the RPCs that later Milvus versions added. Must be
+/// bound behind [io.elanus.frontend.grpc.interceptor.CallContextInterceptor].
 ///
 /// Thread-safe. Runs on event loops and never blocks.
 public final class MilvusServiceHandler implements BindableService {

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Handles `/collections/create`. Creates the collection from a schema or by
-/// [io.elanus.frontend.rest.convert.QuickSetup]; if there are indexes, creates them and loads the
-/// collection. As in Milvus, the steps are not atomic: the collection remains if an index fails.
+/// Handles `/collections/create`. Creates the collection from a schema or by [QuickSetup]; if there
+/// are indexes, creates them and loads the collection. As in Milvus, the steps are not atomic: the
+/// collection remains if an index fails.
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///

@@ -49,11 +49,9 @@ import org.slf4j.LoggerFactory;
 /// The active coordinator, Milvus's MixCoord.
 ///
 /// [#start] acquires a new term, which deposes all earlier coordinators. It then starts, in order:
-/// the PChannel terms, the TSO, the catalog, [io.elanus.role.coord.datacoord.DataCoord], channel
-/// assignment (which continues in the background), the
-/// [io.elanus.role.coord.broadcast.Broadcaster], [io.elanus.role.coord.load.QueryCoord] and
-/// [io.elanus.role.coord.imports.ImportCoord]. A service fails with SERVICE_NOT_READY until it has
-/// started.
+/// the PChannel terms, the TSO, the catalog, [DataCoord], channel assignment (which continues in
+/// the background), the [Broadcaster], [QueryCoord] and [ImportCoord]. A service fails with
+/// SERVICE_NOT_READY until it has started.
 ///
 /// Thread-safe.
 public final class Coordinator implements AutoCloseable {

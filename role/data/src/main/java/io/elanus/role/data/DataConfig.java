@@ -25,7 +25,7 @@ public record DataConfig(
             defaultValue = "1024",
             doc =
                 "Maximum number of queued tasks of each kind. Further tasks are rejected with"
-                    + " code 4.")
+                    + " TOO_MANY_REQUESTS.")
         int queueLength,
     @Key(
             value = "dataNode.import.maxImportFileSizeInGB",

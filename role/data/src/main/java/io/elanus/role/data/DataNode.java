@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Runs index builds, compactions and imports, each kind on a separate thread pool. Every build has
-/// one dedicated thread and shares helper threads with other builds. A task runs in a
-/// [io.elanus.base.memory.Workspace] and stops when its call is cancelled.
+/// one dedicated thread and shares helper threads with other builds. A task runs in a [Workspace]
+/// and stops when its call is cancelled.
 ///
 /// | error | cause |
 /// | --- | --- |

@@ -28,5 +28,6 @@ public record QueryConfig(
             min = "0",
             defaultValue = "4096",
             unit = "filters",
-            doc = "Capacity of the compiled filter cache. A filter counts once per 64 characters.")
+            doc =
+                "Capacity of the compiled filter cache. A long filter counts as one entry per 64 characters.")
         int filterCacheSize) {}

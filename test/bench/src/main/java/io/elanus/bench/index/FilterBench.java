@@ -150,7 +150,8 @@ public final class FilterBench {
   }
 
   private void run() {
-    CollectionSchema schema = new CollectionSchema("c", "", false, 1, fields);
+    CollectionSchema schema =
+        new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, /* version= */ 1, fields);
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segment", schema);
     writer.add(new ColumnBatch(rows, columns), new HybridTs(1));

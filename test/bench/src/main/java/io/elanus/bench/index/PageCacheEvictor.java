@@ -66,13 +66,14 @@ final class PageCacheEvictor {
   static long bytesRead() throws IOException {
     for (String line : Files.readAllLines(Path.of("/proc/thread-self/io"))) {
       if (line.startsWith("read_bytes: ")) {
-        return Long.parseLong(line.substring(12));
+        return Long.parseLong(line.substring("read_bytes: ".length()));
       }
     }
     throw new IOException("no read_bytes");
   }
 
-  /// Returns the number of major page faults of the current thread.
+  /// Returns the number of major page faults of the current thread: `majflt`, the tenth field after
+  /// the command name in its `stat` file.
   static long majorFaults() throws IOException {
     String stat = Files.readString(Path.of("/proc/thread-self/stat"));
     return Long.parseLong(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[9]);

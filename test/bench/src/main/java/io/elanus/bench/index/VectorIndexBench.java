@@ -1,5 +1,6 @@
 package io.elanus.bench.index;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
@@ -266,7 +267,7 @@ public final class VectorIndexBench {
   }
 
   private static long processCpuNs() {
-    return ((com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
+    return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
         .getProcessCpuTime();
   }
 

@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/// A cluster that runs every role in this JVM, on real storage engines in a temporary directory.
+/// A cluster that runs every role in this JVM, on real storage backends in a temporary directory.
 final class BenchCluster implements AutoCloseable {
   private static final Duration SESSION_TTL = Duration.ofSeconds(60);
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(5);

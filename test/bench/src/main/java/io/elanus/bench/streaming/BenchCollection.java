@@ -59,9 +59,10 @@ final class BenchCollection {
         FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "" + dim));
     return new DdlRequest.CreateCollection(
         DB,
-        new CollectionSchema(name, "", false, 1, List.of(key, vector)),
-        1,
-        0,
+        new CollectionSchema(
+            name, "", /* dynamicFieldEnabled= */ false, /* version= */ 1, List.of(key, vector)),
+        /* shards= */ 1,
+        /* partitions= */ 0,
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 
@@ -82,7 +83,9 @@ final class BenchCollection {
         .join();
     cluster
         .proxy()
-        .ddl(cluster.context(), new DdlRequest.Load(DB, name, List.of(), 0, List.of()))
+        .ddl(
+            cluster.context(),
+            new DdlRequest.Load(DB, name, List.of(), /* replicas= */ 0, List.of()))
         .join();
     CollectionTarget target = new CollectionTarget(DB, name, List.of());
     while (cluster.proxy().loadStatus(cluster.context(), target).join().state()
@@ -102,8 +105,8 @@ final class BenchCollection {
     }
     List<NamedColumn> columns =
         List.of(
-            new NamedColumn("id", false, keys.build()),
-            new NamedColumn("v", false, vectors.build()));
+            new NamedColumn("id", /* dynamic= */ false, keys.build()),
+            new NamedColumn("v", /* dynamic= */ false, vectors.build()));
     return cluster
         .proxy()
         .insert(cluster.context(), new WriteRequest.Insert(DB, name, "", columns, count, 0));
@@ -141,7 +144,7 @@ final class BenchCollection {
     return index.pendingRows() == 0 && loaded == index.totalRows();
   }
 
-  /// Searches for the neighbours of the vector generated from `key`.
+  /// Searches for the neighbors of the vector generated from `key`.
   SearchResponse search(long key, ConsistencyLevel level, Map<String, String> params) {
     ByteBuffer query = ByteBuffer.allocate(4 * dim).order(ByteOrder.LITTLE_ENDIAN);
     query.asFloatBuffer().put(vector(key));
@@ -151,7 +154,7 @@ final class BenchCollection {
             target,
             new SearchRequest.Queries(DataType.FLOAT_VECTOR, List.of(query.array()), 1),
             params,
-            new Consistency(false, level, 0));
+            new Consistency(/* useDefault= */ false, level, 0));
     return cluster.proxy().search(cluster.context(), request).join();
   }
 
@@ -164,7 +167,8 @@ final class BenchCollection {
             .proxy()
             .query(
                 cluster.context(),
-                new QueryRequest(target, Map.of(), new Consistency(false, level, 0)))
+                new QueryRequest(
+                    target, Map.of(), new Consistency(/* useDefault= */ false, level, 0)))
             .join();
     return response.columns().stream().anyMatch(column -> column.column().rows() == 1);
   }

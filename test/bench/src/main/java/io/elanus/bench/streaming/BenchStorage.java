@@ -21,7 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The storage engines of a benchmark run and the external servers started for them. Closing it
+/// The storage backends of a benchmark run and the external servers started for them. Closing it
 /// also stops the servers.
 record BenchStorage(OpenStorageBackends backends, List<Closeable> servers)
     implements AutoCloseable {

@@ -181,6 +181,8 @@ public final class TombstoneBench {
         .join();
   }
 
+  /// Returns the message properties for an idempotency key, which is encoded as
+  /// `<domain>:<scopeId>:<clientKey>`.
   private static Map<String, String> properties(String clientKey) {
     return Map.of(MessageHeader.IDEMPOTENCY_KEY, "2:1:" + clientKey);
   }

@@ -60,7 +60,13 @@ public final class FullTextBench {
     TextFunctions functions =
         new TextFunctions(
             new CollectionSchema(
-                "c", "", false, 0, List.of(text, terms), List.of(), List.of(bm25)));
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ false,
+                /* version= */ 0,
+                List.of(text, terms),
+                List.of(),
+                List.of(bm25)));
     function = (Bm25Function) Objects.requireNonNull(functions.of(terms));
     ColumnBuilder column = new ColumnBuilder(DataType.VARCHAR, 0, corpus.documents().size());
     corpus.documents().forEach(column::addString);
@@ -161,7 +167,12 @@ public final class FullTextBench {
     TermStatistics statistics = new TermStatistics(TermStatistics.termsOf(termFrequencies));
     statistics.add(index, null);
     SparseParams scoring =
-        new SparseParams(0, true, (float) K1, (float) B, (float) statistics.averageLength());
+        new SparseParams(
+            /* dropRatio= */ 0,
+            /* isBm25= */ true,
+            (float) K1,
+            (float) B,
+            (float) statistics.averageLength());
     TopK out = new TopK();
     index.search(
         statistics.applyIdf(termFrequencies), 0, K, SearchParams.ofSparse(scoring), null, out);

@@ -30,6 +30,10 @@ final class InnerProductComparison {
   /// The postings of a term.
   private record Postings(int[] rows, float[] values) {}
 
+  private static final int ENTRY_BYTES = Integer.BYTES + Float.BYTES;
+  private static final double K1 = 1.2;
+  private static final double B = 0.75;
+
   private final int k;
   private final Column queries;
   private final VectorIndex index;
@@ -50,13 +54,13 @@ final class InnerProductComparison {
       byte[] bytes = documentTerms.bytesAt(row);
       ByteBuffer entries = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
       float length = 0;
-      for (int offset = 0; offset < entries.limit(); offset += 8) {
-        length += entries.getFloat(offset + 4);
+      for (int offset = 0; offset < entries.limit(); offset += ENTRY_BYTES) {
+        length += entries.getFloat(offset + Integer.BYTES);
       }
-      for (int offset = 0; offset < entries.limit(); offset += 8) {
-        float frequency = entries.getFloat(offset + 4);
-        double denominator = frequency + 1.2 * (0.25 + 0.75 * length / averageLength);
-        entries.putFloat(offset + 4, (float) (frequency * 2.2 / denominator));
+      for (int offset = 0; offset < entries.limit(); offset += ENTRY_BYTES) {
+        float frequency = entries.getFloat(offset + Integer.BYTES);
+        double denominator = frequency + K1 * (1 - B + B * length / averageLength);
+        entries.putFloat(offset + Integer.BYTES, (float) (frequency * (K1 + 1) / denominator));
         docFreqs.merge(entries.getInt(offset), 1, Integer::sum);
       }
       weighted.addBytes(bytes);
@@ -78,12 +82,12 @@ final class InnerProductComparison {
     Map<Integer, Integer> next = new HashMap<>();
     for (int row = 0; row < vectors.rows(); row++) {
       ByteBuffer entries = entries(vectors, row);
-      for (int offset = 0; offset < entries.limit(); offset += 8) {
+      for (int offset = 0; offset < entries.limit(); offset += ENTRY_BYTES) {
         int term = entries.getInt(offset);
         int position = next.merge(term, 1, Integer::sum) - 1;
         Postings termPostings = Objects.requireNonNull(postings.get(term));
         termPostings.rows[position] = row;
-        termPostings.values[position] = entries.getFloat(offset + 4);
+        termPostings.values[position] = entries.getFloat(offset + Integer.BYTES);
       }
     }
   }
@@ -99,9 +103,9 @@ final class InnerProductComparison {
   TopK searchExhaustively(int query) {
     Arrays.fill(sums, 0);
     ByteBuffer entries = entries(queries, query);
-    for (int offset = 0; offset < entries.limit(); offset += 8) {
+    for (int offset = 0; offset < entries.limit(); offset += ENTRY_BYTES) {
       Postings termPostings = postings.get(entries.getInt(offset));
-      float weight = entries.getFloat(offset + 4);
+      float weight = entries.getFloat(offset + Integer.BYTES);
       if (termPostings != null) {
         for (int i = 0; i < termPostings.rows.length; i++) {
           sums[termPostings.rows[i]] += weight * termPostings.values[i];

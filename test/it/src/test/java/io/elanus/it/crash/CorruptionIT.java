@@ -47,12 +47,15 @@ import org.junit.jupiter.api.io.TempDir;
 class CorruptionIT {
   private static final String NAME = "damaged_rows";
   private static final int ROWS = 1200;
+  private static final int WAL_VERSION_OFFSET = 8;
+  private static final int WAL_HEADER_LENGTH_OFFSET = 12;
+  private static final int MANIFEST_VERSION_OFFSET = 4;
 
   @TempDir Path directory = Path.of("unset");
 
   @Test
   void corruptWalFailsStartup() throws Exception {
-    fill(false);
+    fill(/* flushed= */ false);
     Path log = largest(path -> path.toString().endsWith(".wal"));
     flipBytes(log, Files.size(log) / 2);
     assertStartupFails("restore the directory from a backup");
@@ -60,7 +63,7 @@ class CorruptionIT {
 
   @Test
   void truncatedWalFailsStartup() throws Exception {
-    fill(false);
+    fill(/* flushed= */ false);
     Path log = largest(path -> path.toString().endsWith(".wal"));
     try (FileChannel file = FileChannel.open(log, StandardOpenOption.WRITE)) {
       file.truncate(file.size() / 2);
@@ -70,17 +73,21 @@ class CorruptionIT {
 
   @Test
   void missingWalFileFailsStartup() throws Exception {
-    fill(false);
+    fill(/* flushed= */ false);
     Files.delete(largest(path -> path.toString().endsWith(".wal")));
     assertStartupFails("restore the directory from a backup");
   }
 
   @Test
   void newerWalVersionFailsStartup() throws Exception {
-    fill(false);
+    fill(/* flushed= */ false);
     Path log = largest(path -> path.toString().endsWith(".wal"));
     byte[] bytes = Files.readAllBytes(log);
-    setVersion(bytes, 8, 2, ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(12));
+    setVersion(
+        bytes,
+        WAL_VERSION_OFFSET,
+        /* version= */ 2,
+        ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(WAL_HEADER_LENGTH_OFFSET));
     Files.write(log, bytes);
 
     assertStartupFails(log.toString(), "format version 2", "reads up to 1", "the newer version");
@@ -89,10 +96,10 @@ class CorruptionIT {
 
   @Test
   void newerSegmentVersionFailsReads() throws Exception {
-    fill(true);
+    fill(/* flushed= */ true);
     Path manifest = largest(path -> path.endsWith("manifest"));
     byte[] bytes = Files.readAllBytes(manifest);
-    setVersion(bytes, 4, 3, bytes.length);
+    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 3, bytes.length);
     Files.write(manifest, bytes);
     assertReadsFail(
         "format version 3, this version reads up to 2; start it with the newer version");
@@ -109,7 +116,7 @@ class CorruptionIT {
 
   @Test
   void corruptColumnFailsReads() throws Exception {
-    fill(true);
+    fill(/* flushed= */ true);
     Path column = largest(path -> path.toString().endsWith(".col"));
     flipBytes(column, Files.size(column) / 2);
     assertReadsFail("checksum");
@@ -117,14 +124,14 @@ class CorruptionIT {
 
   @Test
   void missingColumnFailsReads() throws Exception {
-    fill(true);
+    fill(/* flushed= */ true);
     Files.delete(largest(path -> path.toString().endsWith(".col")));
     assertReadsFail("is missing");
   }
 
   @Test
   void rebuildsCorruptIndex() throws Exception {
-    fill(true);
+    fill(/* flushed= */ true);
     Path index = largest(CorruptionIT::isIndex);
     flipBytes(index, Files.size(index) / 2);
     assertAllRowsReadable();
@@ -132,7 +139,7 @@ class CorruptionIT {
 
   @Test
   void rebuildsMissingIndex() throws Exception {
-    fill(true);
+    fill(/* flushed= */ true);
     Files.delete(largest(CorruptionIT::isIndex));
     assertAllRowsReadable();
   }
@@ -253,7 +260,7 @@ class CorruptionIT {
   private void fill(boolean flushed) throws Exception {
     try (Elanus db = Elanus.start(directory);
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
-      SdkCalls.createVersioned(client.client(), NAME, 2);
+      SdkCalls.createVersioned(client.client(), NAME, /* dim= */ 2);
       List<JsonObject> rows = new ArrayList<>();
       for (int id = 0; id < ROWS; id++) {
         rows.add(SdkCalls.row(id, 0, new float[] {id, 0}));

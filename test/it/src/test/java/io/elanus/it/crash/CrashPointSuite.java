@@ -65,7 +65,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// operation must be fully applied or absent, and a retry with the same idempotency key must
 /// succeed and execute only once (B-11 to B-15, B-30, B-41).
 ///
-/// Subclasses supply the storage engines, which stay open across crashes like external services.
+/// Subclasses supply the storage backends, which stay open across crashes like external services.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class CrashPointSuite {
   private static final String DB = "default";
@@ -79,10 +79,10 @@ abstract class CrashPointSuite {
   private static final NodeSettings SETTINGS =
       NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "2")));
 
-  /// Returns the storage engines shared by all incarnations.
+  /// Returns the storage backends shared by all incarnations.
   abstract OpenStorageBackends storage() throws Exception;
 
-  /// Returns the operations to test. Subclasses with slow engines may return a subset.
+  /// Returns the operations to test. Subclasses with slow backends may return a subset.
   Set<Kind> kinds() {
     return EnumSet.allOf(Kind.class);
   }
@@ -123,7 +123,7 @@ abstract class CrashPointSuite {
         case CREATE_PARTITION -> new DdlRequest.CreatePartition(DB, name, "p");
         case CREATE_ALIAS -> new DdlRequest.CreateAlias(DB, name, name + "_alias");
         case CREATE_INDEX -> index(name, "v");
-        case LOAD -> new DdlRequest.Load(DB, name, List.of(), 0, List.of());
+        case LOAD -> new DdlRequest.Load(DB, name, List.of(), /* replicas= */ 0, List.of());
         case IMPORT -> new DdlRequest.Import(DB, name, "", List.of(List.of(FILE)), Map.of());
       };
     }
@@ -171,9 +171,10 @@ abstract class CrashPointSuite {
           FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "4"));
       return new DdlRequest.CreateCollection(
           DB,
-          new CollectionSchema(name, "", false, 1, List.of(key, vector)),
-          2,
-          0,
+          new CollectionSchema(
+              name, "", /* dynamicFieldEnabled= */ false, /* version= */ 1, List.of(key, vector)),
+          /* shards= */ 2,
+          /* partitions= */ 0,
           new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
     }
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FullDiskIT {
   private static final String NAME = "rows_on_a_small_disk";
   private static final int DISK_MIB = 160;
-  // A flush writes a second copy of the rows in the WAL, so the freed space must exceed their size.
+  // A flush copies the WAL's rows to the object store, so the freed space must exceed their size.
   private static final int BALLAST_MIB = 100;
   private static final int BATCH = 250;
   private static final int DIM = 256;
@@ -62,7 +62,7 @@ class FullDiskIT {
         client.client().flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
         assertThat(SdkCalls.count(client.client(), NAME, "id == 1000000")).isEqualTo(1);
         assertRowsPresent(client.client(), acknowledged);
-        assertThat(server.stop()).isIn(0, 143);
+        assertThat(server.stop()).isIn(0, ServerProcess.SIGTERM_EXIT_CODE);
       }
     }
   }

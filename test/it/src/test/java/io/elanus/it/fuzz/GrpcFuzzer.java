@@ -66,7 +66,8 @@ final class GrpcFuzzer {
   }
 
   /// Returns a request filled with empty sub-messages, or an empty request if the type has no
-  /// suitable repeated field.
+  /// suitable repeated field. With a field number below 16, each sub-message takes two bytes: its
+  /// tag and a length of zero.
   private static byte[] messageBomb(Message empty) {
     byte[] request = new byte[BOMB_BYTES];
     for (FieldDescriptor field : empty.getDescriptorForType().getFields()) {

@@ -2,6 +2,7 @@ package io.elanus.it.fuzz;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Sends generated requests to the routes in the server's OpenAPI document, and reports transport
 /// failures and 5xx responses.
@@ -119,9 +121,7 @@ final class RestFuzzer {
   }
 
   private void checkResponse(
-      String request,
-      @org.jspecify.annotations.Nullable HttpResponse<String> response,
-      @org.jspecify.annotations.Nullable Throwable fault) {
+      String request, @Nullable HttpResponse<String> response, @Nullable Throwable fault) {
     String path = request.substring(0, request.indexOf(' '));
     if (response == null) {
       findings.add(path + ": " + fault, request);
@@ -179,7 +179,7 @@ final class RestFuzzer {
           JsonParser.parseString(values.oneIn(9) ? "1e999" : String.valueOf(values.nextLong()));
       case 2 -> new JsonPrimitive(values.oneIn(2));
       case 3, 4 -> new JsonPrimitive(values.stringFor(member));
-      case 5 -> com.google.gson.JsonNull.INSTANCE;
+      case 5 -> JsonNull.INSTANCE;
       case 6 -> {
         JsonArray array = new JsonArray();
         for (int i = values.nextInt(values.oneIn(50) ? 3000 / (1 + depth * depth * depth * 9) : 5);

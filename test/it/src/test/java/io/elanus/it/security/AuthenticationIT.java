@@ -34,9 +34,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Tests authentication and the required privilege of every RPC.
+/// Tests authentication and the required privilege of every RPC. The expected messages have
+/// Milvus's wording.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class AuthenticationIT {
+  // Milvus's error codes.
+  private static final int NOT_AUTHENTICATED = 1400;
+  private static final int NEED_AUTHENTICATE = 1800;
+
   /// The RPCs that do not deny an empty request from a user without grants.
   private static final List<String> UNPRIVILEGED_METHODS =
       List.of(
@@ -48,6 +53,8 @@ class AuthenticationIT {
           RegisterLink ReplicateMessage RunAnalyzer ShowCollections CreateReplicateStream
           """
               .split("\\s+"));
+
+  private static final int LEGACY_UPDATE_CREDENTIAL_FAILURE = 30;
 
   private final Elanus db = Elanus.inMemory(Map.of("common.security.authorizationEnabled", "true"));
   private final ManagedChannel channel =
@@ -120,7 +127,7 @@ class AuthenticationIT {
       }
     }
     Status connected = as("root:guess").connect(ConnectRequest.getDefaultInstance()).getStatus();
-    assertThat(connected.getCode()).isEqualTo(1800);
+    assertThat(connected.getCode()).isEqualTo(NEED_AUTHENTICATE);
     assertThat(connected.getReason()).startsWith("auth check failure, please check username");
   }
 
@@ -168,15 +175,15 @@ class AuthenticationIT {
                 .setUsername("ann")
                 .setPassword(base64("secret:1"))
                 .build()));
-    assertThat(logIn(as("ann:secret:1"))).isEqualTo("in");
+    assertThat(logIn(as("ann:secret:1"))).isEqualTo("authenticated");
     assertThat(users(root)).isEqualTo("[ann, root]");
 
     Status wrong = update(root, "guess");
-    assertThat(wrong.getCode()).isEqualTo(1400);
-    assertThat(wrong.getErrorCodeValue()).isEqualTo(30);
+    assertThat(wrong.getCode()).isEqualTo(NOT_AUTHENTICATED);
+    assertThat(wrong.getErrorCodeValue()).isEqualTo(LEGACY_UPDATE_CREDENTIAL_FAILURE);
     assertSuccess(update(as("ann:secret:1"), "secret:1"));
     assertThat(logIn(as("ann:secret:1"))).contains("UNAUTHENTICATED");
-    assertThat(logIn(as("ann:secret2"))).isEqualTo("in");
+    assertThat(logIn(as("ann:secret2"))).isEqualTo("authenticated");
 
     assertSuccess(
         root.deleteCredential(DeleteCredentialRequest.newBuilder().setUsername("ann").build()));
@@ -207,7 +214,7 @@ class AuthenticationIT {
   private static String logIn(MilvusServiceBlockingStub caller) {
     try {
       caller.getVersion(GetVersionRequest.getDefaultInstance());
-      return "in";
+      return "authenticated";
     } catch (StatusRuntimeException e) {
       return e.getStatus().toString();
     }

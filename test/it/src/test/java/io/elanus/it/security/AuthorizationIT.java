@@ -10,7 +10,9 @@ import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.InputStream;
 import java.net.URI;
@@ -97,6 +99,7 @@ class AuthorizationIT {
     return body;
   }
 
+  /// Asserts Milvus's response to a missing privilege, including its code and wording.
   private static void assertDenied(String user, String path, String members) {
     HttpResponse<String> response = post(user, "", path, members);
     assertThat(response.body()).as(path).contains("\"code\":65535", "permission deny");
@@ -118,7 +121,7 @@ class AuthorizationIT {
   @SuppressWarnings("unchecked") // Every method takes and returns protobuf messages.
   private static String rpc(String user, String name, Map<String, ?> fields) {
     var method =
-        (io.grpc.MethodDescriptor<Message, Message>)
+        (MethodDescriptor<Message, Message>)
             MilvusServiceGrpc.getServiceDescriptor().getMethods().stream()
                 .filter(each -> name.equals(each.getBareMethodName()))
                 .findAny()
@@ -136,7 +139,7 @@ class AuthorizationIT {
         Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
         Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)));
     try {
-      return io.grpc.stub.ClientCalls.blockingUnaryCall(
+      return ClientCalls.blockingUnaryCall(
               MetadataUtils.newAttachHeadersInterceptor(headers)
                   .interceptCall(method, CallOptions.DEFAULT, CHANNEL),
               request.build())

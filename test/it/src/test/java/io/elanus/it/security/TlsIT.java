@@ -31,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests one-way and mutual TLS on the port shared by gRPC and REST.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class TlsIT {
+  private static final int ONE_WAY_TLS = 1;
+  private static final int MUTUAL_TLS = 2;
+
   @TempDir private static Path directory;
   private static Certificates certificates;
   private static Pair server;
@@ -65,7 +68,7 @@ class TlsIT {
 
   @Test
   void sdkAndRestShareAPort() throws Exception {
-    try (Elanus db = start(1);
+    try (Elanus db = start(ONE_WAY_TLS);
         HttpClient http = HttpClient.newBuilder().sslContext(clientSslContext()).build()) {
       assertThat(db.uri()).startsWith("https://");
       assertServes(connectConfig(db).serverPemPath(certificates.authority().toString()).build());
@@ -98,7 +101,7 @@ class TlsIT {
   void mutualTlsRequiresClientCertificate() {
     Pair clientPair = certificates.issue("client", "RSA");
     String authority = certificates.authority().toString();
-    try (Elanus db = start(2)) {
+    try (Elanus db = start(MUTUAL_TLS)) {
       assertServes(
           connectConfig(db)
               .caPemPath(authority)

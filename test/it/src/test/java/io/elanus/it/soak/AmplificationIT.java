@@ -42,7 +42,7 @@ class AmplificationIT {
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
     objects = directory.resolve("data/objects");
-    server = new SoakServer(directory, 512);
+    server = new SoakServer(directory, /* budgetMb= */ 512);
     client = new SoakClient(server.port());
   }
 
@@ -52,7 +52,8 @@ class AmplificationIT {
     client.close();
   }
 
-  /// A request's memory is released only when its work has ended.
+  /// Waits until all request memory is released, which shows that the work has stopped, and checks
+  /// the server's health.
   @AfterEach
   void releasesEverything() throws Exception {
     while (reserved() > 0) {
@@ -178,8 +179,8 @@ class AmplificationIT {
     create("fast", textMatchField("f", synonyms));
     String rows = "'data':" + Collections.nCopies(60, row("a".repeat(65_000)));
 
-    try (var _ = client.stall("entities/insert", "slow", rows, 0);
-        var _ = client.stall("entities/insert", "slow", rows, 0)) {
+    try (var _ = client.stall("entities/insert", "slow", rows, /* withheldBytes= */ 0);
+        var _ = client.stall("entities/insert", "slow", rows, /* withheldBytes= */ 0)) {
       for (int i = 0; i < 100; i++) {
         insert("fast", "x");
       }

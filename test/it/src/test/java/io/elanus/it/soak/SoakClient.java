@@ -130,7 +130,8 @@ final class SoakClient implements AutoCloseable {
             "'outputFields':['count(*)'],'consistencyLevel':'Strong','filter':'" + filter + "'"));
   }
 
-  /// Sends a query without its last `withheldBytes`, and leaves the response unread.
+  /// Sends a query whose declared length exceeds its body by `withheldBytes`, and leaves the
+  /// response unread.
   Socket stall(String collection, String members, int withheldBytes) throws IOException {
     return stall("entities/query", collection, members, withheldBytes);
   }

@@ -112,8 +112,8 @@ final class SoakData {
             .formatted(dim, moreFields, index));
   }
 
-  /// Returns a 12 MB insert or upsert of the `index`-th range of keys. Concatenation merges
-  /// messages.
+  /// Returns a 12 MB insert or upsert of the `index`-th range of keys. The shared vector column is
+  /// appended as bytes, because protobuf merges concatenated messages.
   ByteString batch(String collection, long index, long version) {
     return InsertRequest.newBuilder()
         .setCollectionName(collection)

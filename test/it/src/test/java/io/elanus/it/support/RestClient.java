@@ -52,6 +52,7 @@ public record RestClient(HttpClient http, String uri) implements AutoCloseable {
     return postOk(route, JsonParser.parseString(body));
   }
 
+  /// Posts a search or query, asserts that it succeeded, and returns its rows.
   public JsonArray rows(String route, JsonElement body) {
     return postOk(route, body).getAsJsonArray();
   }

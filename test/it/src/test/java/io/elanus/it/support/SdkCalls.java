@@ -32,6 +32,7 @@ public final class SdkCalls {
     }
   }
 
+  /// Connects like [#connect], for use in try-with-resources.
   public static CloseableClient open(String uri) {
     return new CloseableClient(connect(uri));
   }
@@ -109,6 +110,7 @@ public final class SdkCalls {
         .toList();
   }
 
+  /// Returns the number of rows that match `filter`, at Strong consistency.
   public static long count(MilvusClientV2 client, String collection, String filter) {
     QueryResp response =
         client.query(

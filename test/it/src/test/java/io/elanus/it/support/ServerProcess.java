@@ -14,6 +14,9 @@ import java.util.concurrent.TimeUnit;
 
 /// A standalone server in a child JVM, for tests that need to kill it.
 public final class ServerProcess implements AutoCloseable {
+  /// The exit code of a JVM that was stopped by SIGTERM: 128 plus the signal number.
+  public static final int SIGTERM_EXIT_CODE = 143;
+
   private final Process process;
   private final int port;
 
@@ -44,7 +47,8 @@ public final class ServerProcess implements AutoCloseable {
     for (String line = out.readLine(); line != null; line = out.readLine()) {
       if (line.startsWith("ready ")) {
         drain(out);
-        return new ServerProcess(process, Integer.parseInt(line.substring(6).strip()));
+        return new ServerProcess(
+            process, Integer.parseInt(line.substring("ready ".length()).strip()));
       }
       output.append(line).append('\n');
     }

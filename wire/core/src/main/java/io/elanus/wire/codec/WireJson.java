@@ -43,8 +43,8 @@ import tools.jackson.databind.module.SimpleModule;
 ///
 /// Member names are record component names, unless `@JsonProperty` overrides them. Ids and
 /// timestamps are plain numbers, channels are strings, and columns and keys are base64 of
-/// [io.elanus.base.column.ColumnCodec]'s encoding. Equal values produce identical bytes, on which
-/// idempotency digests rely. Unknown members are ignored for forward compatibility.
+/// [ColumnCodec]'s encoding. Equal values produce identical bytes, on which idempotency digests
+/// rely. Unknown members are ignored for forward compatibility.
 ///
 /// Thread-safe.
 public final class WireJson {

@@ -170,8 +170,7 @@ public sealed interface Message {
   ///
   /// @param after the complete new state
   /// @param nameBefore the previous name, which differs after a rename
-  /// @param schemaChanged whether to advance [io.elanus.wire.meta.CollectionMeta#updateTs] and seal
-  ///   growing segments
+  /// @param schemaChanged whether to advance [CollectionMeta#updateTs] and seal growing segments
   /// @param index an index that is created together with a new field, or null
   record AlterCollection(
       CollectionMeta after, String nameBefore, boolean schemaChanged, @Nullable IndexMeta index)
@@ -233,7 +232,7 @@ public sealed interface Message {
   /// @param users the new state of created or changed users
   /// @param droppedUsers the names of deleted users
   /// @param roles changes to roles
-  /// @param grants changes to grants, which are named by [io.elanus.wire.meta.GrantMeta#key]
+  /// @param grants changes to grants, which are named by [GrantMeta#key]
   /// @param groups changes to custom privilege groups
   record AlterAccess(
       List<UserMeta> users,

@@ -19,8 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The binary encoding of a WAL message, using the little-endian primitives of
-/// [io.elanus.base.bytes.ByteWriter]:
+/// The binary encoding of a WAL message, using the little-endian primitives of [ByteWriter]:
 ///
 /// | part | encoding |
 /// | --- | --- |
@@ -40,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | body | encoding |
 /// | --- | --- |
-/// | Insert | collection, partition, segment and schema version as varints; [io.elanus.base.column.ColumnCodec] batch |
-/// | Delete | collection as varint; partition as i64; [io.elanus.base.column.ColumnCodec] keys |
+/// | Insert | collection, partition, segment and schema version as varints; [ColumnCodec] batch |
+/// | Delete | collection as varint; partition as i64; [ColumnCodec] keys |
 /// | BeginTxn, CommitTxn, CreateSegment, Flush | the record components as varints |
 /// | TimeTick, RollbackTxn | empty |
 /// | all others | JSON blob |

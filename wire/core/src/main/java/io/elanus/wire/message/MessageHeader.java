@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param vchannel the channel that the message is appended to
 /// @param timeTick the message's timestamp; zero until the sequencer assigns it
 /// @param lastConfirmed a log position from which a reader misses no message with a later time
-///   tick; [io.elanus.base.id.MessageId#NONE] until the sequencer assigns it
+///   tick; [MessageId#NONE] until the sequencer assigns it
 /// @param txnId the enclosing transaction, or 0
 /// @param broadcast null unless this is a copy of a broadcast
 /// @param replicate null unless the message was replicated from another cluster
@@ -116,8 +116,7 @@ public record MessageHeader(
         vchannel, timeTick, lastConfirmed, txnId, broadcast, replicate, extended);
   }
 
-  /// Returns a handle to the span that produced the message, or [io.elanus.base.trace.Span#NONE]
-  /// (see [io.elanus.base.trace.Tracer#resume]).
+  /// Returns a handle to the span that produced the message, or [Span#NONE] (see [Tracer#resume]).
   public Span resumeTrace(Tracer tracer) {
     String traceparent = properties.get(TRACE_PARENT);
     return traceparent == null ? Span.NONE : tracer.resume(traceparent);

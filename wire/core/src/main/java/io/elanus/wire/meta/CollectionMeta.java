@@ -46,7 +46,7 @@ public record CollectionMeta(
   /// The alterable settings of a collection outside its schema.
   ///
   /// @param consistency the default consistency level of reads
-  /// @param properties the client's unparsed properties (see [io.elanus.base.schema.PropertyKeys])
+  /// @param properties the client's unparsed properties (see [PropertyKeys])
   public record Options(ConsistencyLevel consistency, Map<String, String> properties) {
     public Options {
       properties = SharedStrings.of(properties);

@@ -7,9 +7,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 
-/// Validates the mutually exclusive time-to-live properties
-/// [io.elanus.base.schema.PropertyKeys#TTL_SECONDS] and
-/// [io.elanus.base.schema.PropertyKeys#TTL_FIELD].
+/// Validates the mutually exclusive time-to-live properties [PropertyKeys#TTL_SECONDS] and
+/// [PropertyKeys#TTL_FIELD].
 ///
 /// Thread-safe: stateless.
 public final class TtlValidator {

@@ -17,12 +17,12 @@ import java.util.concurrent.CompletableFuture;
 /// @param requestId identifies the client request in logs and error responses
 /// @param idempotencyKey the client's key under which a DDL runs at most once (rule B-41); empty if
 ///   there is none
-/// @param span the calling span, or [io.elanus.base.trace.Span#NONE] if the request is not traced
+/// @param span the calling span, or [Span#NONE] if the request is not traced
 /// @param cancellation cancelled when the deadline passes or the client disconnects
 /// @param memory the request's memory in this process. Code grows it before allocating, and the
 ///   creator of the context closes it once the response is written.
-/// @param caller [io.elanus.wire.access.Caller#NONE] in a new context. A derived context must keep
-///   its caller, which binds the request's names to the ids that were authorized.
+/// @param caller [Caller#NONE] in a new context. A derived context must keep its caller, which
+///   binds the request's names to the ids that were authorized.
 public record CallContext(
     Deadline deadline,
     String requestId,

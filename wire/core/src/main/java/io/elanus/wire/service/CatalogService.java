@@ -189,7 +189,7 @@ public interface CatalogService {
 
   /// Requests a chunk of a file resource. The coordinator chooses its length.
   ///
-  /// @param contentPath the value of [io.elanus.wire.meta.FileResourceMeta#contentPath()]
+  /// @param contentPath the value of [FileResourceMeta#contentPath()]
   /// @param offset the position of the first byte
   record ReadFile(@JsonProperty("content") String contentPath, long offset) {}
 

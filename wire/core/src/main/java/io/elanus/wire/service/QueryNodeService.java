@@ -94,7 +94,7 @@ public interface QueryNodeService {
   ///
   /// @param segments the candidate segments
   /// @param partition restricts the deletes to one partition, unless it is null or
-  ///   [io.elanus.wire.message.Message.Delete#ALL_PARTITIONS]
+  ///   [Message.Delete#ALL_PARTITIONS]
   /// @param keys the deleted primary keys
   /// @param ticks the delete timestamp of each key
   record ApplyDeletes(
@@ -138,7 +138,7 @@ public interface QueryNodeService {
   /// @param rowTs the insert timestamps, which resolve duplicates of a key
   /// @param rows the addresses for [QueryNodeService#fetch]
   /// @param groups the group values under the grouping field's id, if grouped, and
-  ///   [io.elanus.base.schema.CollectionSchema#ELEMENT] if hits are struct elements
+  ///   [CollectionSchema#ELEMENT] if hits are struct elements
   /// @param searched the number of visible rows that were searched
   record SegmentHits(
       int[] counts,

@@ -31,8 +31,8 @@ public interface StreamingService {
 
   /// Appends messages to one VChannel.
   ///
-  /// Broadcast copies (rule B-12) and writes with a [io.elanus.wire.message.WriteHeader] (rule
-  /// W-12) are deduplicated: a retry returns the result of the first append.
+  /// Broadcast copies (rule B-12) and writes with a [WriteHeader] (rule W-12) are deduplicated: a
+  /// retry returns the result of the first append.
   ///
   /// | error | cause |
   /// | --- | --- |
@@ -79,8 +79,7 @@ public interface StreamingService {
   record CloseChannel(PChannel pchannel, long term) {}
 
   /// The optimistic concurrency check of a read-modify-write (rule W-13). If it fails, the append
-  /// is rejected and its keys are locked so that a retry under the same
-  /// [io.elanus.wire.message.WriteHeader] succeeds.
+  /// is rejected and its keys are locked so that a retry under the same [WriteHeader] succeeds.
   ///
   /// @param readTs no key of the append may have been written after this timestamp
   /// @param leaseMs the maximum time for which the keys stay locked

@@ -64,9 +64,8 @@ public final class WireStatus {
     return isSuccess(status) ? status : status.toBuilder().setErrorCode(legacyCode).build();
   }
 
-  /// Unwraps a future's failure and converts it to a [io.elanus.base.error.DbException]. Timeouts,
-  /// cancellations and rejected tasks map to their own codes, and any other exception to
-  /// `UNEXPECTED`.
+  /// Unwraps a future's failure and converts it to a [DbException]. Timeouts, cancellations and
+  /// rejected tasks map to their own codes, and any other exception to `UNEXPECTED`.
   public static DbException classify(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return switch (cause) {

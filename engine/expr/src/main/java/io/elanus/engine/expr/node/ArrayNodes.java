@@ -18,16 +18,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Nodes for predicates on ARRAY columns, whose layout is defined by
-/// [io.elanus.base.column.ArrayRows]. A predicate on an out-of-range element is false, even for
-/// `!=`. A null row is unknown.
+/// Nodes for predicates on ARRAY columns, whose layout is defined by [ArrayRows]. A predicate on an
+/// out-of-range element is false, even for `!=`. A null row is unknown.
 ///
 /// Thread-safe.
 public final class ArrayNodes {
   private ArrayNodes() {}
 
-  /// Creates the node for the predicate wrapped by an
-  /// [io.elanus.engine.expr.tree.Expr.ArrayPredicate].
+  /// Creates the node for the predicate wrapped by an [Expr.ArrayPredicate].
   public static FilterNode of(int slot, Expr expr) {
     return switch (expr) {
       case Expr.ArrayLength e ->

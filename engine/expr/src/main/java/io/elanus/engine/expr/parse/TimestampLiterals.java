@@ -20,7 +20,7 @@ final class TimestampLiterals {
 
   private TimestampLiterals() {}
 
-  /// Returns microseconds since the Unix epoch; see [io.elanus.base.time.TimestampText].
+  /// Returns microseconds since the Unix epoch; see [TimestampText].
   static long instantMicros(String text, ZoneId zone) {
     try {
       return TimestampText.parseMicros(text, zone);

@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class TypeChecker {
   private TypeChecker() {}
 
-  /// Returns `predicate`, wrapped in an [io.elanus.engine.expr.tree.Expr.ArrayPredicate] if `field`
-  /// is an array.
+  /// Returns `predicate`, wrapped in an [Expr.ArrayPredicate] if `field` is an array.
   static Expr leaf(FieldRef field, Expr predicate) {
     return field.isArray() || field.type() == DataType.ARRAY_OF_VECTOR
         ? new Expr.ArrayPredicate(predicate)

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 
-/// A [io.elanus.engine.log.WalBackend] on the local file system. Each PChannel has a directory of
-/// segment files and a writer loop that group-commits its appends. The format is specified in
+/// A [WalBackend] on the local file system. Each PChannel has a directory of segment files and a
+/// writer loop that group-commits its appends. The format is specified in
 /// docs/internals/format/wal-record.md.
 ///
 /// Every acknowledged record survives a crash, provided that the disk honors fsync. An

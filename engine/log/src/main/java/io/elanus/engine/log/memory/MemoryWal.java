@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// A heap-based [io.elanus.engine.log.WalBackend] for tests and disposable databases. All returned
-/// futures are already complete.
+/// A heap-based [WalBackend] for tests and disposable databases. All returned futures are already
+/// complete.
 ///
 /// Thread-safe: each log has its own lock.
 public final class MemoryWal implements WalBackend {

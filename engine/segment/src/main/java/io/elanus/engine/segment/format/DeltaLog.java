@@ -10,8 +10,8 @@ import java.util.zip.CRC32C;
 
 /// A batch of deletes that is stored as one object.
 ///
-/// Layout: magic `ELDL` i32, version i32, the keys as in [io.elanus.base.column.ColumnCodec], a
-/// timestamp i64 and a partition i64 per key, and the CRC32C of all preceding bytes i32.
+/// Layout: magic `ELDL` i32, version i32, the keys as in [ColumnCodec], a timestamp i64 and a
+/// partition i64 per key, and the CRC32C of all preceding bytes i32.
 ///
 /// Immutable, provided that the arrays are not modified.
 ///

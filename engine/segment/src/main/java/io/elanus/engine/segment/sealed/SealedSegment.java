@@ -48,8 +48,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A segment that is read in place from its files, which
-/// [io.elanus.engine.segment.format.SegmentMemory] maps or loads.
+/// A segment that is read in place from its files, which [SegmentMemory] maps or loads.
 ///
 /// Opening checks the manifest, the file sizes and the headers. Block checksums are verified
 /// lazily, or eagerly by [#verify] and [#verifyAll], so any read may fail with DATA_INTEGRITY.

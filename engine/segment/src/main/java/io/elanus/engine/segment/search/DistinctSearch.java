@@ -31,8 +31,7 @@ public final class DistinctSearch {
 
   private DistinctSearch() {}
 
-  /// Like [io.elanus.engine.segment.Segment#search], but keeps only the best hit of each key, the
-  /// newest among equal scores.
+  /// Like [Segment#search], but keeps only the best hit of each key, the newest among equal scores.
   public static void search(
       Segment segment,
       SearchSpec spec,

@@ -7,8 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// Encodes a text as a sparse vector that maps each [io.elanus.engine.text.analyzer.TermId] to its
-/// term frequency.
+/// Encodes a text as a sparse vector that maps each [TermId] to its term frequency.
 ///
 /// Not thread-safe.
 final class TermCounter {

@@ -57,8 +57,8 @@ final class BroadcastTask {
     }
   }
 
-  /// The progress of one target. `position` is [io.elanus.base.id.MessageId#NONE] and `tick` is
-  /// zero until the copy is known to be appended.
+  /// The progress of one target. `position` is [MessageId#NONE] and `tick` is zero until the copy
+  /// is known to be appended.
   static final class Copy {
     final VChannel vchannel;
     MessageId position = MessageId.NONE;

@@ -30,9 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// | copy count | varint |
 /// | each copy | VChannel string, u8 flags (1 appended, 2 acked), i64 position, i64 TimeTick |
 ///
-/// The content of an unfinished task is the control channel's copy in
-/// [io.elanus.wire.message.MessageCodec] format. The content of a tombstone is its
-/// [IdempotencyIndex] key, or empty.
+/// The content of an unfinished task is the control channel's copy in [MessageCodec] format. The
+/// content of a tombstone is its [IdempotencyIndex] key, or empty.
 ///
 /// Recovery reads every tombstone, so tombstones are kept small: the message that a retry needs is
 /// stored under `broadcast/message/<id, 20 digits>`. Version 1 stored it as the content.

@@ -427,7 +427,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   /// Stops the broadcaster without notifying anyone: the process learns of the lost term through
-  /// [io.elanus.role.coord.context.FencedStore#lost].
+  /// [FencedStore#lost].
   private void onDeposed() {
     if (!stopped) {
       stop();

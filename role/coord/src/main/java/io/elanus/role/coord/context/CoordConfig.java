@@ -141,13 +141,16 @@ public record CoordConfig(
               value = "streaming.walBroadcaster.tombstone.maxCount",
               min = "0",
               defaultValue = "8192",
-              doc = "Maximum number of tombstones; those with idempotency keys count per user.")
+              doc =
+                  "Maximum number of tombstones, the records of completed DDL operations. For those with"
+                      + " idempotency keys, the limit applies to each user separately.")
           int tombstoneMaxCount,
       @Key(
               value = "streaming.walBroadcaster.tombstone.maxLifetime",
               min = "0",
               unit = "s",
               defaultValue = "24h",
-              doc = "Maximum age of a tombstone, and hence of an idempotency key.")
+              doc =
+                  "Time for which a completed DDL operation and its idempotency key are remembered.")
           Duration tombstoneMaxLifetime) {}
 }

@@ -50,9 +50,8 @@ import java.util.function.Supplier;
 /// Reports from workers are idempotent, and durable before they are acknowledged. Background work
 /// is derived from the persisted state, so it resumes after a restart.
 ///
-/// The [io.elanus.wire.service.DataCoordService] methods, lifecycle methods, catalog events and
-/// [#capture] are thread-safe. The methods for `QueryCoord` and `ImportCoord` must be called on the
-/// [#loop].
+/// The [DataCoordService] methods, lifecycle methods, catalog events and [#capture] are
+/// thread-safe. The methods for `QueryCoord` and `ImportCoord` must be called on the [#loop].
 public final class DataCoord implements DataCoordService, SubCoordinator {
   private static final int MAILBOX_CAPACITY = 100_000;
 
@@ -376,7 +375,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   /// Flushes the collection and returns the segments and delta logs that contain all writes
   /// acknowledged before this call. They are protected from garbage collection for an hour. See
-  /// [io.elanus.role.coord.segment.SnapshotCapturer#capture] for the errors.
+  /// [SnapshotCapturer#capture] for the errors.
   public CompletableFuture<SnapshotMeta.Contents> capture(
       CallContext context, CollectionMeta collection) {
     return serve(() -> capturer.capture(context, collection));

@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
 /// Manages import and snapshot restore jobs. The ack callback of an Import message creates a job,
 /// which then runs to its end across any number of restarts.
 ///
-/// Call [#open] before starting the [io.elanus.role.coord.datacoord.DataCoord], so that garbage
-/// collection sees the data that jobs need.
+/// Call [#open] before starting the [DataCoord], so that garbage collection sees the data that jobs
+/// need.
 ///
 /// Thread-safe. The jobs are confined to the coordinator's data loop.
 public final class ImportCoord implements SubCoordinator, RestoreJobs {
@@ -74,8 +74,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private final AtomicInteger unfinished = new AtomicInteger();
   private boolean started;
 
-  /// Creates the service and attaches it to the [io.elanus.role.coord.datacoord.DataCoord], whose
-  /// loop it shares.
+  /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
   public ImportCoord(
       CoordinatorContext context, DataCoord dataCoord, QueryCoord queryCoord, ImportConfig config) {
     this.deps =

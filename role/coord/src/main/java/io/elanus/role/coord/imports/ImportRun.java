@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The state machine of one import job; see [io.elanus.wire.meta.ImportPhase] for its states.
+/// The state machine of one import job; see [ImportPhase] for its states.
 ///
 /// Each step is durable before the next begins, so a restart resumes after the last one. Output of
 /// an interrupted step is left unreferenced. [ImportFileScheduler] does the per-file work.

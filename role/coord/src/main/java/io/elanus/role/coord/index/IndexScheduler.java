@@ -45,8 +45,7 @@ import org.slf4j.LoggerFactory;
 /// Builds the missing index files of live segments on DataNodes.
 ///
 /// Pending builds are derived from the catalogs alone, so they resume after a restart.
-/// [io.elanus.role.coord.segment.AttemptTracker] decides when a failed build is retried, and
-/// obsolete builds are cancelled.
+/// [AttemptTracker] decides when a failed build is retried, and obsolete builds are cancelled.
 ///
 /// Collections are served round-robin. If long builds occupy all slots of a node, a collection
 /// without a running build gets an extra slot.

@@ -45,8 +45,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The coordinator's service for loaded collections. It continuously reconciles delegators and
-/// QueryNodes with the loads recorded in the catalog. Start it after its
-/// [io.elanus.role.coord.datacoord.DataCoord].
+/// QueryNodes with the loads recorded in the catalog. Start it after its [DataCoord].
 ///
 /// Thread-safe unless a method states otherwise. Its state is confined to the data loop.
 public final class QueryCoord implements QueryCoordService, SubCoordinator {
@@ -66,8 +65,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private boolean started;
   private boolean closed;
 
-  /// Creates the service and attaches it to the [io.elanus.role.coord.datacoord.DataCoord], whose
-  /// loop it shares.
+  /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
   ///
   /// @param isBeingAltered tests whether a collection has a broadcast that the catalog does not
   ///   reflect yet

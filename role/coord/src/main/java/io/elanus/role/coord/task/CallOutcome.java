@@ -14,8 +14,7 @@ public sealed interface CallOutcome<T> {
 
   record Failure<T>(DbException error) implements CallOutcome<T> {}
 
-  /// Converts the failure of a future to a [io.elanus.base.error.DbException]. Unknown exceptions
-  /// become UNEXPECTED.
+  /// Converts the failure of a future to a [DbException]. Unknown exceptions become UNEXPECTED.
   static DbException errorOf(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return switch (cause) {

@@ -8,8 +8,8 @@ import java.util.stream.IntStream;
 /// Extracts the values of a clustering key in sortable form. Integers and strings are used as they
 /// are, and other types are mapped to order-preserving longs. Nulls sort first.
 ///
-/// The values are not primary keys: [io.elanus.base.column.PrimaryKeys] only serves as a sortable
-/// array of longs or strings.
+/// The values are not primary keys: [PrimaryKeys] only serves as a sortable array of longs or
+/// strings.
 ///
 /// Thread-safe.
 final class ClusteringKeys {

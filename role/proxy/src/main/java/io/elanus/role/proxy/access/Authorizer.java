@@ -25,12 +25,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Decides whether the caller of a request may run its operation on an object. A denial fails the
-/// returned future with [io.elanus.role.proxy.api.PermissionDenied].
+/// returned future with [PermissionDenied].
 ///
 /// A name is resolved once, and the decision is made on the collection that was found. The name is
-/// then *bound*: the [io.elanus.wire.access.Caller] records the collection's id, and the rest of
-/// the request uses that id even if the name is reassigned. Administrators need neither a
-/// resolution nor a binding.
+/// then *bound*: the [Caller] records the collection's id, and the rest of the request uses that id
+/// even if the name is reassigned. Administrators need neither a resolution nor a binding.
 ///
 /// Thread-safe.
 final class Authorizer {

@@ -37,10 +37,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// The [io.elanus.role.proxy.api.ProxyApi] decorator through which the gRPC and REST frontends call
-/// when authorization is enabled. Each method either authorizes its objects for the caller's
-/// [io.elanus.wire.access.Operation] before delegating, or filters the result. A denied request
-/// consumes no quota.
+/// The [ProxyApi] decorator through which the gRPC and REST frontends call when authorization is
+/// enabled. Each method either authorizes its objects for the caller's [Operation] before
+/// delegating, or filters the result. A denied request consumes no quota.
 ///
 /// Thread-safe: stateless.
 final class AuthorizingProxy implements ProxyApi {

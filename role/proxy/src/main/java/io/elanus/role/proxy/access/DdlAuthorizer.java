@@ -51,8 +51,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
         });
   }
 
-  /// Authorizes the objects of a request. By default, that is the target of its
-  /// [io.elanus.role.proxy.api.DdlDescriptor].
+  /// Authorizes the objects of a request. By default, that is the target of its [DdlDescriptor].
   private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
     return switch (request) {
       case DdlRequest.AlterDatabase r ->

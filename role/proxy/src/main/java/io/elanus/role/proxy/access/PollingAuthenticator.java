@@ -13,9 +13,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// The [io.elanus.role.proxy.api.Authenticator] of a process without a proxy. The coordinator
-/// notifies only proxies of changed users, so this one reloads them when its copy is more than a
-/// second old.
+/// The [Authenticator] of a process without a proxy. The coordinator notifies only proxies of
+/// changed users, so this one reloads them when its copy is more than a second old.
 ///
 /// Thread-safe.
 public final class PollingAuthenticator implements Authenticator, AutoCloseable {

@@ -46,8 +46,7 @@ public enum ArrayOp {
     return ops;
   }
 
-  /// Applies the operation. Both arrays and the result are in the encoding of
-  /// [io.elanus.base.column.ArrayRows].
+  /// Applies the operation. Both arrays and the result are in the encoding of [ArrayRows].
   public byte[] apply(DataType element, byte[] stored, byte[] operand) {
     ArrayRows.Writer out = new ArrayRows.Writer(element);
     List<ByteBuffer> operands = ArrayRows.elements(element, operand);

@@ -5,8 +5,7 @@ import io.elanus.wire.service.DdlRequest;
 import org.jspecify.annotations.Nullable;
 
 /// The operation and the target of a DDL request. Metrics, quotas and authorization are derived
-/// from it, so this is the only class of the proxy that has to list every type of
-/// [io.elanus.wire.service.DdlRequest].
+/// from it, so this is the only class of the proxy that has to list every type of [DdlRequest].
 ///
 /// Immutable.
 ///

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// These conventions apply to every method:
 ///
-/// - The [io.elanus.wire.service.CallContext] carries the deadline, cancellation, memory
-///   reservation, trace span and authenticated caller of the request.
+/// - The [CallContext] carries the deadline, cancellation, memory reservation, trace span and
+///   authenticated caller of the request.
 /// - A future fails with a [io.elanus.base.error.DbException] whose code and message are returned
 ///   to the client unchanged. The documentation names errors by their
 ///   [io.elanus.base.error.ErrorCode].

@@ -64,7 +64,7 @@ public record ProxyConfig(
       @Key(
               value = "rootCoord.maxPartitionNum",
               defaultValue = "1024",
-              doc = "Maximum number of partitions in a collection.")
+              doc = "Maximum number of partitions per collection.")
           int maxPartitions) {}
 
   /// Limits on a single request.

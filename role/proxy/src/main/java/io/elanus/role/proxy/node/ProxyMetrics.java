@@ -101,7 +101,7 @@ final class ProxyMetrics {
   }
 
   /// Runs and measures an operation. A thrown exception becomes a failed future, and every failure
-  /// is converted to a [io.elanus.base.error.DbException].
+  /// is converted to a [DbException].
   <T> CompletableFuture<T> measure(
       String operation, CallContext context, Supplier<CompletableFuture<T>> work) {
     return measure(operation, context, work, (_, _, _) -> {});

@@ -47,9 +47,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Implements [io.elanus.role.proxy.api.ProxyApi] by sending each call through the
-/// [RequestPipeline] to the task or the coordinator service that handles it. It performs no
-/// authorization.
+/// Implements [ProxyApi] by sending each call through the [RequestPipeline] to the task or the
+/// coordinator service that handles it. It performs no authorization.
 ///
 /// Thread-safe.
 final class RequestDispatcher implements ProxyApi {

@@ -23,8 +23,8 @@ public final class PartitionKeyValues {
   /// Returns a superset of the values of `partitionKey` in matching rows, or null if none can be
   /// derived.
   ///
-  /// The values are not primary keys. [io.elanus.base.column.PrimaryKeys] serves as their container
-  /// because both kinds of key are INT64 or VARCHAR and are hashed by the same code.
+  /// The values are not primary keys. [PrimaryKeys] serves as their container because both kinds of
+  /// key are INT64 or VARCHAR and are hashed by the same code.
   public static @Nullable PrimaryKeys of(Expr expr, FieldSchema partitionKey) {
     Set<Value> values = allowedValues(expr, partitionKey.id());
     if (values == null) {

@@ -33,9 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Completes the rows of a partial upsert: reads the stored rows at a timestamp and fills in the
-/// omitted fields. Dynamic fields are merged key by key, and arrays according to their
-/// [io.elanus.role.proxy.api.ArrayOp]. A row with a new primary key must supply every required
-/// field.
+/// omitted fields. Dynamic fields are merged key by key, and arrays according to their [ArrayOp]. A
+/// row with a new primary key must supply every required field.
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///

@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Appends the messages of a write to their VChannels, concurrently and atomically per VChannel,
 /// and retries while a channel moves. Retries are idempotent: the channel recognizes the
-/// [io.elanus.wire.message.WriteHeader] of a write that it has applied and returns the original
-/// result (rule W-12).
+/// [WriteHeader] of a write that it has applied and returns the original result (rule W-12).
 ///
 /// Thread-safe.
 public final class WalWriter {
@@ -148,8 +147,7 @@ public final class WalWriter {
     }
 
     /// Appends one VChannel's part and returns its tick. All calls for a VChannel share one
-    /// [io.elanus.wire.message.WriteHeader], so at most one takes effect. Calls for different
-    /// VChannels may overlap.
+    /// [WriteHeader], so at most one takes effect. Calls for different VChannels may overlap.
     CompletableFuture<HybridTs> appendTo(
         VChannel channel, List<Message> bodies, @Nullable Precondition precondition) {
       Span span =

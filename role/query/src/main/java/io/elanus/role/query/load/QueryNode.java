@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// instructed to load (rule R-22).
 ///
 /// A delegator in the same process reads segments directly through [#acquire]. Other delegators use
-/// [io.elanus.wire.service.QueryNodeService].
+/// [QueryNodeService].
 ///
 /// Thread-safe.
 public final class QueryNode implements QueryNodeService, AutoCloseable {

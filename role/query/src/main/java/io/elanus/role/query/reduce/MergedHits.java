@@ -30,8 +30,7 @@ public record MergedHits(
     return rows.length;
   }
 
-  /// Returns `columns`, with a [io.elanus.base.schema.CollectionSchema#ELEMENT] column added for
-  /// element-level hits.
+  /// Returns `columns`, with a [CollectionSchema#ELEMENT] column added for element-level hits.
   public ColumnBatch withElements(ColumnBatch columns) {
     if (elements.length == 0 || elements[0] < 0) {
       return columns;

@@ -71,8 +71,7 @@ final class DeltaBuffer {
     return parts.isEmpty();
   }
 
-  /// Returns the log position of the oldest delete, or [io.elanus.base.id.MessageId#NONE] if the
-  /// buffer is empty.
+  /// Returns the log position of the oldest delete, or [MessageId#NONE] if the buffer is empty.
   MessageId firstPosition() {
     return firstPosition;
   }

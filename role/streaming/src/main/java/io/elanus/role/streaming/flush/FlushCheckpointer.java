@@ -18,12 +18,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Tracks how far a [Flusher] has consumed its log and saves the resulting
-/// [io.elanus.role.streaming.recovery.FlushPoint]s.
+/// Tracks how far a [Flusher] has consumed its log and saves the resulting [FlushPoint]s.
 ///
-/// A flush point is first reported to the coordinator and then persisted in the
-/// [io.elanus.role.streaming.recovery.RecoveryStore]. Only then does [#retentionPosition()] advance
-/// and allow the log to be truncated.
+/// A flush point is first reported to the coordinator and then persisted in the [RecoveryStore].
+/// Only then does [#retentionPosition()] advance and allow the log to be truncated.
 ///
 /// Confined to the flusher's event loop, on which all futures complete; [#retentionPosition()] and
 /// [#consumedTick()] are thread-safe.

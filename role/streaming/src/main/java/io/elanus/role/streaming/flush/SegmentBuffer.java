@@ -51,8 +51,7 @@ final class SegmentBuffer implements AutoCloseable {
     memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }
 
-  /// Returns the log position of the first row, or [io.elanus.base.id.MessageId#NONE] if the buffer
-  /// is empty.
+  /// Returns the log position of the first row, or [MessageId#NONE] if the buffer is empty.
   MessageId firstPosition() {
     return firstPosition;
   }

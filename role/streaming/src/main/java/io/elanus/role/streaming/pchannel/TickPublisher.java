@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Publishes confirmed units and time ticks to the [io.elanus.role.streaming.tail.ChannelTail], and
-/// decides when readers need a tick that no write provides.
+/// Publishes confirmed units and time ticks to the [ChannelTail], and decides when readers need a
+/// tick that no write provides.
 ///
 /// Confined to the sequencer's event loop; [#demand] is thread-safe.
 final class TickPublisher {

@@ -30,7 +30,7 @@ import java.util.zip.GZIPOutputStream;
 /// | Key | Value |
 /// | --- | --- |
 /// | `streaming/<pchannel>/owner` | the owner's term in decimal |
-/// | `streaming/<pchannel>/state` | [io.elanus.role.streaming.shard.ChannelState.Snapshot] as gzipped JSON |
+/// | `streaming/<pchannel>/state` | [ChannelState.Snapshot] as gzipped JSON |
 /// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint] as JSON |
 ///
 /// Thread-safe.

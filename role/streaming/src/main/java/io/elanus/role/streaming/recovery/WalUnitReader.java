@@ -15,9 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Decodes a log into [io.elanus.role.streaming.txn.WalUnit]s. Calls block on I/O. They throw
-/// IO_KEY_NOT_FOUND if the position was truncated, DATA_INTEGRITY if the log is corrupt, and
-/// OPERATION_UNSUPPORTED if a newer version wrote a record.
+/// Decodes a log into [WalUnit]s. Calls block on I/O. They throw IO_KEY_NOT_FOUND if the position
+/// was truncated, DATA_INTEGRITY if the log is corrupt, and OPERATION_UNSUPPORTED if a newer
+/// version wrote a record.
 ///
 /// Not thread-safe.
 public final class WalUnitReader implements AutoCloseable {

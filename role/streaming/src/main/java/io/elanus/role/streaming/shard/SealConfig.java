@@ -11,7 +11,8 @@ public record SealConfig(
             value = "dataCoord.segment.maxSize",
             defaultValue = "1024",
             unit = "MB",
-            doc = "Size at which a growing segment is sealed. A small memory budget lowers it.")
+            doc =
+                "Growing segments are sealed at this size, or earlier if the memory budget is small.")
         long maxSizeMb,
     @Key(
             value = "dataCoord.segment.maxIdleTime",

@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// The deduplication window of one writer on a PChannel: the results of the writes that it has not
-/// yet settled and may still retry (see [io.elanus.wire.message.WriteHeader]).
+/// yet settled and may still retry (see [WriteHeader]).
 ///
 /// Not thread-safe.
 final class WriterState {

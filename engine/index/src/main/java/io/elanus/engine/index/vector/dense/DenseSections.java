@@ -21,7 +21,7 @@ import java.util.List;
 /// | --- | --- | --- |
 /// | 1 | inverse norms, COSINE only | one float32 per row; 0 for a zero vector |
 /// | 40 | quantization | eight int32: index type, quantizer, subspaces, bits, stages, refine, 0, 0 |
-/// | 41 | quantizer parameters | float32 values, see [io.elanus.engine.index.vector.quantize.Quantizer#parameters] |
+/// | 41 | quantizer parameters | float32 values, see [Quantizer#parameters] |
 /// | 42 | codes | see [RowMajorVectors] and [FastScanVectors] |
 ///
 /// Thread-safe: stateless.

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | region | content |
 /// | --- | --- |
-/// | codes | one [io.elanus.engine.index.vector.kernel.FastScanKernels] group per 16 positions |
+/// | codes | one [FastScanKernels] group per 16 positions |
 /// | factors | RaBitQ only: one float32 per position, padded to whole groups |
 /// | corrections | L2 only: one float32 per position, padded to whole groups |
 ///
@@ -41,8 +41,7 @@ public final class FastScanVectors extends QuantizedVectors {
   }
 
   /// Returns whether each nibble contributes to the dot product independently, and is coarse enough
-  /// that the rounding in [io.elanus.engine.index.vector.quantize.QuantizedQuery#prepareFastScan]
-  /// costs no recall.
+  /// that the rounding in [QuantizedQuery#prepareFastScan] costs no recall.
   static boolean supports(Quantization quantization) {
     return quantization.kind() == Quantization.Kind.RABITQ
         || (quantization.kind() == Quantization.Kind.PQ

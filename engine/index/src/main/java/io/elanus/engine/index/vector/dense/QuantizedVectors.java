@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /// rescores the best ones with the original vectors. HNSW encodes vectors in row order; IVF encodes
 /// their residuals in list order.
 ///
-/// In addition to its [io.elanus.engine.index.vector.quantize.Quantizer] code, a vector has a
-/// float32 scale factor for RaBitQ, and for L2 a float32 *correction*: the part of the negated
-/// squared distance that is independent of the query.
+/// In addition to its [Quantizer] code, a vector has a float32 scale factor for RaBitQ, and for L2
+/// a float32 *correction*: the part of the negated squared distance that is independent of the
+/// query.
 ///
 /// Immutable once built.
 public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanVectors {
@@ -102,7 +102,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
 
   /// Encodes and stores one vector.
   ///
-  /// @param vector [io.elanus.engine.index.vector.quantize.Quantizer#paddedDim] values; overwritten
+  /// @param vector [Quantizer#paddedDim] values; overwritten
   /// @param code a scratch buffer of `codeBytes` bytes
   void encode(int position, float[] vector, MemorySegment code) {
     code.fill((byte) 0);

@@ -14,7 +14,7 @@ import java.util.Arrays;
 /// A vector is split into subspaces of `subDim` dimensions, padded with zeros. Its code in each
 /// subspace is the nearest of 16 centroids.
 ///
-/// `blocks` has `blockBytes` per row: `16 × groups` int32 neighbors (-1 if unused), then `groups`
+/// `blocks` has `blockBytes` per row: `16 × groups` int32 neighbours (-1 if unused), then `groups`
 /// code groups in the layout of [FastScanKernels], then zeros up to a multiple of 64.
 ///
 /// `codebooks` has `subspaces × subDim × 16` float32 values. Coordinate `j` of centroid `k` in

@@ -12,8 +12,7 @@ import io.elanus.engine.index.vector.spi.IndexFileWriter;
 import java.lang.foreign.MemorySegment;
 
 /// Stores an [IvfIndex]. The only header parameter is `nlist`. Sections 20 to 23 hold the
-/// [IvfLists]; the quantized kinds leave section 23 empty and add the sections of
-/// [io.elanus.engine.index.vector.dense.DenseSections].
+/// [IvfLists]; the quantized kinds leave section 23 empty and add the sections of [DenseSections].
 ///
 /// Thread-safe: stateless.
 final class IvfCodec implements IndexCodec {

@@ -15,8 +15,7 @@ import java.util.Arrays;
 public final class QuantizedQuery {
   private static final FastScanKernels KERNELS = FastScanKernels.BEST;
 
-  /// The limits of [io.elanus.engine.index.vector.kernel.FastScanKernels] on table entries and on
-  /// subspaces per call.
+  /// The limits of [FastScanKernels] on table entries and on subspaces per call.
   private static final int MAX_ENTRY = 63;
 
   private static final int MAX_NIBBLES = 512;
@@ -61,9 +60,8 @@ public final class QuantizedQuery {
     }
   }
 
-  /// Converts the byte tables to the 6-bit nibble tables of
-  /// [io.elanus.engine.index.vector.kernel.FastScanKernels#scoreGroup]. The two nibbles of each
-  /// byte must contribute independently.
+  /// Converts the byte tables to the 6-bit nibble tables of [FastScanKernels#scoreGroup]. The two
+  /// nibbles of each byte must contribute independently.
   ///
   /// @param bytes the length of a code
   public void prepareFastScan(int bytes) {

@@ -12,9 +12,8 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Quantizes each dimension to float16, bfloat16 or one byte, so that
-/// [io.elanus.engine.index.vector.kernel.NarrowKernels] can score the codes. For SQ8, level `u` in
-/// dimension `i` represents `low(i) + u × step(i)`.
+/// Quantizes each dimension to float16, bfloat16 or one byte, so that [NarrowKernels] can score the
+/// codes. For SQ8, level `u` in dimension `i` represents `low(i) + u × step(i)`.
 ///
 /// The parameters are all lows followed by all steps; they are 0 and 1 for the floating-point
 /// kinds.

@@ -4,8 +4,7 @@ import io.elanus.base.error.DbException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Wraps the result or [io.elanus.base.error.DbException] of a synchronous call in a completed
-/// future.
+/// Wraps the result or [DbException] of a synchronous call in a completed future.
 ///
 /// Thread-safe: stateless.
 final class ImmediateFutures {

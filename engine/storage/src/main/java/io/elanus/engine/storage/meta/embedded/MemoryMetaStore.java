@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// A heap-based [io.elanus.engine.storage.meta.MetaStore] for tests and disposable databases. All
-/// returned futures are already complete.
+/// A heap-based [MetaStore] for tests and disposable databases. All returned futures are already
+/// complete.
 ///
 /// Thread-safe: guarded by `lock`.
 public final class MemoryMetaStore implements MetaStore {

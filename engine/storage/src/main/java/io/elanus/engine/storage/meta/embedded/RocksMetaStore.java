@@ -24,9 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// An embedded [io.elanus.engine.storage.meta.MetaStore] on RocksDB. A commit thread evaluates
-/// queued transactions in order and writes them as one batch, so concurrent callers share an fsync.
-/// Reads run on the calling thread.
+/// An embedded [MetaStore] on RocksDB. A commit thread evaluates queued transactions in order and
+/// writes them as one batch, so concurrent callers share an fsync. Reads run on the calling thread.
 ///
 /// The directory contains the database (`rocks`), the revision mark and the cached native library
 /// (`native`, which is safe to delete). RocksDB locks it against other processes. Values are read
