@@ -28,7 +28,10 @@ public final class ColumnBuilder {
 
   private final DataType type;
   private final int dim;
+
+  /// The size of a value in bytes, or 0 for a variable-width type.
   private final int width;
+
   private byte[] data;
   private long expectedBytes;
   private int size;
@@ -62,8 +65,9 @@ public final class ColumnBuilder {
     return (long) Math.max(1, rows) * (type.isVariableWidth() ? 16 : type.widthBytes(dim));
   }
 
-  /// A few bytes of input can announce gigabytes of vectors that turn out null or invalid, so the
-  /// buffer reaches the expected size in steps, as values arrive.
+  /// Returns the initial buffer size. A few bytes of input can declare gigabytes of vectors that
+  /// turn out to be null or invalid, so the buffer grows to the expected size in steps as values
+  /// arrive.
   private static long initialCapacity(DataType type, long expectedBytes) {
     long bytes = expectedBytes;
     while (type.isVector() && bytes > MAX_INITIAL_VECTOR_BYTES) {
@@ -203,6 +207,8 @@ public final class ColumnBuilder {
     endRow(true);
   }
 
+  /// Keeps the high 16 bits of a float32. Adding `0x7FFF` plus the lowest kept bit rounds to
+  /// nearest, ties to even.
   private static short toBfloat16(float value) {
     int bits = Float.floatToIntBits(value);
     if (Float.isNaN(value)) {

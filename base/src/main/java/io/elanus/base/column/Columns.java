@@ -13,7 +13,7 @@ public final class Columns {
   /// Approximate heap size of the objects that describe one column of a batch.
   public static final int OVERHEAD_BYTES = 200;
 
-  /// Allocates byte arrays.
+  /// An allocator of zeroed segments on the heap.
   public static final SegmentAllocator HEAP =
       (bytes, _) -> MemorySegment.ofArray(new byte[Math.toIntExact(bytes)]);
 
@@ -80,6 +80,7 @@ public final class Columns {
         : Column.variable(first.type(), first.dim(), rows, data, offsets, validity);
   }
 
+  /// Copies the end offsets of rows `[from, to)`, rebased to the start offset of `targetRow`.
   private static void copyOffsets(
       Column source, int from, int to, MemorySegment target, int targetRow) {
     int shift = target.get(INT, 4L * targetRow) - source.offsetAt(from);

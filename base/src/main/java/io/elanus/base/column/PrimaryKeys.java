@@ -14,7 +14,7 @@ public sealed interface PrimaryKeys {
     long bytes = 8L * size();
     if (this instanceof Strings(String[] values)) {
       for (String value : values) {
-        bytes += 40 + 2L * value.length();
+        bytes += 40 + 2L * value.length(); // The String and its array header, then UTF-16.
       }
     }
     return bytes;

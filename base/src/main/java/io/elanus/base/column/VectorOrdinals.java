@@ -49,6 +49,8 @@ public final class VectorOrdinals {
     return new VectorOrdinals(validity, ranks, rows);
   }
 
+  /// Returns the validity bits of the 64 rows from `64 * word` on, with the bits beyond `rows`
+  /// cleared.
   private static long word(MemorySegment validity, int word, int rows) {
     int bits = Math.min(64, rows - (word << 6));
     if (bits <= 0) {
@@ -93,7 +95,7 @@ public final class VectorOrdinals {
     }
     long bits = word(validity, low, rows);
     for (int skip = ordinal - ranks.get(INT, 4L * low); skip > 0; skip--) {
-      bits &= bits - 1;
+      bits &= bits - 1; // Clears the lowest set bit.
     }
     return (low << 6) + Long.numberOfTrailingZeros(bits);
   }

@@ -1,7 +1,10 @@
 package io.elanus.base.error;
 
-/// The error codes of the Milvus 2.6 protocol, described in docs/reference/errors.md. Clients match
-/// on numbers and texts, so neither may change, and a number is never reused.
+/// The error codes of the Milvus 2.6 protocol, described in docs/reference/errors.md. Each constant
+/// declares its number, its base text, whether it is retriable, and its [ErrorType].
+///
+/// The texts are Milvus's, including their grammar. Clients match on numbers and texts, so neither
+/// may change, and a number is never reused.
 ///
 /// Immutable.
 public enum ErrorCode {

@@ -18,10 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class MemoryPool {
   private static final int MAX_WAITERS = 1024;
 
-  /// The headroom is this fraction of the guaranteed share.
+  /// The headroom is the guaranteed share divided by this value.
   private static final int HEADROOM_DIVISOR = 6;
 
-  /// This many of the largest small reservations fit into the headroom.
+  /// A reservation is *small* if it takes at most the headroom divided by this value.
   private static final int SMALL_PER_HEADROOM = 16;
 
   record Waiter(Reservation reservation, long bytes, CompletableFuture<Void> granted) {}
@@ -118,7 +118,7 @@ public final class MemoryPool {
             && reservedBytes() + bytes <= limitBytes() + headroomBytes);
   }
 
-  /// Returns false if the queue is full.
+  /// Queues `waiter` by the age of its reservation. Returns false if the queue is full.
   boolean enqueue(Waiter waiter) {
     if (queue.size() >= MAX_WAITERS) {
       return false;
@@ -132,7 +132,7 @@ public final class MemoryPool {
     return true;
   }
 
-  /// Returns false if the waiter has already been served.
+  /// Removes `waiter` from the queue. Returns false if it has already been served.
   boolean dequeue(Waiter waiter) {
     boolean removed = queue.remove(waiter);
     waiters = queue.size();
@@ -161,6 +161,8 @@ public final class MemoryPool {
     return blocked;
   }
 
+  /// Grants the waiting requests that fit now. Adds the completions of their futures to
+  /// `completions`, to be run outside the monitor.
   void serveWaiters(Queue<Runnable> completions) {
     // Set once an older waiter needs only this pool's own reservations to drain. One that waits for
     // another pool to return borrowed memory may wait long, and must not stop this pool meanwhile.

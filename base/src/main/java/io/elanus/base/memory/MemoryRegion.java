@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// The pools that share the heap, or those that share the off-heap memory.
+/// A group of pools that share one kind of memory, either heap or off-heap. Its capacity consists
+/// of the pools' guaranteed shares and a *common part* from which all of them can borrow.
 ///
 /// Thread-safe: its monitor guards the state of its pools and of their reservations.
 final class MemoryRegion {

@@ -63,6 +63,8 @@ public final class SpillArena implements Arena {
     return allocated;
   }
 
+  /// Returns the distance from the start of `segment` to the next multiple of `alignment`, which
+  /// must be a power of two.
   private static long padding(MemorySegment segment, long alignment) {
     return -segment.address() & (alignment - 1);
   }

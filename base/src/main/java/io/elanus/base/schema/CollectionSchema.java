@@ -32,11 +32,13 @@ public record CollectionSchema(
   /// The system field that holds each row's MVCC timestamp.
   public static final FieldId TIMESTAMP = new FieldId(1);
 
+  /// The id of the first user field. Lower ids are reserved for system fields.
   public static final long FIRST_USER_FIELD_ID = 100;
 
   /// A result-only pseudo-field: the zero-based index of the struct element that a hit refers to.
   public static final FieldSchema ELEMENT = FieldSchema.of(2, "$element", DataType.INT32);
 
+  /// The name of the JSON field that stores a row's undeclared keys.
   public static final String DYNAMIC_FIELD = "$meta";
 
   public CollectionSchema {

@@ -8,9 +8,13 @@ package io.elanus.base.time;
 /// @param value epoch milliseconds in the high 46 bits and a logical counter in the low 18 bits
 ///   (rule T-01), compared as an unsigned number
 public record HybridTs(long value) implements Comparable<HybridTs> {
+  /// The width of the logical counter.
   public static final int LOGICAL_BITS = 18;
+
   public static final long LOGICAL_MASK = (1L << LOGICAL_BITS) - 1;
   public static final HybridTs ZERO = new HybridTs(0);
+
+  /// The highest timestamp: all bits are set, and the comparison is unsigned.
   public static final HybridTs MAX = new HybridTs(-1L);
 
   /// Combines epoch milliseconds with the low 18 bits of `logical`.

@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
 ///
 /// Thread-safe: stateless.
 public final class TimestampText {
-  // The pattern has no nested repetition, so matching takes linear time.
+  // Groups 1 to 6 are the year to the second, 7 is the fraction and 8 is the UTC offset. The
+  // pattern has no nested repetition, so matching takes linear time.
   private static final Pattern INPUT_PATTERN =
       Pattern.compile(
           "(\\d{4})-(\\d\\d)-(\\d\\d)[T ](\\d\\d):(\\d\\d):(\\d\\d)(?:[.,](\\d{1,9})\\d*)?"

@@ -18,7 +18,8 @@ import java.util.function.ToLongFunction;
 ///
 /// Thread-safe.
 public final class Execution {
-  /// Running executions may use this much unreserved, which keeps small reads off the pool's lock.
+  /// An execution may use this many bytes without reserving them, so that small reads never take
+  /// the memory pool's lock.
   private static final long ALLOWANCE_BYTES = 64 << 10;
 
   /// Up to this size, a running step overdraws an exhausted pool instead of failing, so that large
@@ -34,7 +35,10 @@ public final class Execution {
   private long usedBytes;
   private long reservedBytes;
 
-  /// Creates an execution that shares `pool` fairly with those of other keys.
+  /// Creates an execution.
+  ///
+  /// @param fairnessKey selects the queue of `pool`; usually the collection id
+  /// @param memory the reservation of the enclosing request
   public Execution(
       FairPool pool, Object fairnessKey, Cancellation cancellation, Reservation memory) {
     this.pool = pool;
@@ -123,14 +127,16 @@ public final class Execution {
     result.complete(value);
   }
 
-  /// Returns how much to wait for when only an upper bound of a step's memory is known. A loose
-  /// bound must not reject a request that would have fit.
+  /// Returns the bytes to reserve in advance when only an upper bound of a step's memory is known.
+  /// The result is capped at a third of what the request can still reserve, so that a loose bound
+  /// does not reject a request that would have fit.
   public long estimateFromBound(long upperBoundBytes) {
     return upperBoundBytes <= ALLOWANCE_BYTES
         ? upperBoundBytes
         : Math.clamp((memory.pool().limitBytes() - memory.bytes()) / 3, 0, upperBoundBytes);
   }
 
+  /// Returns the bytes to reserve before using `moreBytes`, or 0 if the allowance covers them.
   private synchronized long missingBytes(long moreBytes) {
     long missing = usedBytes + moreBytes - reservedBytes;
     return missing > ALLOWANCE_BYTES ? missing : 0;

@@ -23,8 +23,7 @@ final class EtcdErrors {
         .asRetriable();
   }
 
-  /// Converts `failure` to a [io.elanus.base.error.DbException], which is retriable unless etcd
-  /// rejected the request.
+  /// Converts `failure` to a [DbException], which is retriable unless etcd rejected the request.
   static DbException translate(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     if (cause instanceof DbException known) {

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A [io.elanus.engine.storage.meta.MetaStore] on etcd 3.4 or later, using jetcd.
+/// A [MetaStore] on etcd 3.4 or later, using jetcd.
 ///
 /// Transactions are ordered and batched by a [TxnPipeline]. Every request has a timeout. A
 /// transaction whose response is lost fails with IO_FAILED, is not resent, and cannot take effect

@@ -62,6 +62,7 @@ final class TxnBatch {
     return Math.max(2 * txn.compares().size(), txn.puts().size() + txn.deletes().size());
   }
 
+  /// Estimates the encoded size, allowing 64 bytes for the root path and framing of each key.
   private static long sizeOf(Txn txn) {
     long size = 0;
     for (Put put : txn.puts()) {

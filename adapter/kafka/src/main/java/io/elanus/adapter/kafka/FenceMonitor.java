@@ -62,7 +62,7 @@ final class FenceMonitor implements AutoCloseable {
   private volatile boolean closed;
 
   FenceMonitor(KafkaClientFactory clients, Threads threads) {
-    this.consumer = clients.consumer(true, POLL_TIMEOUT);
+    this.consumer = clients.consumer(/* readCommitted= */ true, POLL_TIMEOUT);
     this.threads = threads;
     this.loop = threads.blockingLoop("kafka/tail", 1024);
     loop.execute(this::run);

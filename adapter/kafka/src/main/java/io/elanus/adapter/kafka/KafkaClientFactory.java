@@ -72,6 +72,7 @@ final class KafkaClientFactory {
     settings.put("max.request.size", config.maxMessageBytes());
     settings.put("buffer.memory", 2L * config.maxRecordBytes() + BUFFER_BYTES);
     settings.put("max.block.ms", config.requestTimeout().toMillis());
+    // Kafka rejects a value below request.timeout.ms, which is at most 10,000 here.
     settings.put(
         "delivery.timeout.ms",
         Math.toIntExact(Math.max(config.requestTimeout().toMillis(), 10_001)));

@@ -79,15 +79,19 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   @GuardedBy("lock")
   private long bytesInFlight;
 
+  /// The offset before which the [FenceMonitor] has read every record.
   @GuardedBy("lock")
   private long read;
 
+  /// The offset of the first marker of a later epoch, or `Long.MAX_VALUE` if there is none.
   @GuardedBy("lock")
   private long fencedAt = Long.MAX_VALUE;
 
+  /// The offset of the oldest retained valid record, or [#NONE].
   @GuardedBy("lock")
   private long first;
 
+  /// The offset of the last acknowledged record, or [#NONE].
   @GuardedBy("lock")
   private long last;
 

@@ -100,8 +100,8 @@ final class KafkaLogOpener {
     return WalErrors.ioFailed(pchannel, operation, cause);
   }
 
-  /// Must follow `initTransactions`, after which no earlier opener can commit, so the epoch list
-  /// read here is final.
+  /// Writes the new epoch's marker and the epoch list in one Kafka transaction. Must follow
+  /// `initTransactions`, after which no earlier opener can commit, so the list read here is final.
   private List<WriterEpoch> commitEpoch(KafkaProducer<byte[], byte[]> producer, long term)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<WriterEpoch> epochs = new ArrayList<>(readEpochs());
@@ -230,7 +230,7 @@ final class KafkaLogOpener {
   private List<WriterEpoch> readEpochs() {
     TopicPartition partition = epochsPartition();
     List<WriterEpoch> newest = List.of();
-    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(true)) {
+    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(/* readCommitted= */ true)) {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);

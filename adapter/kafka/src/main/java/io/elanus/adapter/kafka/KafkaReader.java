@@ -36,7 +36,7 @@ final class KafkaReader implements WalReader {
       long from,
       LongSupplier last) {
     this.clients = clients;
-    this.consumer = clients.consumer(false);
+    this.consumer = clients.consumer(/* readCommitted= */ false);
     this.pchannel = pchannel;
     this.partition = KafkaLogOpener.partition(pchannel);
     this.epochs = epochs;

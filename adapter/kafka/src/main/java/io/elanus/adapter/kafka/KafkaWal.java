@@ -71,7 +71,7 @@ public final class KafkaWal implements WalBackend {
                   clients.producer(),
                   clients.admin(),
                   new FenceMonitor(clients, threads),
-                  threads.loop("kafka/answers", 1 << 20));
+                  threads.loop("kafka/completions", 1 << 20));
         } catch (KafkaException e) {
           Throwable cause = e.getCause() == null ? e : e.getCause();
           throw DbException.described(

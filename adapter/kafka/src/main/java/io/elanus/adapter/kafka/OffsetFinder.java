@@ -71,9 +71,11 @@ final class OffsetFinder {
     return NONE;
   }
 
-  /// Returns the offset of the first record that follows a failed send in the last epoch, which
-  /// ends at `end`, or -1. Only records that were in flight are scanned, since acknowledged records
+  /// Returns the offset of the first record that follows a failed send in the last epoch, or -1 if
+  /// there is none. Only records that were in flight are scanned, since acknowledged records
   /// precede any gap.
+  ///
+  /// @param end the offset at which that epoch ends
   long findGap(long end) {
     return withConsumer(consumer -> {
       long start = epochs.getLast().offset() + 1;
@@ -116,7 +118,7 @@ final class OffsetFinder {
   }
 
   private long withConsumer(ToLongFunction<KafkaConsumer<byte[], byte[]>> lookup) {
-    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(false)) {
+    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(/* readCommitted= */ false)) {
       consumer.assign(List.of(partition));
       return lookup.applyAsLong(consumer);
     } catch (KafkaException e) {

@@ -9,6 +9,9 @@ import org.apache.kafka.common.header.Headers;
 /// One writer's tenure of a Kafka log, which starts at a marker record. Between this marker and the
 /// next, only records that carry this epoch's number are valid.
 ///
+/// The coordinator assigns terms, whereas the log counts epochs: opening it twice in one term
+/// starts two epochs. Neither is Kafka's producer epoch or leader epoch.
+///
 /// Immutable.
 ///
 /// @param number incremented each time the log is opened, starting at 1

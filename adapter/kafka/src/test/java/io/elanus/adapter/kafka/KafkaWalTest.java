@@ -75,7 +75,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   @Override
   protected WalBackend open() {
-    return new KafkaWal(config(104), Objects.requireNonNull(systemThreads));
+    return new KafkaWal(config(/* maxRecordMb= */ 104), Objects.requireNonNull(systemThreads));
   }
 
   private static KafkaConfig config(int maxRecordMb) {
@@ -196,7 +196,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   @Test
   void acceptsRecordOfMaximumSize() {
-    KafkaConfig config = config(1);
+    KafkaConfig config = config(/* maxRecordMb= */ 1);
     WalBackend limited = new KafkaWal(config, Objects.requireNonNull(systemThreads));
     WalLog log = await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT));
 
@@ -208,7 +208,8 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   @Test
   void raisesTopicLimitToConfiguredSize() {
-    WalBackend limited = new KafkaWal(config(1), Objects.requireNonNull(systemThreads));
+    WalBackend limited =
+        new KafkaWal(config(/* maxRecordMb= */ 1), Objects.requireNonNull(systemThreads));
     await(append(await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT)), "a"));
     limited.close();
 
@@ -256,7 +257,8 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   @Test
   void fullProducerBufferDoesNotDeadlockLogs() {
-    WalBackend limited = new KafkaWal(config(1), Objects.requireNonNull(systemThreads));
+    WalBackend limited =
+        new KafkaWal(config(/* maxRecordMb= */ 1), Objects.requireNonNull(systemThreads));
     List<CompletableFuture<?>> completions = new ArrayList<>();
     WalLog first = await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT));
     WalLog second = await(limited.open(channel(1), 1, WalOpenOptions.DEFAULT));

@@ -42,8 +42,7 @@ import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/// An [io.elanus.engine.storage.object.ObjectStore] on S3 or a compatible service that supports
-/// conditional writes.
+/// An [ObjectStore] on S3 or a compatible service that supports conditional writes.
 ///
 /// Streamed content is staged in a temporary file and, if large, sent as a multipart upload. [#map]
 /// downloads the object to a file that is unlinked once it is mapped. The AWS SDK retries service

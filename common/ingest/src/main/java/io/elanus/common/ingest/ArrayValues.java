@@ -9,7 +9,7 @@ import io.elanus.base.schema.FieldSchema;
 import java.util.Locale;
 
 /// Coerces and validates the values of ARRAY and ARRAY_OF_VECTOR fields. Invalid values fail with
-/// `PARAMETER_INVALID`.
+/// `PARAMETER_INVALID` and Milvus's wording.
 ///
 /// Thread-safe: stateless.
 final class ArrayValues {

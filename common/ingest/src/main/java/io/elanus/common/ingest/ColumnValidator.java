@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: stateless.
 public final class ColumnValidator {
   private static final int MAX_JSON_BYTES = 65536;
+
+  /// The exponent bits of a float32, which are all set in NaN and infinity.
   private static final int FLOAT_EXPONENT = 0x7f800000;
+
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 

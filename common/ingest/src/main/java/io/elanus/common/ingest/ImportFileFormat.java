@@ -18,7 +18,7 @@ public enum ImportFileFormat {
 
   private final String displayName;
 
-  @SuppressWarnings("ImmutableEnumChecker") // The list is.
+  @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
   private final List<String> extensions;
 
   ImportFileFormat(String displayName, String... extensions) {
@@ -55,6 +55,7 @@ public enum ImportFileFormat {
     throw importError("unexpected file type, files=" + paths);
   }
 
+  /// Returns `IMPORT_FAILED`. The reasons keep Milvus's wording.
   private static DbException importError(String reason) {
     return DbException.of(ErrorCode.IMPORT_FAILED, reason);
   }

@@ -32,7 +32,8 @@ public final class JsonHeapEstimator {
     return bytes;
   }
 
-  /// A string that is parsed again may hide its braces and brackets in escapes.
+  /// Returns whether a Unicode escape for U+005x or U+007x, which include `[` and `{`, starts at
+  /// `offset`. They count because the content of a string may itself be parsed as JSON.
   private static boolean isAsciiEscape(byte[] json, int offset, int end) {
     return offset + 4 < end
         && json[offset + 1] == 'u'

@@ -26,7 +26,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// JSON rows from a REST request or an import file, converted to columns. Keys that are not schema
-/// fields go to the dynamic field.
+/// fields go to the dynamic field. Errors that Milvus also reports keep its wording.
 ///
 /// Immutable.
 ///
@@ -35,7 +35,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// @param rows the row count of every column
 public record JsonRows(List<NamedColumn> columns, int rows) {
 
-  /// The JDK's parsers would read `5d` and `5f` as 5.
+  /// Detects Java's type suffixes, because the JDK's parsers would accept `5d` and `5f` as 5.
   private static final Pattern JAVA_SUFFIX = Pattern.compile("[dDfF]");
 
   private static final int MAX_QUOTED_CHARS = 256;
@@ -70,7 +70,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
   public static JsonRows read(CollectionSchema schema, List<JsonNode> input, Mode mode) {
     for (JsonNode row : input) {
       if (!row.isObject()) {
-        throw invalidData("data should hold JSON objects, got " + row);
+        throw invalidData("data must contain JSON objects, got " + row);
       }
     }
     List<JsonNode> rows =
@@ -94,7 +94,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
       if (isSupplied && rowsWithField < rows.size() && mode == Mode.PARTIAL) {
         // Rows that omit the field would have their stored value overwritten.
         throw DbException.invalid(
-            "a partial update names the same fields in all rows: column %s has length %d, expected %d"
+            "all rows of a partial update must have the same fields: column %s has length %d, expected %d"
                 .formatted(field.name(), rowsWithField, rows.size()));
       }
       if (isSupplied) {
@@ -119,7 +119,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
       }
       if (!elements.isArray() && !elements.isNull()) {
         throw invalidData(
-            "field " + struct.name() + " should hold an array of objects, got " + elements);
+            "field " + struct.name() + " must be an array of objects, got " + elements);
       }
       for (FieldSchema field : schema.membersOf(struct)) {
         out.set(field.name(), elements.isNull() ? elements : memberValues(struct, field, elements));
@@ -140,7 +140,8 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return values;
   }
 
-  /// Clients that serialize objects send null or an empty string for what the server generates.
+  /// Returns whether `row` supplies `field`. Null and the empty string do not count for an auto id
+  /// or a function output, because clients that serialize objects send them as placeholders.
   private static boolean hasValue(FieldSchema field, JsonNode row) {
     JsonNode value = row.get(field.name());
     if (value == null) {
@@ -306,6 +307,8 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return Double.isFinite(element == DataType.FLOAT ? (float) value : value);
   }
 
+  /// Returns whether `value` is in the range of the type `integer`, that is, whether sign-extending
+  /// its low bits leaves it unchanged.
   private static boolean fits(DataType integer, JsonNode value) {
     int unusedBits = 64 - 8 * integer.widthBytes(0);
     return value.isIntegralNumber()
@@ -359,7 +362,8 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
       try {
         parsed = ExactJson.VERBATIM.read(value.stringValue());
       } catch (JacksonException e) {
-        throw invalidData(CollectionSchema.DYNAMIC_FIELD + " is no JSON: " + e.getOriginalMessage())
+        throw invalidData(
+                CollectionSchema.DYNAMIC_FIELD + " is not valid JSON: " + e.getOriginalMessage())
             .causedBy(e);
       }
     }

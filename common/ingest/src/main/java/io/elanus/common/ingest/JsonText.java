@@ -63,6 +63,8 @@ public final class JsonText {
     }
   }
 
+  /// Returns whether the current number overflows a `double`. An integer of at most 300 digits
+  /// cannot, so it is not parsed.
   private static boolean isInfinite(JsonParser parser, JsonToken token) {
     boolean small = token == JsonToken.VALUE_NUMBER_INT && parser.getStringLength() <= 300;
     return !small && Double.isInfinite(Double.parseDouble(parser.getString()));

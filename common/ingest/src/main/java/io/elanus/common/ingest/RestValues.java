@@ -16,7 +16,8 @@ public final class RestValues {
   /// From this magnitude on, a `double` cannot represent every integer.
   private static final double INEXACT_INTEGERS = 0x1p53;
 
-  /// Bounds the tree of a quoted value; enough for a vector of the largest dimension.
+  /// The longest string that is parsed as nested JSON; enough for a vector of the largest
+  /// dimension.
   private static final int MAX_QUOTED_CHARS = 1 << 20;
 
   private RestValues() {}

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Assembles a client's columns into a complete, validated batch: one column per schema field,
 /// coerced to the field's type, with nulls and defaults filled in. Columns that need no change are
-/// not copied. Invalid input fails with `PARAMETER_INVALID`.
+/// not copied. Invalid input fails with `PARAMETER_INVALID` and Milvus's wording.
 ///
 /// Not thread-safe.
 public final class RowAssembler {

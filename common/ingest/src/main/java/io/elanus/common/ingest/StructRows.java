@@ -11,8 +11,7 @@ import io.elanus.base.schema.StructSchema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Utilities for arrays of structs, which are stored as one column per member (see
-/// [io.elanus.base.schema.StructSchema]).
+/// Utilities for arrays of structs, which are stored as one column per member (see [StructSchema]).
 ///
 /// Thread-safe: stateless.
 public final class StructRows {

@@ -23,6 +23,7 @@ import tools.jackson.databind.JsonNode;
 ///
 /// Thread-safe: stateless.
 public final class VectorJson {
+  /// The exclusive upper bound of a sparse vector's indices.
   private static final long MAX_INDEX = 0xFFFFFFFFL;
 
   private VectorJson() {}

@@ -9,7 +9,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
 /// Validates and converts the vectors of writes, imports and searches. Invalid vectors fail with
-/// `PARAMETER_INVALID`.
+/// `PARAMETER_INVALID` and Milvus's wording.
 ///
 /// Thread-safe: stateless.
 public final class VectorValues {
@@ -44,6 +44,7 @@ public final class VectorValues {
     }
   }
 
+  /// Rejects 16-bit floats that have all bits of the `exponent` mask set: NaN and infinity.
   private static void checkFinite(MemorySegment halves, int exponent, String name) {
     for (long offset = 0; offset < halves.byteSize(); offset += 2) {
       if ((halves.get(SHORT, offset) & exponent) == exponent) {

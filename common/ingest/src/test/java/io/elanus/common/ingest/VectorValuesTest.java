@@ -48,6 +48,8 @@ class VectorValuesTest {
     assertThatThrownBy(() -> read(vector, json)).hasMessageContaining(message);
   }
 
+  /// Builds one sparse vector from alternating indices and values. Indices are unsigned, so -1 is
+  /// `2^32 - 1`.
   private static Column sparse(Object... entries) {
     ByteBuffer bytes = ByteBuffer.allocate(4 * entries.length).order(ByteOrder.LITTLE_ENDIAN);
     for (Object entry : entries) {

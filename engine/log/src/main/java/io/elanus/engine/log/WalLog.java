@@ -69,9 +69,12 @@ public interface WalLog extends AutoCloseable {
   ///   CHANNEL_NOT_AVAILABLE if this handle is fenced or closed
   CompletableFuture<Void> truncate(MessageId before);
 
-  /// Waits for preceding appends and records the end of the log as its high-water mark, so that the
-  /// loss of any record up to it is detected. Call this before persisting a checkpoint. A remote
-  /// backend may rely solely on [WalOpenOptions#highWater] for the detection.
+  /// Waits for preceding appends and persists the log's *high-water mark*, the last position known
+  /// to be durable, so that the loss of any record up to it is detected. Call this before
+  /// persisting a checkpoint.
+  ///
+  /// The embedded WAL stores the position in its `durable.mark` file. A remote backend may store
+  /// nothing and rely on the caller's copy, [WalOpenOptions#highWater].
   ///
   /// @return the id of the last durable record, or [MessageId#NONE] if there is none
   CompletableFuture<MessageId> persistHighWater();

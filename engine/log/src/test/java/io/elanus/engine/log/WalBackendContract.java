@@ -55,6 +55,7 @@ public abstract class WalBackendContract {
     wal = open();
   }
 
+  /// Opens the log of the test's first channel at `term`.
   protected final WalLog log(long term) {
     return log(channel(0), term);
   }

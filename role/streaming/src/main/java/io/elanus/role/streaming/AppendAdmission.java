@@ -86,6 +86,8 @@ final class AppendAdmission {
             .formatted(request.vchannel(), MemoryBudget.SETTING));
   }
 
+  /// Returns whether this is the retry of a conflicting write, whose primary keys are locked for
+  /// it.
   private static boolean holdsLock(AppendRequest request) {
     return request.precondition() != null && request.precondition().retry();
   }

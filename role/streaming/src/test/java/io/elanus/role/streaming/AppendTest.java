@@ -69,7 +69,8 @@ final class AppendTest {
     RecordingReader reader = harness.readAll(1);
     harness.log.holdCompletions();
 
-    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> response =
+        harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
 
     assertThat(response).isNotDone();
@@ -108,10 +109,10 @@ final class AppendTest {
     int before = harness.log.appendCount();
     harness.tso.hold();
     List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
-    responses.add(harness.append(false, insert(1, 1, 1)));
+    responses.add(harness.append(/* atomic= */ false, insert(1, 1, 1)));
     harness.threads.pump();
     for (int i = 2; i < 10; i++) {
-      responses.add(harness.append(false, insert(1, i, 1)));
+      responses.add(harness.append(/* atomic= */ false, insert(1, i, 1)));
     }
 
     harness.threads.pump();
@@ -130,10 +131,11 @@ final class AppendTest {
     List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
     for (int id = 1; id <= 16; id++) {
       WalMessage create = StreamingFixtures.create(collection(id));
-      responses.add(harness.append(false, broadcast(id, create)));
+      responses.add(harness.append(/* atomic= */ false, broadcast(id, create)));
       responses.add(
           harness.append(
-              false, broadcast(id, WalMessage.of(PCHANNEL.controlChannel(), create.body()))));
+              /* atomic= */ false,
+              broadcast(id, WalMessage.of(PCHANNEL.controlChannel(), create.body()))));
     }
     harness.threads.pump();
     harness.tso.release();
@@ -163,13 +165,14 @@ final class AppendTest {
   void rejectsUnknownTargetsAndSystemMessages() {
     harness.open().createCollection(1);
 
-    CompletableFuture<AppendResponse> noCollection = harness.append(false, insert(2, 1, 1));
+    CompletableFuture<AppendResponse> noCollection =
+        harness.append(/* atomic= */ false, insert(2, 1, 1));
     CompletableFuture<AppendResponse> noPartition =
-        harness.append(false, insert(1, new PartitionId(99), 1, 1, 1));
+        harness.append(/* atomic= */ false, insert(1, new PartitionId(99), 1, 1, 1));
     CompletableFuture<AppendResponse> oldSchema =
-        harness.append(false, insert(1, StreamingFixtures.PARTITION, 7, 1, 1));
+        harness.append(/* atomic= */ false, insert(1, StreamingFixtures.PARTITION, 7, 1, 1));
     CompletableFuture<AppendResponse> systemMessage =
-        harness.append(false, WalMessage.of(vchannel(1), new Message.TimeTick()));
+        harness.append(/* atomic= */ false, WalMessage.of(vchannel(1), new Message.TimeTick()));
     harness.threads.pump();
 
     assertThat(codeOf(noCollection)).isEqualTo(ErrorCode.COLLECTION_NOT_FOUND);
@@ -180,7 +183,8 @@ final class AppendTest {
 
   @Test
   void rejectsAppendToUnopenedChannel() {
-    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> response =
+        harness.append(/* atomic= */ false, insert(1, 1, 1));
 
     assertThat(codeOf(response)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(((DbException) response.exceptionNow()).isRetriable()).isTrue();
@@ -206,9 +210,9 @@ final class AppendTest {
   @Test
   void exclusiveMessageSeparatesSurroundingWrites() {
     harness.open().createCollection(1);
-    CompletableFuture<AppendResponse> before = harness.append(false, insert(1, 1, 1));
-    CompletableFuture<AppendResponse> exclusive = harness.append(false, drop(1));
-    CompletableFuture<AppendResponse> after = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> before = harness.append(/* atomic= */ false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> exclusive = harness.append(/* atomic= */ false, drop(1));
+    CompletableFuture<AppendResponse> after = harness.append(/* atomic= */ false, insert(1, 2, 1));
 
     harness.threads.pump();
 
@@ -222,8 +226,8 @@ final class AppendTest {
     harness.open();
     WalMessage message = broadcast(77, StreamingFixtures.create(collection(1)));
     harness.log.holdCompletions();
-    CompletableFuture<AppendResponse> first = harness.append(false, message);
-    CompletableFuture<AppendResponse> whileInFlight = harness.append(false, message);
+    CompletableFuture<AppendResponse> first = harness.append(/* atomic= */ false, message);
+    CompletableFuture<AppendResponse> whileInFlight = harness.append(/* atomic= */ false, message);
     harness.threads.pump();
     assertThat(whileInFlight).isNotDone();
     harness.log.release();
@@ -257,7 +261,7 @@ final class AppendTest {
     harness.open().createCollection(1);
     harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
 
-    CompletableFuture<AppendResponse> failed = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> failed = harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
     harness.appendOne(insert(1, 2, 1));
 
@@ -272,8 +276,8 @@ final class AppendTest {
     harness.open();
     harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
     CompletableFuture<AppendResponse> create =
-        harness.append(false, StreamingFixtures.create(collection(1)));
-    CompletableFuture<AppendResponse> insert = harness.append(false, insert(1, 1, 1));
+        harness.append(/* atomic= */ false, StreamingFixtures.create(collection(1)));
+    CompletableFuture<AppendResponse> insert = harness.append(/* atomic= */ false, insert(1, 1, 1));
 
     harness.threads.pump();
 
@@ -287,9 +291,10 @@ final class AppendTest {
     RecordingReader reader = harness.readAll(1);
     harness.wal.open(PCHANNEL, 9, WalOpenOptions.DEFAULT).join();
 
-    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> response =
+        harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
-    CompletableFuture<AppendResponse> next = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> next = harness.append(/* atomic= */ false, insert(1, 1, 1));
 
     assertThat(codeOf(response)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(codeOf(next)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
@@ -316,14 +321,15 @@ final class AppendTest {
     harness.appendOne(insert(1, 1, 1));
     harness.tso.stepBack(1000);
 
-    CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> response =
+        harness.append(/* atomic= */ false, insert(1, 2, 1));
     harness.threads.pump();
 
     assertThat(codeOf(response)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(harness.faults).hasSize(1);
     assertThat(harness.faults.getFirst()).isInstanceOf(InvariantViolation.class);
     harness.faults.clear();
-    assertThat(codeOf(harness.append(false, insert(1, 3, 1))))
+    assertThat(codeOf(harness.append(/* atomic= */ false, insert(1, 3, 1))))
         .isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
   }
 
@@ -333,7 +339,7 @@ final class AppendTest {
     harness.log.holdCompletions();
     List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      responses.add(harness.append(false, insert(1, i, 1)));
+      responses.add(harness.append(/* atomic= */ false, insert(1, i, 1)));
     }
 
     assertThat(codeOf(responses.get(4))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
@@ -349,7 +355,7 @@ final class AppendTest {
   void tsoFailureFailsOnlyQueuedAppends() {
     harness.open().createCollection(1);
     harness.tso.failWith(DbException.of(ErrorCode.SERVICE_NOT_READY, "coordinator"));
-    CompletableFuture<AppendResponse> failed = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> failed = harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
     harness.tso.failWith(null);
 
@@ -385,13 +391,14 @@ final class AppendTest {
   void closeCompletesInFlightAppendsAndRejectsNewOnes() {
     harness.open().createCollection(1);
     harness.log.holdCompletions();
-    CompletableFuture<AppendResponse> inFlight = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> inFlight =
+        harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
     var closing =
         harness.node.close(
             StreamingHarness.CONTEXT, new StreamingService.CloseChannel(PCHANNEL, harness.term));
     harness.threads.pump();
-    CompletableFuture<AppendResponse> late = harness.append(false, insert(1, 2, 1));
+    CompletableFuture<AppendResponse> late = harness.append(/* atomic= */ false, insert(1, 2, 1));
 
     assertThat(codeOf(late)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(inFlight).isNotDone();
@@ -411,7 +418,7 @@ final class AppendTest {
             new Message.DropPartition(new CollectionId(1), StreamingFixtures.OTHER_PARTITION)));
 
     CompletableFuture<AppendResponse> response =
-        harness.append(false, insert(1, StreamingFixtures.OTHER_PARTITION, 1, 3, 1));
+        harness.append(/* atomic= */ false, insert(1, StreamingFixtures.OTHER_PARTITION, 1, 3, 1));
     harness.threads.pump();
 
     assertThat(codeOf(response)).isEqualTo(ErrorCode.PARTITION_NOT_FOUND);

@@ -24,7 +24,10 @@ final class BackpressureTest {
 
   private final FlusherTest.FullDisk disk = new FlusherTest.FullDisk();
   private final StreamingHarness harness =
-      new StreamingHarness().withObjects(disk).withMemory(8, 8).open();
+      new StreamingHarness()
+          .withObjects(disk)
+          .withMemory(/* heapMb= */ 8, /* offHeapMb= */ 8)
+          .open();
   private long acknowledged;
 
   @BeforeEach
@@ -39,7 +42,9 @@ final class BackpressureTest {
   }
 
   private CompletableFuture<?> write() {
-    return harness.append(false, insert(1, acknowledged, ROWS)).thenRun(() -> acknowledged += ROWS);
+    return harness
+        .append(/* atomic= */ false, insert(1, acknowledged, ROWS))
+        .thenRun(() -> acknowledged += ROWS);
   }
 
   private CompletableFuture<?> writeUntilBlocked() {
@@ -118,7 +123,7 @@ final class BackpressureTest {
 
   @Test
   void oversizedAppendErrorNamesSetting() {
-    DbException error = errorOf(harness.append(false, insert(1, 0, 30 * ROWS)));
+    DbException error = errorOf(harness.append(/* atomic= */ false, insert(1, 0, 30 * ROWS)));
 
     assertThat(error).hasMessageContaining(MemoryBudget.SETTING);
     assertThat(error.isRetriable()).isFalse();
@@ -128,7 +133,7 @@ final class BackpressureTest {
   void onlyNewSegmentsAreRejectedWhileMetadataIsFull() {
     harness.appendOne(insert(1, 1, 1));
     harness.memory.pool(MemoryUse.METADATA).open("segments").force(8 << 20);
-    CompletableFuture<?> rejected = harness.append(false, insert(2, 1, 1));
+    CompletableFuture<?> rejected = harness.append(/* atomic= */ false, insert(2, 1, 1));
     harness.appendOne(insert(1, 2, 1));
 
     assertThat(errorOf(rejected).code()).isEqualTo(ErrorCode.RATE_LIMIT);

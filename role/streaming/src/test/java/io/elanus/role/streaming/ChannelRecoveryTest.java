@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the recovery of a PChannel from its checkpoint and log (rule W-10).
 final class ChannelRecoveryTest {
+  /// Opens the log at `term`, which fences its owner, and returns all payloads.
   private static List<byte[]> records(MemoryWal wal, long term) {
     WalLog log = wal.open(PCHANNEL, term, WalOpenOptions.DEFAULT).join();
     List<byte[]> records = new ArrayList<>();
@@ -56,6 +57,7 @@ final class ChannelRecoveryTest {
     return records;
   }
 
+  /// Returns a new WAL that contains the first `count` records.
   private static MemoryWal prefix(List<byte[]> records, int count) {
     MemoryWal wal = new MemoryWal();
     WalLog log = wal.open(PCHANNEL, 0, WalOpenOptions.DEFAULT).join();
@@ -115,10 +117,10 @@ final class ChannelRecoveryTest {
           broadcast(1000L, StreamingFixtures.create(StreamingFixtures.collection(1))));
       harness.appendOne(insert(1, 100L, 1));
     }
-    List<byte[]> records = records(written, 99);
+    List<byte[]> records = records(written, /* term= */ 99);
     int last = records.size() - 1;
     byte[] newer = records.get(last).clone();
-    newer[0] = 3;
+    newer[0] = 3; // The version byte: an unknown layout.
     records.set(last, newer);
     MemoryWal wal = prefix(records, records.size());
 
@@ -145,7 +147,7 @@ final class ChannelRecoveryTest {
           try (StreamingHarness harness = new StreamingHarness(wal, null)) {
             harness.open();
             randomWork(harness, rng, 60);
-            records = records(wal, 50);
+            records = records(wal, /* term= */ 50);
           }
           ChannelState.Snapshot stored = ChannelState.Snapshot.EMPTY;
           for (int end = 0; end <= records.size(); end++) {
@@ -179,7 +181,7 @@ final class ChannelRecoveryTest {
       harness.appendOne(insert(1, 1, 1));
       harness.appendTxn(insert(1, 2, 1), insert(1, 3, 1), insert(1, 4, 1));
       harness.appendOne(insert(1, 5, 1));
-      records = records(wal, 50);
+      records = records(wal, /* term= */ 50);
     }
     List<List<Long>> seen = new ArrayList<>();
     for (int end = 2; end <= records.size(); end++) {
@@ -246,7 +248,7 @@ final class ChannelRecoveryTest {
     harness.createCollection(1);
     harness.appendOne(insert(1, 1, 1));
     harness.threads.advance(Duration.ofSeconds(15));
-    List<byte[]> records = records(wal, 50);
+    List<byte[]> records = records(wal, /* term= */ 50);
     StreamingNode node =
         new StreamingNode(
             new StreamingDeps(

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 final class ConditionalAppendTest {
   private static final Duration LEASE = Duration.ofSeconds(2);
 
-  private final StreamingHarness harness = new StreamingHarness().withMemory(64, 64);
+  private final StreamingHarness harness =
+      new StreamingHarness().withMemory(/* heapMb= */ 64, /* offHeapMb= */ 64);
   private final Set<Long> attempted = new TreeSet<>();
 
   @BeforeEach
@@ -52,6 +53,8 @@ final class ConditionalAppendTest {
     return harness.readAll(1).tick;
   }
 
+  /// Upserts `count` consecutive keys, provided that none was written after `readTs`. A writer's
+  /// later calls are retries of its first.
   private CompletableFuture<AppendResponse> update(
       long writer, HybridTs readTs, long firstKey, int count) {
     List<WalMessage> messages =
@@ -73,7 +76,7 @@ final class ConditionalAppendTest {
 
   private CompletableFuture<AppendResponse> appendUnconditionally(long writer, WalMessage message) {
     CompletableFuture<AppendResponse> response =
-        harness.append(false, write(header(writer), message));
+        harness.append(/* atomic= */ false, write(header(writer), message));
     harness.threads.pump();
     return response;
   }
@@ -84,6 +87,7 @@ final class ConditionalAppendTest {
         .isEqualTo(ErrorCode.INCONSISTENT_REQUERY);
   }
 
+  /// Provokes a conflict, which locks `key` for the retry of `writer`.
   private void lock(long writer, long key) {
     HybridTs stale = currentReadTs();
     harness.appendOne(delete(1, key));

@@ -362,7 +362,8 @@ final class FlusherTest {
 
   @Test
   void rowsThatMemoryCannotHoldAreSpilled() {
-    try (StreamingHarness harness = new StreamingHarness().withMemory(64, 64).open()) {
+    try (StreamingHarness harness =
+        new StreamingHarness().withMemory(/* heapMb= */ 64, /* offHeapMb= */ 64).open()) {
       harness.memory.pool(MemoryUse.SEGMENTS).open("others").force(64 << 20);
       harness.createCollection(1);
       harness.createCollection(2);
@@ -474,7 +475,8 @@ final class FlusherTest {
 
   @Test
   void sealsLargestSegmentsOverGrowingBudget() {
-    try (StreamingHarness harness = new StreamingHarness().withMemory(4096, 120).open()) {
+    try (StreamingHarness harness =
+        new StreamingHarness().withMemory(/* heapMb= */ 4096, /* offHeapMb= */ 120).open()) {
       harness.createCollection(1);
       harness.createCollection(2);
       for (int i = 0; i < 4; i++) {
@@ -535,7 +537,7 @@ final class FlusherTest {
               switch (rng.nextInt(10)) {
                 case 0 -> harness.crash();
                 case 1 -> disk.full = !disk.full;
-                case 2 -> harness.append(false, manualFlush(1));
+                case 2 -> harness.append(/* atomic= */ false, manualFlush(1));
                 case 3 -> harness.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
                 case 4 -> {
                   harness.appendOne(delete(1, i));

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the deduplication of writes that a proxy retries after an unknown outcome (rule W-12).
 final class IdempotentWriteTest {
-  private static final WriteHeader FIRST = new WriteHeader(7, 1, 1);
+  private static final WriteHeader FIRST =
+      new WriteHeader(/* writer= */ 7, /* sequence= */ 1, /* settled= */ 1);
 
   private final StreamingHarness harness = new StreamingHarness();
 
@@ -37,8 +38,9 @@ final class IdempotentWriteTest {
   void retryReturnsOriginalResultOnceDurable() {
     harness.open().createCollection(1);
     harness.log.holdCompletions();
-    CompletableFuture<AppendResponse> first = harness.append(true, upsert(FIRST, 1));
-    CompletableFuture<AppendResponse> whileInFlight = harness.append(true, upsert(FIRST, 1));
+    CompletableFuture<AppendResponse> first = harness.append(/* atomic= */ true, upsert(FIRST, 1));
+    CompletableFuture<AppendResponse> whileInFlight =
+        harness.append(/* atomic= */ true, upsert(FIRST, 1));
     harness.threads.pump();
     assertThat(whileInFlight).isNotDone();
     harness.log.release();
@@ -55,7 +57,8 @@ final class IdempotentWriteTest {
   void nextOwnerDeduplicatesFromLog() {
     harness.open().createCollection(1);
     harness.log.holdCompletions();
-    CompletableFuture<AppendResponse> unacknowledged = harness.append(true, upsert(FIRST, 1));
+    CompletableFuture<AppendResponse> unacknowledged =
+        harness.append(/* atomic= */ true, upsert(FIRST, 1));
     harness.threads.pump();
     assertThat(harness.log.heldCount()).isEqualTo(1);
 

@@ -70,7 +70,7 @@ final class StreamingConcurrencyTest {
     try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, Map.of())) {
       node.open(PCHANNEL, 1).get(30, TimeUnit.SECONDS);
       node.coord.add(StreamingFixtures.collection(1));
-      node.append(false, StreamingFixtures.create(StreamingFixtures.collection(1)))
+      node.append(/* atomic= */ false, StreamingFixtures.create(StreamingFixtures.collection(1)))
           .get(30, TimeUnit.SECONDS);
       List<CompletableFuture<AppendResponse>> responses = new ArrayList<>();
       CountDownLatch done = new CountDownLatch(writers);
@@ -82,8 +82,9 @@ final class StreamingConcurrencyTest {
               for (int i = 0; i < writesPerWriter; i++) {
                 var response =
                     i % 3 == 0
-                        ? node.append(true, delete(1, base + i), insert(1, base + i, 1))
-                        : node.append(false, insert(1, base + i, 1));
+                        ? node.append(
+                            /* atomic= */ true, delete(1, base + i), insert(1, base + i, 1))
+                        : node.append(/* atomic= */ false, insert(1, base + i, 1));
                 synchronized (responses) {
                   responses.add(response);
                 }
@@ -105,7 +106,7 @@ final class StreamingConcurrencyTest {
       assertThat(keysOf(node)).hasSize(writers * writesPerWriter).doesNotHaveDuplicates();
 
       SegmentId sealed =
-          node.append(false, manualFlush(1))
+          node.append(/* atomic= */ false, manualFlush(1))
               .get(30, TimeUnit.SECONDS)
               .results()
               .getFirst()

@@ -25,7 +25,9 @@ import io.elanus.wire.meta.PartitionMeta;
 import java.util.List;
 import java.util.Map;
 
-/// Builds collections and WAL messages for tests.
+/// Builds collections and WAL messages for tests. Every collection has one shard on [#PCHANNEL] and
+/// is identified by a plain number, so `insert(1, 5, 2)` inserts the keys 5 and 6 into collection
+/// 1.
 public final class StreamingFixtures {
   static final PChannel PCHANNEL = new PChannel("by-dev-rootcoord-dml_0");
   static final PartitionId PARTITION = new PartitionId(11);
@@ -71,6 +73,7 @@ public final class StreamingFixtures {
     return new ColumnBatch(count, Map.of(PK, keys.build(), VECTOR, vectors.build()));
   }
 
+  /// Returns an insert of `count` rows with consecutive keys into the default partition.
   static WalMessage insert(long collection, long firstKey, int count) {
     return insert(collection, PARTITION, 1, firstKey, count);
   }

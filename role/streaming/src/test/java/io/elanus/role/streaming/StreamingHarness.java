@@ -72,6 +72,7 @@ final class StreamingHarness implements AutoCloseable {
     return rng == null ? new TestThreads() : new TestThreads(rng.split("threads" + term));
   }
 
+  /// Replaces the node with one that has this setting. Must be called before [#open].
   StreamingHarness with(String key, String value) {
     settings.put(key, value);
     node = build();
@@ -100,6 +101,7 @@ final class StreamingHarness implements AutoCloseable {
             StreamingConfig.bind(Settings.of(settings))));
   }
 
+  /// Opens the PChannel at the next term.
   StreamingHarness open() {
     term++;
     threads.await(node.open(CONTEXT, new OpenChannel(PCHANNEL, term)));
@@ -132,11 +134,11 @@ final class StreamingHarness implements AutoCloseable {
   }
 
   AppendResult appendOne(WalMessage message) {
-    return threads.await(append(false, message)).results().getFirst();
+    return threads.await(append(/* atomic= */ false, message)).results().getFirst();
   }
 
   List<AppendResult> appendTxn(WalMessage... messages) {
-    return threads.await(append(true, messages)).results();
+    return threads.await(append(/* atomic= */ true, messages)).results();
   }
 
   RecordingReader read(long collection, MessageId from) {
@@ -158,6 +160,7 @@ final class StreamingHarness implements AutoCloseable {
     return reader;
   }
 
+  /// Fails the test if the node reported a fault.
   @Override
   public void close() {
     if (!faults.isEmpty()) {

@@ -42,15 +42,16 @@ final class StreamingKillIT {
       node.coord.add(StreamingFixtures.collection(1));
       node.open(PCHANNEL, term).get(30, TimeUnit.SECONDS);
       if (term == 1) {
-        node.append(false, StreamingFixtures.create(StreamingFixtures.collection(1)))
+        node.append(/* atomic= */ false, StreamingFixtures.create(StreamingFixtures.collection(1)))
             .get(30, TimeUnit.SECONDS);
       }
       System.out.println("open");
       for (int i = 0; ; i++) {
-        node.append(true, insert(1, 2L * i, 1), insert(1, 2L * i + 1, 1)).get(30, TimeUnit.SECONDS);
+        node.append(/* atomic= */ true, insert(1, 2L * i, 1), insert(1, 2L * i + 1, 1))
+            .get(30, TimeUnit.SECONDS);
         System.out.println("ack");
         if (i % 25 == 24) {
-          node.append(false, manualFlush(1)).get(30, TimeUnit.SECONDS);
+          node.append(/* atomic= */ false, manualFlush(1)).get(30, TimeUnit.SECONDS);
         }
       }
     }
@@ -96,16 +97,18 @@ final class StreamingKillIT {
     try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, SETTINGS)) {
       node.coord.add(StreamingFixtures.collection(1));
       node.open(PCHANNEL, 100).get(30, TimeUnit.SECONDS);
-      node.append(false, insert(1, 1, 2)).get(30, TimeUnit.SECONDS);
+      node.append(/* atomic= */ false, insert(1, 1, 2)).get(30, TimeUnit.SECONDS);
       SegmentId last =
-          node.append(false, manualFlush(1))
+          node.append(/* atomic= */ false, manualFlush(1))
               .get(30, TimeUnit.SECONDS)
               .results()
               .getFirst()
               .sealed()
               .getFirst();
       while (!node.coord.isStored(last)) {
-        node.append(false, insert(1, 1, 0)).handle((_, _) -> true).get(30, TimeUnit.SECONDS);
+        node.append(/* atomic= */ false, insert(1, 1, 0))
+            .handle((_, _) -> true)
+            .get(30, TimeUnit.SECONDS);
       }
       TreeSet<String> directories = new TreeSet<>();
       for (ObjectStat stat : node.objects.list("segments/")) {
@@ -116,6 +119,7 @@ final class StreamingKillIT {
         rows += SealedSegment.open(node.objects, path).rows();
       }
       assertThat(rows % 2).isZero();
+      // One pair of rows was inserted above, and each kill may leave one unacknowledged pair.
       assertThat(rows / 2 - 1).isBetween(acknowledged, acknowledged + kills);
     }
   }

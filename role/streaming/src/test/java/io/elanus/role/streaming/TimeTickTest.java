@@ -90,7 +90,7 @@ final class TimeTickTest {
       harness.createCollection(1);
       RecordingReader reader = harness.readAll(1);
       harness.log.holdCompletions();
-      harness.append(false, insert(1, 1, 1));
+      harness.append(/* atomic= */ false, insert(1, 1, 1));
       harness.threads.pump();
       HybridTs target = harness.tso.now();
 
@@ -115,7 +115,8 @@ final class TimeTickTest {
       HybridTs target = harness.tso.now();
       harness.tso.hold();
       harness.node.demandTick(vchannel(1), target);
-      CompletableFuture<AppendResponse> response = harness.append(false, insert(1, 1, 1));
+      CompletableFuture<AppendResponse> response =
+          harness.append(/* atomic= */ false, insert(1, 1, 1));
       harness.threads.pump();
 
       harness.tso.release();
@@ -211,7 +212,7 @@ final class TimeTickTest {
       case 1, 2, 3 -> harness.log.releaseOne();
       case 4 ->
           harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
-      case 5 -> send(harness, sent, false, manualFlush(collectionId));
+      case 5 -> send(harness, sent, /* atomic= */ false, manualFlush(collectionId));
       case 6 ->
           send(
               harness,
@@ -220,11 +221,16 @@ final class TimeTickTest {
               delete(collectionId, i),
               insert(collectionId, 1000L * i, 2),
               insert(collectionId, 1000L * i + 2, 1));
-      case 7 -> send(harness, sent, false, delete(collectionId, i, i + 1));
+      case 7 -> send(harness, sent, /* atomic= */ false, delete(collectionId, i, i + 1));
       case 8 -> harness.threads.advance(Duration.ofMillis(rng.nextInt(250)));
       case 9 -> harness.tso.hold();
       case 10, 11 -> harness.tso.release();
-      default -> send(harness, sent, false, insert(collectionId, 1000L * i, 1 + rng.nextInt(3)));
+      default ->
+          send(
+              harness,
+              sent,
+              /* atomic= */ false,
+              insert(collectionId, 1000L * i, 1 + rng.nextInt(3)));
     }
   }
 

@@ -252,7 +252,7 @@ final class TxnTest {
 
   @Test
   void boundsMemoryOfOpenTransactions() {
-    harness.withMemory(4, 64).open().createCollection(1);
+    harness.withMemory(/* heapMb= */ 4, /* offHeapMb= */ 64).open().createCollection(1);
     long txn = begin();
     WalMessage large = insert(1, PARTITION, 1, 0, 20_000);
     harness.threads.await(add(txn, large));

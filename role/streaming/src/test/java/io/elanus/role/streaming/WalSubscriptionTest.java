@@ -86,7 +86,7 @@ final class WalSubscriptionTest {
       harness.threads.pump();
       long keys = 300;
       for (long i = 0; i < keys; i++) {
-        harness.append(false, insert(1, i, 1));
+        harness.append(/* atomic= */ false, insert(1, i, 1));
         for (int step = 0; step < 5; step++) {
           harness.threads.step();
         }

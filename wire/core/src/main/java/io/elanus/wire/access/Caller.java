@@ -5,8 +5,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The authenticated user of one request, its operation, and the ids that its names resolved to
-/// when they were authorized. Whatever acts on such a name must act on the bound id.
+/// The authenticated user and the operation of one request.
+///
+/// Authorization *binds* each database or collection name in the request to the id that it resolved
+/// to. Later steps must use the bound id, so that a concurrent rename or alias change cannot
+/// redirect the request to an object that was not authorized.
 ///
 /// Thread-safe.
 public final class Caller {

@@ -14,14 +14,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class Privileges {
+  /// The object type of privileges on collections.
   public static final String COLLECTION = "Collection";
+
+  /// The object type of privileges on databases and on the cluster.
   public static final String GLOBAL = "Global";
+
+  /// The object type of privileges on user accounts.
   public static final String USER = "User";
+
   public static final List<String> OBJECT_TYPES = List.of(COLLECTION, GLOBAL, USER);
 
   /// The privilege that includes all others within a database.
   public static final String ALL = "All";
 
+  /// The only cluster-level privilege that applies within a database (see [#isClusterWide]).
   public static final String RENAME_COLLECTION = "RenameCollection";
 
   /// The privileges that the role `public` initially holds on every collection.

@@ -110,7 +110,7 @@ public final class WireJson {
     } catch (JacksonException e) {
       throw DbException.described(
               ErrorCode.DATA_INTEGRITY,
-              type.getSimpleName() + " can't be read: " + e.getOriginalMessage())
+              type.getSimpleName() + " cannot be read: " + e.getOriginalMessage())
           .causedBy(e);
     }
   }

@@ -60,6 +60,7 @@ public sealed interface Message {
       int schemaVersion,
       ColumnBatch rows)
       implements Message {
+    /// The segment id of an insert that has not reached the sequencer.
     public static final SegmentId UNASSIGNED = new SegmentId(0);
 
     public Insert withSegment(SegmentId assigned) {
@@ -74,6 +75,7 @@ public sealed interface Message {
   /// @param keys the keys to delete, which need not exist
   record Delete(CollectionId collectionId, PartitionId partitionId, PrimaryKeys keys)
       implements Message {
+    /// The partition id of a delete that applies to the whole collection.
     public static final PartitionId ALL_PARTITIONS = new PartitionId(-1);
 
     /// Returns whether a delete in `deletePartition`, which may be [#ALL_PARTITIONS], affects rows
@@ -300,6 +302,7 @@ public sealed interface Message {
       List<List<String>> files,
       Map<String, String> options)
       implements Broadcast {
+    /// The partition id of an import whose rows are routed by their partition key.
     public static final PartitionId HASHED = new PartitionId(0);
 
     public Import {

@@ -138,7 +138,7 @@ public final class MessageCodec {
   }
 
   private static int layoutOf(int version) {
-    int layout = version & 15;
+    int layout = version & 0x0F;
     if (layout > LAYOUT_REPLICATED) {
       throw FormatErrors.versionTooNew("WAL message", layout, LAYOUT_REPLICATED);
     }

@@ -43,6 +43,7 @@ public record MessageHeader(
   /// The W3C trace context of the span that produced the message (rules W-06, B-04).
   public static final String TRACE_PARENT = "traceparent";
 
+  /// The property with the encoded [WriteHeader].
   private static final String WRITE = "_wr";
 
   public MessageHeader {

@@ -36,7 +36,10 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
     CollectionSchema schema = collection.schema();
     Map<String, String> properties = collection.options().properties();
     Map<Long, LoadMode> fieldModes = new TreeMap<>();
-    put(fieldModes, CollectionSchema.TIMESTAMP.value(), collectionDefault(properties, false));
+    put(
+        fieldModes,
+        CollectionSchema.TIMESTAMP.value(),
+        collectionDefault(properties, /* isVector= */ false));
     for (FieldSchema field : schema.fields()) {
       StructSchema struct = schema.structOf(field);
       LoadMode own = LoadMode.of(field.typeParams());
@@ -50,7 +53,8 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
       FieldSchema field = schema.field(index.fieldId());
       boolean isVector = field != null && field.type().isVector();
       boolean isOnDisk = "DISKANN".equals(index.buildParams().get(IndexParamKeys.INDEX_TYPE));
-      LoadMode fixed = isOnDisk ? new LoadMode(true, null) : LoadMode.UNSPECIFIED;
+      LoadMode fixed =
+          isOnDisk ? new LoadMode(/* isMapped= */ true, /* warmup= */ null) : LoadMode.UNSPECIFIED;
       LoadMode own = LoadMode.of(index.userParams());
       WarmupPolicy fallback =
           warmup(
@@ -63,7 +67,7 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
 
   /// Returns a copy in which every field and index is memory-mapped.
   public LoadModes withAllMapped(CollectionMeta collection, List<IndexMeta> collectionIndexes) {
-    LoadMode mapped = new LoadMode(true, null);
+    LoadMode mapped = new LoadMode(/* isMapped= */ true, /* warmup= */ null);
     Map<Long, LoadMode> allFields = new TreeMap<>();
     allFields.put(CollectionSchema.TIMESTAMP.value(), mapped.or(of(CollectionSchema.TIMESTAMP)));
     for (FieldSchema field : collection.schema().fields()) {

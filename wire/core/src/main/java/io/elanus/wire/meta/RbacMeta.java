@@ -55,6 +55,7 @@ public record RbacMeta(
     return found;
   }
 
+  /// Returns the error for an unknown user or role, in Milvus's wording.
   private static DbException notFound(String kind) {
     return DbException.invalid(
         "not found the %1$s, maybe the %1$s isn't existed or internal system error"

@@ -19,7 +19,7 @@ public record ResourceGroupMeta(String name, Config config, HybridTs createdTs) 
   public static final ResourceGroupMeta DEFAULT =
       new ResourceGroupMeta(
           "__default_resource_group",
-          new Config(0, 1_000_000, List.of(), List.of(), Map.of()),
+          new Config(/* requests= */ 0, /* limits= */ 1_000_000, List.of(), List.of(), Map.of()),
           HybridTs.ZERO);
 
   /// The declarative configuration of a resource group.

@@ -8,7 +8,7 @@ import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 
 /// Validates the mutually exclusive time-to-live properties [PropertyKeys#TTL_SECONDS] and
-/// [PropertyKeys#TTL_FIELD].
+/// [PropertyKeys#TTL_FIELD]. The error messages keep Milvus's wording.
 ///
 /// Thread-safe: stateless.
 public final class TtlValidator {

@@ -81,7 +81,9 @@ public record CallContext(
     return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, other, caller);
   }
 
-  /// Starts an execution of this request that shares `pool` fairly with those of other keys.
+  /// Starts an execution of this request.
+  ///
+  /// @param fairnessKey selects the queue of `pool`; usually the collection id
   public Execution execution(FairPool pool, Object fairnessKey) {
     return new Execution(pool, fairnessKey, cancellation, memory);
   }

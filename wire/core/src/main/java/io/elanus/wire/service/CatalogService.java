@@ -34,16 +34,16 @@ public interface CatalogService {
   CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request);
 
   /// Looks up a collection by name, alias or id. Fails with `DATABASE_NOT_FOUND` or
-  /// `COLLECTION_NOT_FOUND`.
+  /// `COLLECTION_NOT_FOUND` if the database or the collection does not exist.
   CompletableFuture<CollectionView> collection(CallContext context, FindCollection request);
 
-  /// Lists the collections of a database. Fails with `DATABASE_NOT_FOUND`.
+  /// Lists the collections of a database. Fails with `DATABASE_NOT_FOUND` if it does not exist.
   CompletableFuture<CollectionList> collections(CallContext context, ListCollections request);
 
   /// Lists all databases.
   CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request);
 
-  /// Looks up an alias. Fails with `ALIAS_NOT_FOUND`.
+  /// Looks up an alias. Fails with `ALIAS_NOT_FOUND` if it does not exist.
   CompletableFuture<AliasView> alias(CallContext context, FindAlias request);
 
   /// Lists the aliases of a database or of one collection.
@@ -55,7 +55,8 @@ public interface CatalogService {
   /// Returns the replication topology without credentials.
   CompletableFuture<ReplicateConfig> replication(CallContext context, FindReplication request);
 
-  /// Returns one or all resource groups. Fails with `RESOURCE_GROUP_NOT_FOUND`.
+  /// Returns one or all resource groups. Fails with `RESOURCE_GROUP_NOT_FOUND` if the named group
+  /// does not exist.
   CompletableFuture<ResourceGroupList> resourceGroups(
       CallContext context, FindResourceGroups request);
 
@@ -63,14 +64,15 @@ public interface CatalogService {
   CompletableFuture<FileResourceList> fileResources(CallContext context, ListFileResources request);
 
   /// Reads a chunk of a file resource, for callers without access to the object store. Fails with
-  /// `IO_KEY_NOT_FOUND`.
+  /// `IO_KEY_NOT_FOUND` if there is no such file.
   CompletableFuture<FilePart> readFile(CallContext context, ReadFile request);
 
   /// Returns the status of import jobs. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is
   /// unknown or has expired.
   CompletableFuture<ImportList> imports(CallContext context, FindImports request);
 
-  /// Returns one or all snapshots of a collection. Fails with `SNAPSHOT_NOT_FOUND`.
+  /// Returns one or all snapshots of a collection. Fails with `SNAPSHOT_NOT_FOUND` if the named
+  /// snapshot does not exist.
   CompletableFuture<SnapshotList> snapshots(CallContext context, FindSnapshots request);
 
   /// Copies a snapshot and all its files to a directory of the object store. A retry resumes an
@@ -79,8 +81,8 @@ public interface CatalogService {
   /// @return completes once all files are copied
   CompletableFuture<SnapshotExported> exportSnapshot(CallContext context, ExportSnapshot request);
 
-  /// Returns the status of snapshot restore jobs. Fails with `IMPORT_SYSTEM_FAILED` if the
-  /// requested job is unknown or has expired.
+  /// Returns the status of snapshot restore jobs, which run as import jobs and are selected like
+  /// them. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is unknown or has expired.
   CompletableFuture<RestoreList> restores(CallContext context, FindImports request);
 
   /// The result of a DDL request.

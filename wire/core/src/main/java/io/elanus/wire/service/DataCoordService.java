@@ -31,7 +31,8 @@ public interface DataCoordService {
   /// Counts the rows of flushed segments. Deleted rows count until a compaction removes them.
   CompletableFuture<RowCount> countRows(CallContext context, CountRows request);
 
-  /// Lists the live flushed segments of a collection. Fails with `COLLECTION_NOT_FOUND`.
+  /// Lists the live flushed segments of a collection. Fails with `COLLECTION_NOT_FOUND` if it does
+  /// not exist.
   CompletableFuture<SegmentList> segments(CallContext context, ListSegments request);
 
   /// Returns the size of the flushed segments per partition, for disk quotas.
@@ -40,8 +41,9 @@ public interface DataCoordService {
   /// Returns a collection's index definitions and their build progress.
   CompletableFuture<IndexList> indexes(CallContext context, ListIndexes request);
 
-  /// Starts a manual compaction without waiting for it. Fails with `COLLECTION_NOT_FOUND`, or with
-  /// `COMPACTION_CLUSTERING_UNSUPPORTED` if a clustering compaction has no clustering key.
+  /// Starts a manual compaction without waiting for it. Fails with `COLLECTION_NOT_FOUND` if the
+  /// collection does not exist, or with `COMPACTION_CLUSTERING_UNSUPPORTED` if a clustering
+  /// compaction is requested and there is no clustering key.
   CompletableFuture<CompactionStarted> compact(CallContext context, CompactCollection request);
 
   /// Returns the progress of a manual compaction. An unknown id is reported as completed.
@@ -240,7 +242,8 @@ public interface DataCoordService {
   ///
   /// @param collection the current collection metadata
   /// @param checkpoint the point from which to replay the WAL
-  /// @param segments the flushed segments
+  /// @param segments the flushed segments, including compacted and dropped ones whose rows the
+  ///   replay can still encounter
   /// @param deltas the flushed deletes
   record ChannelRecovery(
       CollectionMeta collection,

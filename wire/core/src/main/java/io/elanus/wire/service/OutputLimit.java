@@ -13,6 +13,7 @@ public record OutputLimit(@JsonProperty("read") String operation, long bytes) {
   /// Slightly below the maximum size of a Java array and of a protobuf message.
   private static final long MAX_BYTES = 2_000_000_000;
 
+  /// The highest possible limit, for reads that specify none.
   public static final OutputLimit LARGEST = new OutputLimit("query", MAX_BYTES);
 
   public OutputLimit {

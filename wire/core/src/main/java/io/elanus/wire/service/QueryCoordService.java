@@ -18,11 +18,12 @@ public interface QueryCoordService {
   /// error.
   CompletableFuture<LoadStatus> loadStatus(CallContext context, FindLoad request);
 
-  /// Returns the leader of each shard. Fails with `COLLECTION_NOT_LOADED`, or with
-  /// `COLLECTION_NOT_FULLY_LOADED` while loading is in progress.
+  /// Returns the leader of each shard. Fails with `COLLECTION_NOT_LOADED` if the collection is not
+  /// loaded, or with `COLLECTION_NOT_FULLY_LOADED` while loading is in progress.
   CompletableFuture<ShardList> shards(CallContext context, FindShards request);
 
-  /// Lists the loaded segments and their nodes. Fails with `COLLECTION_NOT_LOADED`.
+  /// Lists a collection's loaded segments and their nodes. Fails with `COLLECTION_NOT_LOADED` if it
+  /// is not loaded.
   CompletableFuture<LoadedSegmentList> loadedSegments(
       CallContext context, ListLoadedSegments request);
 

@@ -30,7 +30,8 @@ public sealed interface ReadResponse {
   /// The execution statistics of a read.
   ///
   /// @param readTs the MVCC timestamp at which the shard was read
-  /// @param serviceUs the execution time in microseconds
+  /// @param serviceUs the microseconds from the end of the guarantee wait to the response; a
+  ///   duration, unrelated to the shard's ServiceTime
   /// @param waited the wait for the guarantee timestamp
   /// @param queued the number of tasks queued in the node's read pool
   record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued) {}
@@ -81,9 +82,10 @@ public sealed interface ReadResponse {
 
   /// The BM25 corpus statistics of a shard.
   ///
-  /// @param rows the number of documents
-  /// @param length the total length of the documents in tokens
-  /// @param rowsWithTerm the document frequency of each requested term, in request order
+  /// @param rows the number of documents (Lucene's `docCount`)
+  /// @param length the total length of the documents in tokens (`sumTotalTermFreq`)
+  /// @param rowsWithTerm the document frequency (`docFreq`) of each requested term, in request
+  ///   order
   /// @param cost the execution statistics
   record TermCounts(long rows, long length, long[] rowsWithTerm, Cost cost)
       implements ReadResponse {}

@@ -49,8 +49,8 @@ public interface StreamingService {
   /// @return completes once all messages are durable
   CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request);
 
-  /// Releases the keys that a failed [Precondition] locked for a write that will not be retried.
-  /// Idempotent.
+  /// Releases the primary keys that a failed [Precondition] locked for a write that will not be
+  /// retried. Idempotent.
   CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request);
 
   /// Evicts the deduplication state of a broadcast that has become a tombstone.

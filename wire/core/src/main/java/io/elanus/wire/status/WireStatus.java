@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// Converts between exceptions and Milvus's `Status` message. Application errors travel as a
 /// `Status` inside a response whose gRPC status is OK.
 ///
+/// A status has two codes: `code`, the number of an [ErrorCode], and the deprecated `error_code`,
+/// called the *legacy code* here. Its protobuf enum is also named `ErrorCode`.
+///
 /// Thread-safe: stateless.
 @SuppressWarnings("deprecation") // Older SDKs read only the deprecated error_code field.
 public final class WireStatus {
@@ -87,9 +90,7 @@ public final class WireStatus {
       return null;
     }
     ErrorCode code =
-        status.getCode() != 0
-            ? ofNumber(status.getCode())
-            : ofLegacyCode(status.getErrorCodeValue());
+        status.getCode() != 0 ? ofNumber(status.getCode()) : ofLegacyCode(status.getErrorCode());
     DbException error = DbException.verbatim(code, status.getReason());
     return "true".equals(status.getExtraInfoMap().get(IS_INPUT_ERROR)) ? error.asInput() : error;
   }
@@ -103,24 +104,25 @@ public final class WireStatus {
     return ErrorCode.UNEXPECTED;
   }
 
-  private static ErrorCode ofLegacyCode(int legacyCode) {
+  private static ErrorCode ofLegacyCode(io.elanus.wire.proto.common.ErrorCode legacyCode) {
     return switch (legacyCode) {
-      case 4 -> ErrorCode.COLLECTION_NOT_FOUND;
-      case 5 -> ErrorCode.PARAMETER_INVALID;
-      case 15 -> ErrorCode.CHANNEL_NOT_FOUND;
-      case 25 -> ErrorCode.INDEX_NOT_FOUND;
-      case 47 -> ErrorCode.SEGMENT_NOT_FOUND;
-      case 48 -> ErrorCode.QUOTA_EXCEEDED;
-      case 49 -> ErrorCode.RATE_LIMIT;
-      case 52, 53 -> ErrorCode.MEMORY_LIMIT_EXCEEDED;
-      case 54 -> ErrorCode.DISK_LIMIT_EXCEEDED;
-      case 55 -> ErrorCode.TIME_TICK_LONG_DELAY;
-      case 56 -> ErrorCode.SERVICE_NOT_READY;
+      case CollectionNotExists -> ErrorCode.COLLECTION_NOT_FOUND;
+      case IllegalArgument -> ErrorCode.PARAMETER_INVALID;
+      case MetaFailed -> ErrorCode.CHANNEL_NOT_FOUND;
+      case IndexNotExist -> ErrorCode.INDEX_NOT_FOUND;
+      case SegmentNotFound -> ErrorCode.SEGMENT_NOT_FOUND;
+      case ForceDeny -> ErrorCode.QUOTA_EXCEEDED;
+      case RateLimit -> ErrorCode.RATE_LIMIT;
+      case InsufficientMemoryToLoad, MemoryQuotaExhausted -> ErrorCode.MEMORY_LIMIT_EXCEEDED;
+      case DiskQuotaExhausted -> ErrorCode.DISK_LIMIT_EXCEEDED;
+      case TimeTickLongDelay -> ErrorCode.TIME_TICK_LONG_DELAY;
+      case NotReadyServe -> ErrorCode.SERVICE_NOT_READY;
       default -> ErrorCode.UNEXPECTED;
     };
   }
 
-  /// Returns the value of the deprecated `error_code` field for `code`.
+  /// Returns the legacy code for `code`. Most codes have no counterpart and map to
+  /// `UnexpectedError`; `WireStatusTest` pins the result for every code.
   public static io.elanus.wire.proto.common.ErrorCode legacyCode(ErrorCode code) {
     return switch (code) {
       case SERVICE_NOT_READY -> io.elanus.wire.proto.common.ErrorCode.NotReadyServe;

@@ -181,7 +181,7 @@ class MessageCodecTest {
   @Test
   void rejectsNewerLayoutAsNonRetriable() {
     byte[] bytes = MessageCodec.encode(WalMessage.of(VCHANNEL, new Message.TimeTick()));
-    bytes[0] = 9;
+    bytes[0] = 9; // The version byte: layout 9.
 
     assertThatThrownBy(() -> MessageCodec.decode(bytes))
         .isInstanceOfSatisfying(
@@ -196,7 +196,7 @@ class MessageCodecTest {
   @Test
   void rejectsNewerBodyVersion() {
     byte[] bytes = MessageCodec.encode(WalMessage.of(VCHANNEL, new Message.TimeTick()));
-    bytes[0] = 0x11;
+    bytes[0] = 0x11; // The version byte: body version 2, layout 1.
 
     assertThatThrownBy(() -> MessageCodec.decode(bytes))
         .hasMessageContainingAll("TIME_TICK", "format version 2", "reads up to 1");

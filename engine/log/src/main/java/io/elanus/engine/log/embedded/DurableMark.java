@@ -36,7 +36,9 @@ final class DurableMark {
   /// The content of a slot.
   record State(long generation, long lastDurable, long firstBase, long term) {}
 
+  /// `ELANMARK` as a little-endian long.
   private static final long MAGIC = 0x4B52414D4E414C45L;
+
   private static final int SLOT_BYTES = 48;
   private static final int SLOT_DISTANCE = 4096;
 

@@ -105,8 +105,9 @@ public final class EmbeddedWal implements WalBackend {
     return writer;
   }
 
-  /// Returns a source of checksum salts. Salts need not be secret, only differ between files, so
-  /// that a stale record in a reused disk block, or one embedded in a payload, fails its checksum.
+  /// Returns a source of nonzero checksum salts. Salts need not be secret, only differ between
+  /// files, so that a stale record in a reused disk block, or one embedded in a payload, fails its
+  /// checksum.
   private IntSupplier salts(int number) {
     Clock clock = threads.clock();
     Rng rng = new Rng(clock.wallMs() ^ clock.nanoTime()).split("wal/salt/" + number);

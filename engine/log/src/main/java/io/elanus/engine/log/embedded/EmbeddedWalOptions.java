@@ -17,7 +17,12 @@ public record EmbeddedWalOptions(
     int maxRecordBytes,
     boolean unsafeNoFsync) {
   public static final EmbeddedWalOptions DEFAULT =
-      new EmbeddedWalOptions(64 << 20, 6 << 20, 256 << 20, 128 << 20, false);
+      new EmbeddedWalOptions(
+          /* segmentBytes= */ 64 << 20,
+          /* groupBytes= */ 6 << 20,
+          /* maxQueuedBytes= */ 256 << 20,
+          /* maxRecordBytes= */ 128 << 20,
+          /* unsafeNoFsync= */ false);
 
   public EmbeddedWalOptions withSegmentBytes(long bytes) {
     return new EmbeddedWalOptions(bytes, groupBytes, maxQueuedBytes, maxRecordBytes, unsafeNoFsync);

@@ -3,7 +3,9 @@ package io.elanus.engine.log.embedded;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// The in-memory state of one segment file: its header, durable length and sparse offset index.
+/// The in-memory state of one file of the log: its header, durable length and sparse offset index.
+/// This is a log segment as in Kafka, unrelated to the segments of a collection. Its *base* is the
+/// sequence number of its first record.
 ///
 /// Thread-safe: the writer updates `durableEnd` before `closed`, and readers modify only the
 /// concurrent index.

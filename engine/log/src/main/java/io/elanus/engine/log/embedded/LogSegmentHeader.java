@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 record LogSegmentHeader(
     long base, long previousBase, long previousBytes, int salt, String pchannel) {
   static final int VERSION = 1;
+
+  /// `ELANUSWL` as a little-endian long.
   private static final long MAGIC = 0x4C5753554E414C45L;
+
   private static final int FIXED_BYTES = 48;
   private static final int MAX_BYTES = 4096;
 

@@ -32,6 +32,20 @@ class EmbeddedWalFaultTest {
   private static final String FIRST_SEGMENT = "p/00000000000000000000.wal";
   private static final String MARK = "p/durable.mark";
 
+  // The layout of a slot of the mark file; see DurableMark.
+  private static final int SLOT_GENERATION_OFFSET = 8;
+  private static final int SLOT_LAST_DURABLE_OFFSET = 16;
+  private static final int SLOT_FIRST_BASE_OFFSET = 24;
+  private static final int SLOT_TERM_OFFSET = 32;
+  private static final int SLOT_CRC_OFFSET = 44;
+  private static final int SLOT_BYTES = 48;
+  private static final int SECOND_SLOT_OFFSET = 4096;
+
+  // The layout of a segment header; see LogSegmentHeader.
+  private static final int HEADER_VERSION_OFFSET = 8;
+  private static final int HEADER_LENGTH_OFFSET = 12;
+  private static final int HEADER_BASE_OFFSET = 16;
+
   private FaultyDirectory disk = new FaultyDirectory();
   private final Rng rng = new Rng(11);
   private TestThreads threads = new TestThreads();
@@ -47,6 +61,7 @@ class EmbeddedWalFaultTest {
     wal = open(EmbeddedWalOptions.DEFAULT);
   }
 
+  /// Opens the log at `term`.
   private WalLog log(long term) {
     return threads.await(wal.open(CHANNEL, term, WalOpenOptions.DEFAULT));
   }
@@ -111,8 +126,8 @@ class EmbeddedWalFaultTest {
     private static final long serialVersionUID = 1;
   }
 
-  /// Appends records to two segments and collects the acknowledged ones, killing the writer after
-  /// `diskOperations` disk operations. Returns false if it finished first.
+  /// Appends records to two segments and collects the acknowledged ones, killing the writer once it
+  /// has modified the disk `diskOperations` times. Returns false if it finished first.
   private boolean appendUntilKilled(int diskOperations, long term, List<String> acknowledged) {
     int[] left = {diskOperations};
     disk.beforeChange(() -> {
@@ -136,7 +151,7 @@ class EmbeddedWalFaultTest {
   }
 
   /// Recovery builds on files that a killed process left unsynced, so it must make them durable
-  /// before a later power failure.
+  /// before a later power failure. Tries every pair of kill points in two successive writers.
   @Test
   void acknowledgedRecordsSurviveKillThenPowerLoss() {
     boolean firstKilled = true;
@@ -152,7 +167,7 @@ class EmbeddedWalFaultTest {
         crash(Crash.LOSE_UNSYNCED);
 
         assertThat(readAll(log(3)))
-            .as("%s, %s changes", firstKillAfter, secondKillAfter)
+            .as("killed after %s and %s disk operations", firstKillAfter, secondKillAfter)
             .containsAll(acknowledged);
       }
     }
@@ -206,12 +221,17 @@ class EmbeddedWalFaultTest {
 
   /// Resets the mark to sequence `durable`, as if later slots had never reached the disk.
   private void rewindMark(long durable) {
-    ByteBuffer slots = ByteBuffer.allocate(4096 + 48).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer slots =
+        ByteBuffer.allocate(SECOND_SLOT_OFFSET + SLOT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     slots.put(0, "ELANMARK".getBytes(StandardCharsets.US_ASCII));
-    slots.putLong(8, 2).putLong(16, durable).putLong(24, 0).putLong(32, 1);
+    slots
+        .putLong(SLOT_GENERATION_OFFSET, 2)
+        .putLong(SLOT_LAST_DURABLE_OFFSET, durable)
+        .putLong(SLOT_FIRST_BASE_OFFSET, 0)
+        .putLong(SLOT_TERM_OFFSET, 1);
     CRC32C crc = new CRC32C();
-    crc.update(slots.array(), 0, 44);
-    slots.putInt(44, (int) crc.getValue());
+    crc.update(slots.array(), 0, SLOT_CRC_OFFSET);
+    slots.putInt(SLOT_CRC_OFFSET, (int) crc.getValue());
     disk.setContent(MARK, slots.array());
   }
 
@@ -241,7 +261,7 @@ class EmbeddedWalFaultTest {
     int offset = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b");
     appendDurably(log, "c");
-    for (int index = offset; index < offset + 25; index++) {
+    for (int index = offset; index < offset + RecordFrame.HEADER_BYTES + "b".length(); index++) {
       disk.flipBit(FIRST_SEGMENT, index, index % 8);
       rewindMark(0);
       crash(Crash.PROCESS);
@@ -258,7 +278,7 @@ class EmbeddedWalFaultTest {
     appendDurably(log, "a");
     int offset = disk.content(FIRST_SEGMENT).length;
     appendDurably(log, "b", "c");
-    disk.flipBit(FIRST_SEGMENT, offset + 24, 0);
+    disk.flipBit(FIRST_SEGMENT, offset + RecordFrame.HEADER_BYTES, 0);
     rewindMark(0);
 
     crash(Crash.PROCESS);
@@ -270,11 +290,11 @@ class EmbeddedWalFaultTest {
   private void setVersion(String file, int version) {
     byte[] content = disk.content(file);
     ByteBuffer header = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
-    int length = header.getInt(12);
-    header.putInt(8, version);
+    int length = header.getInt(HEADER_LENGTH_OFFSET);
+    header.putInt(HEADER_VERSION_OFFSET, version);
     CRC32C crc = new CRC32C();
-    crc.update(content, 0, length - 4);
-    header.putInt(length - 4, (int) crc.getValue());
+    crc.update(content, 0, length - Integer.BYTES);
+    header.putInt(length - Integer.BYTES, (int) crc.getValue());
     disk.setContent(file, content);
   }
 
@@ -388,13 +408,13 @@ class EmbeddedWalFaultTest {
     WalLog log = log(1);
     appendDurably(log, "a");
     appendDurably(log, "b");
-    disk.flipBit(MARK, 17, 3);
+    disk.flipBit(MARK, SLOT_LAST_DURABLE_OFFSET + 1, 3);
     crash(Crash.PROCESS);
     assertThat(readAll(log(1))).containsExactly("a", "b");
     wal.close();
 
-    disk.flipBit(MARK, 17, 3);
-    disk.flipBit(MARK, 4096 + 17, 3);
+    disk.flipBit(MARK, SLOT_LAST_DURABLE_OFFSET + 1, 3);
+    disk.flipBit(MARK, SECOND_SLOT_OFFSET + SLOT_LAST_DURABLE_OFFSET + 1, 3);
     crash(Crash.PROCESS);
     assertCorrupt(MARK);
   }
@@ -456,7 +476,7 @@ class EmbeddedWalFaultTest {
   void detectsCorruptSegmentHeader() {
     fillSegments();
     String name = segment(2);
-    disk.flipBit(name, 20, 1);
+    disk.flipBit(name, HEADER_BASE_OFFSET + 4, 1);
     crash(Crash.PROCESS);
 
     assertCorrupt(name);
@@ -570,7 +590,10 @@ class EmbeddedWalFaultTest {
 
   @Test
   void rejectsOversizedRecord() {
-    wal = open(new EmbeddedWalOptions(1 << 20, 1 << 20, 1 << 20, 100, false));
+    wal =
+        open(
+            new EmbeddedWalOptions(
+                1 << 20, 1 << 20, 1 << 20, /* maxRecordBytes= */ 100, /* unsafeNoFsync= */ false));
     WalLog log = log(1);
 
     var future = log.appendBytes(List.of(new byte[101]));
@@ -583,7 +606,10 @@ class EmbeddedWalFaultTest {
 
   @Test
   void rejectsAppendsWhileQueueIsFull() {
-    wal = open(new EmbeddedWalOptions(1 << 20, 1 << 20, 500, 1000, false));
+    wal =
+        open(
+            new EmbeddedWalOptions(
+                1 << 20, 1 << 20, /* maxQueuedBytes= */ 500, 1000, /* unsafeNoFsync= */ false));
     WalLog log = log(1);
     var first = append(log, "a".repeat(400));
     var second = append(log, "b".repeat(400));

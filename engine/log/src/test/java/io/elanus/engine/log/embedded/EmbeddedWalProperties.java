@@ -29,6 +29,7 @@ class EmbeddedWalProperties {
     Seeds.forEach("wal-crash", 150, rng -> new History(rng).run(30));
   }
 
+  /// One random run: the log under test and the records that it must contain.
   private static final class History {
     private final Rng rng;
     private final FaultyDirectory disk = new FaultyDirectory();

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class LocalObjectStore implements ObjectStore {
   private static final int CHUNK_BYTES = 256 << 10;
 
-  /// Attempts to publish an object while other processes keep removing its directory.
+  /// The maximum number of attempts to publish an object whose directory other processes keep
+  /// removing.
   private static final int MAX_ATTEMPTS = 10;
 
   /// Makes the entries of a directory durable. Replaced in tests.
@@ -167,8 +168,8 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  /// Returns false if the directory is missing or empty. An empty directory may have been created
-  /// by a process that was killed before syncing its parent.
+  /// Publishes the file, or returns false if the directory is missing or empty. An empty directory
+  /// may have been created by a process that was killed before syncing its parent.
   private boolean tryPublishInExistingDirectory(Path directory, Path target, Publisher publisher)
       throws IOException {
     directoryLock.readLock().lock();

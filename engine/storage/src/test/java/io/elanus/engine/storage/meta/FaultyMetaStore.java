@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: guarded by `lock`. Held transactions run on the thread that releases them.
 public final class FaultyMetaStore implements MetaStore {
   private static final int MAX_OPERATIONS = 127;
+
+  /// etcd's request limit of 1.5 MiB.
   private static final int MAX_BYTES = 3 << 19;
 
   private final MetaStore store;

@@ -34,13 +34,15 @@ final class CountRead extends ShardRead {
 
   @Override
   SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter) {
-    work = new SegmentScan(filter, targets, -1, true, context().span());
+    work =
+        new SegmentScan(filter, targets, /* limit= */ -1, /* countOnly= */ true, context().span());
     return work;
   }
 
   @Override
   CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
-    CompletableFuture<SegmentRows> call = node.query(context(), remoteRequest(segments, -1, true));
+    CompletableFuture<SegmentRows> call =
+        node.query(context(), remoteRequest(segments, /* limit= */ -1, /* countOnly= */ true));
     calls.add(call);
     return call;
   }

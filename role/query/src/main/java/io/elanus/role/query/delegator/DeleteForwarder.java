@@ -47,6 +47,11 @@ final class DeleteForwarder {
 
   private record PendingTick(HybridTs tick, CompletableFuture<Void> acks) {}
 
+  /// Creates a forwarder.
+  ///
+  /// @param isNeeded tests whether a node's copy of a segment is in the current or the next query
+  ///   view
+  /// @param advance sets the shard's ServiceTime
   DeleteForwarder(
       Loop loop,
       DelegatorDeps deps,

@@ -79,6 +79,8 @@ final class OutputFetcher {
         .thenCompose(outputs -> outputs.fetchIn(execution));
   }
 
+  /// Fetches the rows of one remote source, and replaces their entries in `rows` with their indexes
+  /// in the response.
   private CompletableFuture<FetchedRows> fetchRemote(
       Remote origin, int source, int[] sources, int[] rows) {
     List<RowRef> refs = new ArrayList<>();

@@ -50,14 +50,14 @@ final class QueryRead extends ShardRead {
     long maxRows = query.outputLimit().bytes() / rowBytes + 1;
     limit = query.limit() < 0 ? maxRows : Math.min(query.limit(), maxRows);
     targets = local;
-    work = new SegmentScan(filter, local, limit, false, context().span());
+    work = new SegmentScan(filter, local, limit, /* countOnly= */ false, context().span());
     return work;
   }
 
   @Override
   CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
     CompletableFuture<SegmentRows> call =
-        node.query(context(), remoteRequest(segments, limit, false));
+        node.query(context(), remoteRequest(segments, limit, /* countOnly= */ false));
     calls.add(new Call(id, call));
     return call;
   }

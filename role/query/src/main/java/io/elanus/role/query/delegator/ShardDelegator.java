@@ -347,8 +347,8 @@ final class ShardDelegator implements WalTail.Listener {
     }
   }
 
-  /// Returns true if the update is complete, false if it continues after remote nodes acknowledge
-  /// their deletes.
+  /// Starts a view update. Returns true if it is complete, or false if it continues after remote
+  /// nodes acknowledge their deletes.
   private boolean startUpdate(PendingUpdate update) {
     QueryView next = update.request.view();
     if (next.version() <= queryView.version()) {

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A snapshot of a shard's segments and schema in which each row is in exactly one segment. Reads
-/// pin the view, and its segments stay loaded until the last pin is released.
+/// The snapshot that a read runs on: the sealed segments of the coordinator's query view, plus the
+/// delegator's growing segments and schema. Each row is in exactly one segment. Reads pin the view,
+/// and its segments stay loaded until the last pin is released.
 ///
 /// Thread-safe. Only the pin count is mutable.
 final class ShardReadView {

@@ -12,6 +12,7 @@ import java.util.Objects;
 ///
 /// Immutable.
 public record LoadDefaults(Mapped mapped, Warmups warmups) {
+  /// The setting records, used to generate the reference page and to detect unknown keys.
   public static final List<Class<? extends Record>> CONFIG_TYPES =
       List.of(Mapped.class, Warmups.class);
 

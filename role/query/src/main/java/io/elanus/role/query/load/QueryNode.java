@@ -164,7 +164,10 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           }
         };
     execution.whenReserved(
-        0, false, () -> ParallelRunner.run(execution, job.work(), onComplete), onComplete);
+        /* expectedBytes= */ 0,
+        /* inline= */ false,
+        () -> ParallelRunner.run(execution, job.work(), onComplete),
+        onComplete);
     return execution
         .finishAfter(result, job::sizeBytes)
         .whenComplete((_, _) -> LoadedSegment.releaseAll(acquired));

@@ -48,7 +48,8 @@ public final class SegmentLoader {
     this.store = store;
     this.defaults = defaults;
     this.memory = memory;
-    // Soft values need no reservation, because they are collected before the heap runs out.
+    // Weights are in KiB. Soft values need no reservation, because they are collected before the
+    // heap runs out.
     this.deltas =
         Caffeine.newBuilder()
             .softValues()

@@ -226,6 +226,8 @@ public final class HitMerge {
 
     private final int first;
     private final int maxCount;
+
+    /// An open-addressing table of output indexes plus one; 0 marks an empty slot.
     private int[] slots = {};
 
     KeySet(int first, int maxCount) {
@@ -263,6 +265,7 @@ public final class HitMerge {
           && (stringKeys ? strings[a].equals(strings[b]) : longKeys[a] == longKeys[b]);
     }
 
+    /// Spreads a hit's key and element index by Fibonacci hashing.
     private int hash(int index) {
       long key = stringKeys ? strings[index].hashCode() : longKeys[index];
       long mixed = (key + 31L * elements[index]) * 0x9E3779B97F4A7C15L;

@@ -45,7 +45,10 @@ public final class ParallelRunner implements Runnable {
     }
     ParallelRunner runner = new ParallelRunner(execution, work, onComplete);
     execution.whenReserved(
-        execution.estimateFromBound(work.maxBytes()), true, runner::start, onComplete);
+        execution.estimateFromBound(work.maxBytes()),
+        /* inline= */ true,
+        runner::start,
+        onComplete);
   }
 
   private void start() {

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Units may run concurrently. Results may be read only after all units have completed.
 public final class SegmentScan implements SegmentWork {
+  /// Below this number of rows, extra threads cost more than they save.
   private static final long MIN_PARALLEL_ROWS = 20_000;
 
   /// A unit with more matches defers collecting them to [#merge], which can wait for memory.

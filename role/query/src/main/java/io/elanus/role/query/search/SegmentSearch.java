@@ -41,6 +41,7 @@ public final class SegmentSearch implements SegmentWork {
   private final int queriesPerUnit;
   private final int unitsPerSegment;
 
+  /// The selection and the hits of one segment, which its units share.
   private final class SegmentState {
     final SegmentTarget target;
     TopK[] topKs = {};

@@ -12,6 +12,7 @@ import java.util.List;
 ///
 /// Units may run concurrently. The result may be read only after all units have completed.
 public final class TermStatsScan implements SegmentWork {
+  /// Below this number of unindexed rows, extra threads cost more than they save.
   private static final long MIN_PARALLEL_ROWS = 20_000;
 
   private final FieldId field;

@@ -52,7 +52,8 @@ final class InterceptedQueryNode implements QueryNodeService {
     pausedMethods.clear();
     List<PausedCall<?>> pending = List.copyOf(waiting);
     waiting.clear();
-    pending.forEach(h -> h.result.completeExceptionally(new IllegalStateException("link broke")));
+    pending.forEach(
+        h -> h.result.completeExceptionally(new IllegalStateException("connection lost")));
   }
 
   List<String> calls() {

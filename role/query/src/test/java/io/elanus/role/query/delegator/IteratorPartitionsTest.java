@@ -60,13 +60,14 @@ class IteratorPartitionsTest {
   void releaseInvalidatesOnlyOlderCollectionWideIterators() {
     load(TestShard.PARTITION, OTHER_PARTITION);
     HybridTs snapshot = insert(1);
-    assertThat(read(snapshot, true)).hasSize(1);
+    assertThat(read(snapshot, /* iterating= */ true)).hasSize(1);
     load(TestShard.PARTITION);
 
-    assertThatThrownBy(() -> read(snapshot, true)).hasMessageContaining("released or dropped");
-    assertThat(read(snapshot, true, TestShard.PARTITION)).hasSize(1);
-    assertThat(read(snapshot, false)).hasSize(1);
-    assertThat(read(insert(2), true)).hasSize(2);
+    assertThatThrownBy(() -> read(snapshot, /* iterating= */ true))
+        .hasMessageContaining("released or dropped");
+    assertThat(read(snapshot, /* iterating= */ true, TestShard.PARTITION)).hasSize(1);
+    assertThat(read(snapshot, /* iterating= */ false)).hasSize(1);
+    assertThat(read(insert(2), /* iterating= */ true)).hasSize(2);
   }
 
   @Test
@@ -75,10 +76,11 @@ class IteratorPartitionsTest {
     HybridTs snapshot = insert(1);
     shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, OTHER_PARTITION));
     load(TestShard.PARTITION);
-    assertThat(read(snapshot, true)).hasSize(1);
+    assertThat(read(snapshot, /* iterating= */ true)).hasSize(1);
 
     shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, TestShard.PARTITION));
     threads.pump();
-    assertThatThrownBy(() -> read(snapshot, true)).hasMessageContaining("released or dropped");
+    assertThatThrownBy(() -> read(snapshot, /* iterating= */ true))
+        .hasMessageContaining("released or dropped");
   }
 }

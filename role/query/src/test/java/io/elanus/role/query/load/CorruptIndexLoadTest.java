@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests loading a segment when one of its two vector indexes is corrupt.
 class CorruptIndexLoadTest {
-  private final QueryNodeFixture fixture = new QueryNodeFixture(0);
+  private final QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 0);
 
   private void assertLoadFailsWithIndexPath(SegmentMeta segment, String corruption) {
     assertThatThrownBy(() -> fixture.load(segment, ASCENDING_INDEX, DESCENDING_INDEX))
@@ -44,7 +44,7 @@ class CorruptIndexLoadTest {
     Map<String, Runnable> corruptions = new TreeMap<>();
     corruptions.put("flipped", () -> put(flipped(good, good.length / 2)));
     corruptions.put("magic", () -> put(flipped(good, 0)));
-    corruptions.put("cut", () -> put(Arrays.copyOf(good, good.length / 2)));
+    corruptions.put("truncated", () -> put(Arrays.copyOf(good, good.length / 2)));
     corruptions.put("empty", () -> put(new byte[0]));
     corruptions.put("missing", () -> fixture.store.delete(DESCENDING_INDEX.path()));
     return corruptions;

@@ -100,25 +100,33 @@ class LoadedDataTest {
 
   @Test
   void rejectsLoadOverBudgetWithoutLeak() {
-    QueryNodeFixture fixture = new QueryNodeFixture(20_000);
+    QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 20_000);
     SegmentMeta segment = fixture.write();
 
     assertThatThrownBy(() ->
             fixture.threads.await(
-                load(fixture, segment, uniformModes(false, WarmupPolicy.SYNC), ASCENDING_INDEX)))
+                load(
+                    fixture,
+                    segment,
+                    uniformModes(/* isMapped= */ false, WarmupPolicy.SYNC),
+                    ASCENDING_INDEX)))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED))
         .hasMessageContaining("limit(MB)");
 
     assertThat(residentBytes(fixture)).isZero();
     fixture.threads.await(
-        load(fixture, segment, uniformModes(true, WarmupPolicy.SYNC), ASCENDING_INDEX));
+        load(
+            fixture,
+            segment,
+            uniformModes(/* isMapped= */ true, WarmupPolicy.SYNC),
+            ASCENDING_INDEX));
     assertThat(fixture.nearest(ASCENDING, 7)).isEqualTo(7);
   }
 
   @Test
   void indexOverBudgetLeavesSegmentUnchanged() {
-    QueryNodeFixture fixture = new QueryNodeFixture(100);
+    QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 100);
     SegmentMeta segment = fixture.write();
     LoadModes modes =
         new LoadModes(
@@ -139,7 +147,7 @@ class LoadedDataTest {
   void releasesMemoryOfUnreadableIndex() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
-    LoadModes modes = uniformModes(false, WarmupPolicy.SYNC);
+    LoadModes modes = uniformModes(/* isMapped= */ false, WarmupPolicy.SYNC);
     fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX));
     long before = residentBytes(fixture);
     fixture.store.put(DESCENDING_INDEX.path(), new byte[1000]);
@@ -151,7 +159,7 @@ class LoadedDataTest {
     assertThat(residentBytes(fixture)).isEqualTo(before);
   }
 
-  /// Flips one bit in the column file of `UP`.
+  /// Flips one bit in the column file of `ASCENDING`.
   private static void corruptVectors(QueryNodeFixture fixture) {
     String key = PATH + "/f" + ASCENDING.value() + ".col";
     byte[] bytes = fixture.store.get(key);
@@ -181,7 +189,7 @@ class LoadedDataTest {
       SegmentMeta segment = fixture.write();
       corruptVectors(fixture);
 
-      fixture.threads.await(load(fixture, segment, uniformModes(true, warmup)));
+      fixture.threads.await(load(fixture, segment, uniformModes(/* isMapped= */ true, warmup)));
 
       assertThat(fixture.nearest(DESCENDING, 7)).isEqualTo(QueryNodeFixture.ROWS - 7);
       assertThatThrownBy(() -> fixture.nearest(ASCENDING, 7))
@@ -202,7 +210,7 @@ class LoadedDataTest {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
     CompletableFuture<SegmentLoaded> load =
-        load(fixture, segment, uniformModes(true, warmup), ASCENDING_INDEX);
+        load(fixture, segment, uniformModes(/* isMapped= */ true, warmup), ASCENDING_INDEX);
     while (!load.isDone()) {
       fixture.threads.step();
     }
@@ -231,7 +239,12 @@ class LoadedDataTest {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
     SegmentMeta segment = fixture.write();
 
-    var load = load(fixture, segment, uniformModes(true, WarmupPolicy.ASYNC), ASCENDING_INDEX);
+    var load =
+        load(
+            fixture,
+            segment,
+            uniformModes(/* isMapped= */ true, WarmupPolicy.ASYNC),
+            ASCENDING_INDEX);
     release(fixture); // Runs after the load but before its background warm-up.
 
     assertThat(load).isCompleted();
@@ -250,7 +263,7 @@ class LoadedDataTest {
         load(
             fixture,
             segment,
-            uniformModes(true, WarmupPolicy.DISABLE),
+            uniformModes(/* isMapped= */ true, WarmupPolicy.DISABLE),
             ASCENDING_INDEX,
             DESCENDING_INDEX));
 

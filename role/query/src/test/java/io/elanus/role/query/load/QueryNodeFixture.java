@@ -64,7 +64,10 @@ final class QueryNodeFixture {
   static final FieldId DESCENDING = new FieldId(102);
   static final SegmentIndexMeta ASCENDING_INDEX = indexMeta(1, ASCENDING, "indexes/7/3/1-9");
   static final SegmentIndexMeta DESCENDING_INDEX = indexMeta(2, DESCENDING, "indexes/7/3/2-9");
+
+  /// A second build of [#DESCENDING_INDEX] under another path.
   static final SegmentIndexMeta REBUILT_INDEX = indexMeta(2, DESCENDING, "indexes/7/3/2-10");
+
   static final int ROWS = 1500;
 
   final TestThreads threads = new TestThreads();
@@ -72,6 +75,7 @@ final class QueryNodeFixture {
   final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   final QueryNode node;
 
+  /// Creates a node that has `memoryLimitBytes` for data that is not memory-mapped.
   QueryNodeFixture(long memoryLimitBytes) {
     QueryMetrics metrics = new QueryMetrics(meters);
     node =
@@ -94,16 +98,16 @@ final class QueryNodeFixture {
     FieldSchema key =
         FieldSchema.of(KEY.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema ascending =
-        FieldSchema.of(ASCENDING.value(), "up", DataType.FLOAT_VECTOR)
+        FieldSchema.of(ASCENDING.value(), "ascending", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "2"));
     FieldSchema descending =
-        FieldSchema.of(DESCENDING.value(), "down", DataType.FLOAT_VECTOR)
+        FieldSchema.of(DESCENDING.value(), "descending", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "2"));
     return new CollectionSchema("c", "", false, 1, List.of(key, ascending, descending));
   }
 
-  /// Writes the segment and its indexes. For each key below `ROWS`, `ascending` is `(key, 0)` and
-  /// `descending` is `(ROWS - key, 0)`.
+  /// Writes the segment and its indexes. For each key below `ROWS`, the vector in [#ASCENDING] is
+  /// `(key, 0)` and the one in [#DESCENDING] is `(ROWS - key, 0)`.
   SegmentMeta write() {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
     ColumnBuilder ascending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
@@ -150,6 +154,7 @@ final class QueryNodeFixture {
     }
   }
 
+  /// Returns the primary key of the row whose vector in `field` is closest to `(x, 0)`.
   long nearest(FieldId field, float x) {
     ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
     query.addFloatVector(new float[] {x, 0}, 0);

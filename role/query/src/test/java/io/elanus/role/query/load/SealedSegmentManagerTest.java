@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the reference counting of loaded segments.
 class SealedSegmentManagerTest {
-  private final QueryNodeFixture fixture = new QueryNodeFixture(0);
+  private final QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 0);
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final QueryMetrics metrics = new QueryMetrics(meters);
   private final SealedSegmentManager manager =

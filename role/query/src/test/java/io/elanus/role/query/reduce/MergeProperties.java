@@ -59,6 +59,8 @@ class MergeProperties {
         : PrimaryKeys.of(keys.stream().mapToLong(Long::longValue).toArray());
   }
 
+  /// Assigns keys to groups of very different sizes: half of them to group 0, a quarter to group 1,
+  /// and so on.
   private static long groupOf(long key) {
     return Long.numberOfTrailingZeros(key + 1);
   }

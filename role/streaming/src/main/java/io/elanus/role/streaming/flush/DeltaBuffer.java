@@ -16,6 +16,7 @@ final class DeltaBuffer {
   /// Size of the tick and partition id stored with each key.
   private static final long ENTRY_BYTES = 16;
 
+  /// The estimated heap overhead of one [Part].
   private static final long PART_BYTES = 96;
 
   /// Bounds a delta log, because it is written and read as a whole on the heap.
@@ -28,6 +29,7 @@ final class DeltaBuffer {
   private int entries;
   private long bytes;
 
+  /// The keys of one Delete message.
   private record Part(PrimaryKeys keys, HybridTs tick, long partition) {}
 
   /// Adds a delete whose unit starts at log position `from`.

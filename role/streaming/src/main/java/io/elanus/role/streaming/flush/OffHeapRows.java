@@ -39,6 +39,7 @@ final class OffHeapRows implements AutoCloseable {
 
   private record Batch(ColumnBatch rows, long tick) {}
 
+  /// Consecutive batches that were merged into one, with an int64 tick per row.
   private record Run(ColumnBatch rows, MemorySegment ticks) {}
 
   OffHeapRows(MemoryBudget budget) {

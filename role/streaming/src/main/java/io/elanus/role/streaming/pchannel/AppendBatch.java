@@ -95,6 +95,7 @@ final class AppendBatch {
     return excludesAll;
   }
 
+  /// Sets a tick that is published with this batch without being written to the log.
   void grant(HybridTs tick) {
     grantedTick = tick;
     lastTick = tick;

@@ -83,9 +83,11 @@ final class AppendValidator {
     }
   }
 
-  /// Validates `message` against the state it would be applied to. Throws COLLECTION_NOT_FOUND,
-  /// PARTITION_NOT_FOUND or COLLECTION_SCHEMA_MISMATCH, or UNEXPECTED if it comes from the wrong
-  /// cluster.
+  /// Validates `message` against the state it would be applied to.
+  ///
+  /// @throws DbException `COLLECTION_NOT_FOUND` or `PARTITION_NOT_FOUND` if its target does not
+  ///   exist, `COLLECTION_SCHEMA_MISMATCH` if an insert has another schema version, `UNEXPECTED` if
+  ///   it comes from the wrong cluster or was already replicated
   static void checkState(WalMessage message, ChannelState state) {
     checkSource(message, state.source());
     if (message.vchannel().isControlChannel()) {

@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.TreeMap;
 
 /// Seals the segments of a PChannel by policy: those that are idle, too old or blocking log
-/// truncation, and the largest ones when the node exceeds its
-/// [io.elanus.role.streaming.shard.GrowingBudget].
+/// truncation, and the largest ones when the node exceeds its [GrowingBudget].
 ///
 /// Confined to the sequencer's event loop.
 final class AutoSealer {

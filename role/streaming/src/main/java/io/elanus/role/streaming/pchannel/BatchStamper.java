@@ -76,6 +76,7 @@ final class BatchStamper {
               || message.body() instanceof Message.AlterCollection;
       growing = seals && shard != null ? shard.growing().size() : growing;
     }
+    // Per message: itself, a CreateSegment and a Flush. Per append: begin, commit and one spare.
     return 3 * messages + 3 + growing;
   }
 
@@ -116,6 +117,8 @@ final class BatchStamper {
         .allMatch(body -> body instanceof Message.Insert || body instanceof Message.Delete);
   }
 
+  /// Seals the shard's growing segments if `body` is a ManualFlush or a schema change. Returns the
+  /// body to write, which for a ManualFlush lists those segments.
   private Message sealFirst(VChannel vchannel, ShardState shard, Message body) {
     if (body instanceof Message.ManualFlush flush) {
       Message.ManualFlush filled =
@@ -135,7 +138,7 @@ final class BatchStamper {
       int index = batch.size();
       HybridTs tick = nextTick();
       add(new WalMessage(MessageHeader.of(vchannel).stamped(tick, lastConfirmed), body));
-      batch.addUnit(index, index + 1, false);
+      batch.addUnit(index, index + 1, /* txn= */ false);
       batch.markBarrier();
       working.apply(WalUnit.of(batch.records().get(index), MessageId.NONE));
     }
@@ -154,7 +157,7 @@ final class BatchStamper {
       WalMessage message = original.withBody(bodies.get(i)).withHeader(header);
       int index = batch.size();
       add(message);
-      batch.addUnit(index, index + 1, false);
+      batch.addUnit(index, index + 1, /* txn= */ false);
       switch (message.scope()) {
         case VCHANNEL -> batch.markExclusive(message.vchannel());
         case PCHANNEL -> batch.markExclusive();
@@ -185,7 +188,7 @@ final class BatchStamper {
         new WalMessage(
             plain.stamped(commitTick, lastConfirmed).inTxn(txnId),
             new Message.CommitTxn(bodies.size())));
-    batch.addUnit(begin, commit + 1, true);
+    batch.addUnit(begin, commit + 1, /* txn= */ true);
     List<WalMessage> stamped = batch.records().subList(begin + 1, commit);
     working.apply(
         TxnAssembler.unit(

@@ -13,7 +13,7 @@ final class RecentWrites {
   /// Capacity in keys.
   static final int CAPACITY = 1 << 15;
 
-  /// The size of an entry's objects, in keys.
+  /// The heap overhead of an entry, expressed as a number of 8-byte key hashes.
   private static final int ENTRY_OVERHEAD = 16;
 
   private record Entry(VChannel vchannel, @Nullable WriteKeyHashes keys, HybridTs tick) {

@@ -68,6 +68,7 @@ final class TxnManager implements TxnService {
     this.appender = appender;
   }
 
+  /// An open transaction.
   private static final class Session {
     final VChannel vchannel;
     final Duration keepalive;
@@ -106,7 +107,8 @@ final class TxnManager implements TxnService {
 
   @Override
   public CompletableFuture<Done> appendToTxn(CallContext context, TxnMessages request) {
-    AppendRequest part = new AppendRequest(request.vchannel(), request.messages(), true);
+    AppendRequest part =
+        new AppendRequest(request.vchannel(), request.messages(), /* atomic= */ true);
     long size = PendingAppend.sizeOf(part);
     try {
       AppendValidator.checkTxnPart(part);
@@ -148,7 +150,8 @@ final class TxnManager implements TxnService {
     if (session.messages.isEmpty()) {
       return CompletableFuture.completedFuture(new AppendResponse(List.of()));
     }
-    return appender.apply(context, new AppendRequest(session.vchannel, session.messages, true));
+    return appender.apply(
+        context, new AppendRequest(session.vchannel, session.messages, /* atomic= */ true));
   }
 
   @Override

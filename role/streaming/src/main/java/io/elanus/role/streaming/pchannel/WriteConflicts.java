@@ -54,7 +54,7 @@ final class WriteConflicts {
   /// Bounded by the [AppendQueue], which counts an append until it is completed.
   private final List<Waiter> waiters = new ArrayList<>();
 
-  /// Caches hashes by reply future, so that a large append is not rehashed when it is requeued.
+  /// Caches hashes by response future, so that a large append is not rehashed when it is requeued.
   /// Weak, because the sequencer may reject a requeued append before it returns here.
   private final Map<Object, WriteKeyHashes> requeuedKeys = new WeakHashMap<>();
 
@@ -69,7 +69,7 @@ final class WriteConflicts {
   /// Returns true if `append` may be stamped now, or false if it is parked until [#requeue].
   ///
   /// @throws DbException INCONSISTENT_REQUERY if its precondition does not hold
-  @SuppressWarnings("UndefinedEquals") // Reply futures are compared by identity.
+  @SuppressWarnings("UndefinedEquals") // Response futures are compared by identity.
   boolean admit(PendingAppend append, ChannelState state) {
     Precondition precondition = append.request().precondition();
     if (precondition == null && locks.isEmpty() && waiters.isEmpty()) {
@@ -106,7 +106,8 @@ final class WriteConflicts {
     return false;
   }
 
-  /// Also checks earlier waiters; otherwise a multi-key write could starve.
+  /// Returns whether `keys` overlap a lock or an earlier waiter. Without the second check, a write
+  /// of many keys could starve.
   private boolean isBlocked(WriteKeyHashes keys) {
     return locks.values().stream().anyMatch(lock -> lock.keys().overlaps(keys))
         || waiters.stream().anyMatch(waiter -> waiter.keys().overlaps(keys));

@@ -37,7 +37,7 @@ import java.util.zip.GZIPOutputStream;
 public final class RecoveryStore {
   private static final int CLAIM_ATTEMPTS = 8;
 
-  /// Maximum puts, and maximum deletes, per transaction; etcd allows 128 operations.
+  /// Maximum puts, and maximum deletes, per metadata store transaction; etcd allows 128 operations.
   private static final int POINTS_PER_TXN = 50;
 
   private final MetaStore meta;

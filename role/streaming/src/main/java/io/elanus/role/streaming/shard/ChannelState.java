@@ -36,7 +36,8 @@ public final class ChannelState {
   /// first.
   private static final int MAX_BROADCASTS = 1 << 16;
 
-  /// Far longer than a proxy keeps retrying a write.
+  /// The idle time after which a writer's deduplication state may be evicted. It is far longer than
+  /// a proxy keeps retrying a write.
   private static final Duration WRITER_IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   private final TreeMap<VChannel, ShardState> shards = new TreeMap<>();
@@ -173,8 +174,8 @@ public final class ChannelState {
     return total;
   }
 
-  /// Returns the original reply if the append that starts with `first` duplicates a broadcast copy
-  /// or client write, and null otherwise.
+  /// Returns the original response if the append that starts with `first` duplicates a broadcast
+  /// copy or client write, and null otherwise.
   public @Nullable AppendResponse findResponse(WalMessage first) {
     BroadcastHeader broadcast = first.header().broadcast();
     if (broadcast != null) {

@@ -93,7 +93,8 @@ public final class TailCursor implements WalTail.Subscription {
     }
   }
 
-  /// Returns false if only other VChannels' units were evicted, which this reader can skip.
+  /// Returns whether units that this cursor has yet to deliver may have been evicted, so that it
+  /// must read the log. Evictions of other VChannels' units do not count.
   boolean hasMissedUnits() {
     return !next.isAfter(lastEvicted);
   }

@@ -29,7 +29,7 @@ final class TimestampGrantsTest {
   @Test
   void holdsGrantUntilTakenAndReservesItsTick() {
     tso.hold();
-    grants.requestTimestamps(5, true, true);
+    grants.requestTimestamps(5, /* appends= */ true, /* tick= */ true);
     assertThat(grants.isWaiting()).isTrue();
     assertThat(grants.take()).isNull();
 
@@ -44,9 +44,9 @@ final class TimestampGrantsTest {
   void laterTermFencesOnlyTickRequests() {
     tso.raiseTerm(PCHANNEL, 2);
 
-    grants.requestTimestamps(1, true, false);
+    grants.requestTimestamps(1, /* appends= */ true, /* tick= */ false);
     assertThat(grants.take()).isNotNull();
-    grants.requestTimestamps(1, false, true);
+    grants.requestTimestamps(1, /* appends= */ false, /* tick= */ true);
 
     assertThat(grants.take()).isNull();
     assertThat(fencedResponses).containsExactly(false, true);

@@ -25,7 +25,8 @@ final class CachingEntryStore implements EntryStore {
   private static final long ENTRY_OVERHEAD_BYTES = 200;
 
   private final EntryStore delegate;
-  private final LinkedHashMap<String, KeyValue> entries = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<String, KeyValue> entries =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
   private final long maxBytes;
   private long sizeBytes;
 

@@ -25,7 +25,9 @@ import java.util.zip.CRC32C;
 final class RevisionMark implements AutoCloseable {
   static final String NAME = "revision.mark";
 
+  /// `ELANREVM` as a little-endian long.
   private static final long MAGIC = 0x4D5645524E414C45L;
+
   private static final int SLOT_BYTES = 28;
   private static final int SLOT_DISTANCE = 4096;
 

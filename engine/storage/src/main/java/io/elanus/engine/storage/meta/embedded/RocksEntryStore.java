@@ -87,6 +87,8 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     }
   }
 
+  /// Classifies a failure to open by RocksDB's message. The match omits the first letter of
+  /// "corruption", so that it works for either case.
   private static DbException cannotOpen(Path directory, Exception cause) {
     String message = String.valueOf(cause.getMessage());
     ErrorCode code = message.contains("orruption") ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;

@@ -6,5 +6,10 @@ package io.elanus.engine.storage.meta.embedded;
 /// Immutable.
 public record RocksOptions(
     int memtableBytes, int blockCacheBytes, int maxOpenFiles, int maxPendingTxns) {
-  public static final RocksOptions DEFAULT = new RocksOptions(4 << 20, 4 << 20, 64, 16_384);
+  public static final RocksOptions DEFAULT =
+      new RocksOptions(
+          /* memtableBytes= */ 4 << 20,
+          /* blockCacheBytes= */ 4 << 20,
+          /* maxOpenFiles= */ 64,
+          /* maxPendingTxns= */ 16_384);
 }
