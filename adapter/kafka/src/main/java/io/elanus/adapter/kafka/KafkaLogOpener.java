@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Not thread-safe.
 final class KafkaLogOpener {
-  private static final Logger LOG = LoggerFactory.getLogger(KafkaLogOpener.class);
+  private static final Logger log = LoggerFactory.getLogger(KafkaLogOpener.class);
   private static final byte[] EPOCHS_KEY = "epochs".getBytes(StandardCharsets.US_ASCII);
 
   private static final String MAX_MESSAGE_BYTES_CONFIG = "max.message.bytes";
@@ -198,7 +198,7 @@ final class KafkaLogOpener {
             .get(timeoutMs, TimeUnit.MILLISECONDS);
       }
     } catch (ExecutionException e) {
-      LOG.atWarn()
+      log.atWarn()
           .addKeyValue("topic", topic.name())
           .addKeyValue(MAX_MESSAGE_BYTES_CONFIG, required.value())
           .setCause(e.getCause())

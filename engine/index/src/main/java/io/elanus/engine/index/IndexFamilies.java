@@ -8,8 +8,7 @@ import io.elanus.engine.index.vector.minhash.MinHashFamily;
 import io.elanus.engine.index.vector.sparse.SparseFamily;
 import io.elanus.engine.index.vector.spi.IndexFamily;
 
-/// The registry that maps each [io.elanus.engine.index.vector.IndexType] to its
-/// [io.elanus.engine.index.vector.spi.IndexFamily].
+/// The registry that maps each [IndexType] to its [IndexFamily].
 ///
 /// Thread-safe: stateless.
 public final class IndexFamilies {

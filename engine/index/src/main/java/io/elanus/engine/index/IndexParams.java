@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates and parses the build and search parameters of vector indexes, with the error codes and
 /// messages of Milvus. This class applies the rules that all types share and delegates the rest to
-/// each [io.elanus.engine.index.vector.spi.IndexFamily]. Unknown keys are ignored.
+/// each [IndexFamily]. Unknown keys are ignored.
 ///
 /// The parameters are listed in docs/reference/indexes.md.
 ///

@@ -15,8 +15,8 @@ import java.nio.channels.WritableByteChannel;
 /// Writes a vector index as one immutable file, and opens such a file for searching in place. The
 /// original vectors stay in the segment's column.
 ///
-/// The container is shared, and each family's [io.elanus.engine.index.vector.spi.IndexCodec]
-/// defines its sections. The format is specified in docs/internals/format/index-files.md.
+/// The container is shared, and each family's [IndexCodec] defines its sections. The format is
+/// specified in docs/internals/format/index-files.md.
 ///
 /// Thread-safe: stateless.
 public final class VectorIndexFormat {

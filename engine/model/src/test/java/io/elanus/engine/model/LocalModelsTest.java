@@ -27,8 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests loading and running the [io.elanus.testkit.TinyModels], whose outputs can be computed by
-/// hand. The embedder maps the token `a` to (3, 0) and `b` to (0, 4).
+/// Tests loading and running the [TinyModels], whose outputs can be computed by hand. The embedder
+/// maps the token `a` to (3, 0) and `b` to (0, 4).
 class LocalModelsTest {
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
   @TempDir private Path directory;

@@ -138,8 +138,7 @@ public final class GroupOrdinals {
     }
   }
 
-  /// Returns the group value of each row, as defined by
-  /// [io.elanus.engine.expr.eval.GroupKey#valueAt].
+  /// Returns the group value of each row, as defined by [GroupKey#valueAt].
   public static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
     var fetched = segment.fetch(rows, key.fields());
     var column = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));

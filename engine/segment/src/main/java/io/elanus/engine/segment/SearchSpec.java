@@ -180,8 +180,7 @@ public final class SearchSpec {
     return queries.rows();
   }
 
-  /// Returns the parameters for an index of `type`. Fails as
-  /// [io.elanus.engine.index.IndexParams#parseSearch] does.
+  /// Returns the parameters for an index of `type`. Fails as [IndexParams#parseSearch] does.
   public SearchParams paramsFor(IndexType type) {
     for (Parsed entry = parsed; entry != null; entry = entry.next) {
       if (entry.type == type) {

@@ -22,8 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Converts ARRAY columns between protobuf, which has one message per row, and
-/// [io.elanus.base.column.Column].
+/// Converts ARRAY columns between protobuf, which has one message per row, and [Column].
 ///
 /// Thread-safe.
 final class ArrayFieldConverter {

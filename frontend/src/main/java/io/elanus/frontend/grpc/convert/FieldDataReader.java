@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Converts protobuf `FieldData` to columns without allocating an object per row. A nullable column
 /// usually arrives compact, with only its non-null values and `valid_data`; scalars are expanded to
-/// one slot per row, as [io.elanus.base.column.Column] requires.
+/// one slot per row, as [Column] requires.
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///

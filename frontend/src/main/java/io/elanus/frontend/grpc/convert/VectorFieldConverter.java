@@ -14,8 +14,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// Converts binary, 16-bit float, INT8 and sparse vectors between protobuf and
-/// [io.elanus.base.column.Column]. Both use the same byte layout.
+/// Converts binary, 16-bit float, INT8 and sparse vectors between protobuf and [Column]. Both use
+/// the same byte layout.
 ///
 /// Thread-safe.
 final class VectorFieldConverter {

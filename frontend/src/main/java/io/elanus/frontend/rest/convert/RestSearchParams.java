@@ -79,8 +79,7 @@ public final class RestSearchParams {
     out.put("params", inner.toString());
   }
 
-  /// Reads the member `functionScore`, or returns [io.elanus.role.proxy.api.FunctionScore#NONE] if
-  /// it is absent.
+  /// Reads the member `functionScore`, or returns [FunctionScore#NONE] if it is absent.
   public static FunctionScore readFunctionScore(JsonNode object) {
     @Nullable ObjectNode score = JsonMembers.getObject(object, "functionScore");
     if (score == null) {

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe.
 public final class DataNode implements DataNodeService, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(DataNode.class);
+  private static final Logger log = LoggerFactory.getLogger(DataNode.class);
 
   /// The coordinator limits concurrent builds. The pool is larger so that none queues behind a long
   /// one.
@@ -172,11 +172,11 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       return;
     } catch (RuntimeException | Error e) {
       // Tasks share no state, so even an Error fails only the task and leaves the process healthy.
-      LOG.atError().addKeyValue("task", context.requestId()).setCause(e).log("task failed");
+      log.atError().addKeyValue("task", context.requestId()).setCause(e).log("task failed");
       response.completeExceptionally(DbException.unexpected(e.toString(), e));
       return;
     }
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("task", context.requestId())
         .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
         .log("task done");

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe: `lock` guards opening and closing; other calls are delegated to the channel.
 public final class StreamingNode implements StreamingService, TxnService, WalTail, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(StreamingNode.class);
+  private static final Logger log = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
 
   private final ChannelDeps channelDeps;
@@ -105,7 +105,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
       }
       Throwable cause =
           failure != null && failure.getCause() != null ? failure.getCause() : failure;
-      LOG.atWarn()
+      log.atWarn()
           .addKeyValue("pchannel", pchannel)
           .addKeyValue("term", request.term())
           .log("failed to open PChannel: {}", String.valueOf(cause));
@@ -133,7 +133,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   /// Releases a channel whose sequencer has stopped, on request or after a failure.
   private void onChannelClosed(OpenChannel request, OwnedChannel channel, Throwable reason) {
     serving.remove(request.pchannel(), channel);
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("pchannel", request.pchannel())
         .addKeyValue("term", request.term())
         .log("PChannel is no longer served: {}", String.valueOf(reason.getMessage()));
@@ -332,7 +332,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.atWarn().setCause(e).log("a PChannel did not close in time");
+      log.atWarn().setCause(e).log("a PChannel did not close in time");
     }
   }
 }

@@ -12,8 +12,8 @@ import io.elanus.engine.expr.source.ColumnSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A filter that is ready to be evaluated on any [io.elanus.engine.expr.source.ColumnSource] of its
-/// schema. Bit sets are `long[]` with row `i` at bit `i & 63` of word `i >> 6`.
+/// A filter that is ready to be evaluated on any [ColumnSource] of its schema. Bit sets are
+/// `long[]` with row `i` at bit `i & 63` of word `i >> 6`.
 ///
 /// Immutable. Each call allocates its own scratch memory.
 public final class CompiledFilter {
@@ -31,7 +31,7 @@ public final class CompiledFilter {
     return fields;
   }
 
-  /// Returns the relative cost per row; see [io.elanus.engine.expr.node.FilterNode#cost].
+  /// Returns the relative cost per row; see [FilterNode#cost].
   int cost() {
     return root.cost();
   }

@@ -38,8 +38,7 @@ final class TopologyPredicate implements Predicate<Geometry> {
     }
   }
 
-  /// Tests a stored geometry. The caller's [io.elanus.base.work.WorkScope] releases the reserved
-  /// memory.
+  /// Tests a stored geometry. The caller's [WorkScope] releases the reserved memory.
   @Override
   public boolean test(Geometry value) {
     if (box.intersects(value.getEnvelopeInternal())) {

@@ -13,8 +13,8 @@ import java.util.Map;
 
 /// Parses filter strings into typed expression trees.
 ///
-/// All methods throw [io.elanus.base.error.DbException] with `PARAMETER_INVALID` if the filter is
-/// invalid, and with `UNIMPLEMENTED` if it is valid but not supported.
+/// All methods throw [DbException] with `PARAMETER_INVALID` if the filter is invalid, and with
+/// `UNIMPLEMENTED` if it is valid but not supported.
 ///
 /// Thread-safe.
 public final class FilterExpressions {

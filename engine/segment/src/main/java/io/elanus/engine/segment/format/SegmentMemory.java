@@ -12,8 +12,8 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Not thread-safe: the thread that opens the segment calls [#open]; any thread may close it later.
 public interface SegmentMemory extends AutoCloseable {
-  /// Returns the read-only contents of a file, valid until [#close]. Fails as
-  /// [io.elanus.engine.storage.object.ObjectStore#map] does.
+  /// Returns the read-only contents of a file, valid until [#close]. Fails as [ObjectStore#map]
+  /// does.
   MemorySegment open(StoredFile file);
 
   /// Returns the budget for the segment's deletes, terms and computed fields.

@@ -55,7 +55,7 @@ public final class SegmentWriter {
     add(batch, all);
   }
 
-  /// Adds rows with one [io.elanus.base.time.HybridTs] value per row.
+  /// Adds rows with one [HybridTs] value per row.
   public void add(ColumnBatch batch, long[] rowTs) {
     Invariant.check(
         rowTs.length == batch.rows(), "%d timestamps, %d rows", rowTs.length, batch.rows());

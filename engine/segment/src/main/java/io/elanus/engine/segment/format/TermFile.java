@@ -15,7 +15,7 @@ import java.util.List;
 
 /// Reads and writes `f<field id>.terms`, the term index of a VARCHAR field with `enable_match`.
 /// Each block of 4096 rows has its own dictionary. The header's dimension field holds
-/// [io.elanus.engine.text.terms.PackedTerms#VERSION].
+/// [PackedTerms#VERSION].
 ///
 /// | section | content per block |
 /// | --- | --- |

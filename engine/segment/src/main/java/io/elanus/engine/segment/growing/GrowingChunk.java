@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// The rows `[firstRow, firstRow + capacity)` of a growing segment. `firstRow` is a multiple of 64,
 /// so chunks align with the words of a row bit set.
 ///
-/// Thread-safe under the same conditions as [io.elanus.engine.segment.memory.GrowingColumn].
+/// Thread-safe under the same conditions as [GrowingColumn].
 final class GrowingChunk {
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
 

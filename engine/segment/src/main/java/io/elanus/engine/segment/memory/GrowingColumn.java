@@ -13,8 +13,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// An appendable off-heap column with a fixed row capacity, in the layout of
-/// [io.elanus.base.column.Column].
+/// An appendable off-heap column with a fixed row capacity, in the layout of [Column].
 ///
 /// Thread-safe: one writer appends, and readers access only rows that were published afterwards. A
 /// buffer that is replaced by a larger one stays readable until the arena is closed.
@@ -130,8 +129,7 @@ public final class GrowingColumn {
     }
   }
 
-  /// Records the number of non-null vectors before every 64th row; see
-  /// [io.elanus.base.column.VectorOrdinals].
+  /// Records the number of non-null vectors before every 64th row; see [VectorOrdinals].
   private void updateRankTable(
       MemorySegment before, Column source, int from, int count, int targetRow) {
     int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));

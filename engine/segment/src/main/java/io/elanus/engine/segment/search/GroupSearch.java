@@ -49,8 +49,7 @@ public final class GroupSearch {
 
   /// Returns a search for the best `size` hits of each target group.
   ///
-  /// @param targetGroups one set per query, of values as returned by
-  ///   [io.elanus.engine.expr.eval.GroupKey#valueAt]
+  /// @param targetGroups one set per query, of values as returned by [GroupKey#valueAt]
   public static GroupSearch topHitsPerGroup(
       GroupKey key, int size, List<Set<Object>> targetGroups) {
     return new GroupSearch(key, size, List.copyOf(targetGroups));
@@ -65,13 +64,12 @@ public final class GroupSearch {
     return size;
   }
 
-  /// Returns the group value of each row, as defined by
-  /// [io.elanus.engine.expr.eval.GroupKey#valueAt].
+  /// Returns the group value of each row, as defined by [GroupKey#valueAt].
   public Object[] groupsOf(Segment segment, int[] rows) {
     return GroupOrdinals.valuesOf(segment, key, rows);
   }
 
-  /// Like [io.elanus.engine.segment.Segment#search], but collects hits by group.
+  /// Like [Segment#search], but collects hits by group.
   public void search(
       Segment segment,
       SearchSpec spec,

@@ -46,8 +46,7 @@ public final class FileResourceCache {
   /// A store that file resources are read from.
   @FunctionalInterface
   public interface Source {
-    /// Returns the whole file, or throws [io.elanus.base.error.DbException] if this source cannot
-    /// provide it. May block.
+    /// Returns the whole file, or throws [DbException] if this source cannot provide it. May block.
     byte[] read(String path);
   }
 

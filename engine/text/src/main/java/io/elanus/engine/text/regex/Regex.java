@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// A regular expression in RE2 syntax whose compiled size is bounded and whose matching can be
-/// cancelled through the current [io.elanus.base.work.WorkScope].
+/// cancelled through the current [WorkScope].
 ///
 /// Immutable.
 ///

@@ -21,7 +21,7 @@ public final class CatalogSize {
 
   private long bytes;
 
-  /// Adds a catalog record or an in-flight [io.elanus.wire.service.DdlRequest] to the estimate.
+  /// Adds a catalog record or an in-flight [DdlRequest] to the estimate.
   public synchronized void add(Object entry) {
     bytes += weight(entry);
   }

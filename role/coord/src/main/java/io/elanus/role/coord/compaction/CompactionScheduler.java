@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 public final class CompactionScheduler {
-  private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
+  private static final Logger log = LoggerFactory.getLogger(CompactionScheduler.class);
   private static final Duration TIMEOUT = Duration.ofHours(1);
   private static final int MAX_TASKS = 10_000;
   private static final ExponentialBackoff BACKOFF =
@@ -221,7 +221,7 @@ public final class CompactionScheduler {
       if (failure != null
           && !reservedSegments().contains(record.id())
           && loggedAsFailed.add(record.id())) {
-        LOG.atWarn()
+        log.atWarn()
             .addKeyValue("collection", id)
             .addKeyValue("segment", record.id())
             .addKeyValue("reason", failure)
@@ -465,7 +465,7 @@ public final class CompactionScheduler {
       onFailed(task, DbException.of(ErrorCode.SEGMENT_NOT_FOUND));
       return;
     }
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("collection", task.plan.collection())
         .addKeyValue("inputs", task.plan.inputs())
         .addKeyValue("outputs", live)
@@ -476,7 +476,7 @@ public final class CompactionScheduler {
   }
 
   private void onFailed(Task task, DbException error) {
-    LOG.atWarn()
+    log.atWarn()
         .addKeyValue("collection", task.plan.collection())
         .addKeyValue("inputs", task.plan.inputs())
         .addKeyValue("reason", error.getMessage())

@@ -65,7 +65,7 @@ final class ReadPins {
     return pins.get(index + 1).renewedNanos() - pins.get(index).firstNanos();
   }
 
-  /// Returns the oldest pinned timestamp, or [io.elanus.base.time.HybridTs#MAX] if there is none.
+  /// Returns the oldest pinned timestamp, or [HybridTs#MAX] if there is none.
   HybridTs oldest(CollectionId collection) {
     for (Pin pin : byCollection.getOrDefault(collection, List.of())) {
       if (!isExpired(pin)) {

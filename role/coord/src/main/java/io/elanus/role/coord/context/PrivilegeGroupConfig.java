@@ -66,8 +66,7 @@ public record PrivilegeGroupConfig(
             doc = "Comma-separated privileges of the CollectionAdmin group.")
         String collectionAdmin) {
 
-  /// Returns the groups of [io.elanus.wire.access.Privileges#BUILT_IN], in order, with the
-  /// overrides applied.
+  /// Returns the groups of [Privileges#BUILT_IN], in order, with the overrides applied.
   ///
   /// @throws DbException PARAMETER_INVALID if an override names an unknown privilege
   public List<PrivilegeGroupMeta> resolve() {

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /// Marks segments as dropped and detaches index files once they are no longer needed. The
-/// [io.elanus.role.coord.gc.GarbageCollector] deletes the files afterwards.
+/// [GarbageCollector] deletes the files afterwards.
 ///
 /// Every operation derives its work from the catalogs, so it is idempotent and can be repeated
 /// after a restart.

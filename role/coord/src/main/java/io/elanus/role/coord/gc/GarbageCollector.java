@@ -50,12 +50,11 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 public final class GarbageCollector {
-  private static final Logger LOG = LoggerFactory.getLogger(GarbageCollector.class);
+  private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
   private static final int MAX_REMOVED_ORPHANS = 10_000;
 
-  /// The number of path components that identify a segment, index or delta log; see
-  /// [io.elanus.role.coord.segment.ObjectPaths].
+  /// The number of path components that identify a segment, index or delta log; see [ObjectPaths].
   private static final int DATA_PATH_DEPTH = 4;
 
   /// The number of path components in `file-resources/<id>`.
@@ -169,7 +168,7 @@ public final class GarbageCollector {
           switch (outcome) {
             case CallOutcome.Success<Integer> _ -> onDeleted.run();
             case CallOutcome.Failure<Integer>(var error) -> {
-              LOG.atWarn()
+              log.atWarn()
                   .addKeyValue("prefixes", prefixes)
                   .addKeyValue("reason", error.getMessage())
                   .log("failed to delete objects; retrying");
@@ -332,7 +331,7 @@ public final class GarbageCollector {
                     }),
                 outcome -> {
                   if (outcome instanceof CallOutcome.Success<Boolean>) {
-                    LOG.atInfo().addKeyValue("collection", id).log("dropped collection removed");
+                    log.atInfo().addKeyValue("collection", id).log("dropped collection removed");
                   } else if (!closed) {
                     loop.schedule(RETRY_DELAY, () -> removeCollection(id));
                   }
@@ -401,7 +400,7 @@ public final class GarbageCollector {
       }
     }
     for (String directory : due) {
-      LOG.atInfo().addKeyValue("path", directory).log("removing orphaned objects");
+      log.atInfo().addKeyValue("path", directory).log("removing orphaned objects");
       orphans.remove(directory);
       if (removedOrphans.size() >= MAX_REMOVED_ORPHANS) {
         removedOrphans.pollFirst();

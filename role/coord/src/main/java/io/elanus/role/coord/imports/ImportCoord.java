@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe. The jobs are confined to the coordinator's data loop.
 public final class ImportCoord implements SubCoordinator, RestoreJobs {
-  private static final Logger LOG = LoggerFactory.getLogger(ImportCoord.class);
+  private static final Logger log = LoggerFactory.getLogger(ImportCoord.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   private final ImportDeps deps;
@@ -407,7 +407,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     deps.loop()
         .post(() -> {
           ImportRun run = runs.get(jobId);
-          LOG.atInfo()
+          log.atInfo()
               .addKeyValue("job", jobId)
               .addKeyValue("phase", run == null ? "forgotten" : run.job().phase())
               .addKeyValue("reason", run == null ? "" : run.job().reason())

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 final class ImportFileScheduler {
-  private static final Logger LOG = LoggerFactory.getLogger(ImportFileScheduler.class);
+  private static final Logger log = LoggerFactory.getLogger(ImportFileScheduler.class);
   private static final Duration TASK_TIMEOUT = Duration.ofHours(3);
   private static final Duration ID_TIMEOUT = Duration.ofSeconds(10);
   private static final int SEGMENTS_PER_FILE = 4096;
@@ -309,7 +309,7 @@ final class ImportFileScheduler {
       onChange.run();
       return;
     }
-    LOG.atWarn()
+    log.atWarn()
         .addKeyValue("job", job.get().id())
         .addKeyValue("file", nameOf(index))
         .addKeyValue("reason", error.getMessage())

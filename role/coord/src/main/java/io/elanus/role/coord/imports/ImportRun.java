@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 final class ImportRun {
-  private static final Logger LOG = LoggerFactory.getLogger(ImportRun.class);
+  private static final Logger log = LoggerFactory.getLogger(ImportRun.class);
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration STORE_RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -319,7 +319,7 @@ final class ImportRun {
   }
 
   private void onSaveFailed(DbException error) {
-    LOG.atWarn()
+    log.atWarn()
         .addKeyValue("job", job.id())
         .addKeyValue("reason", error.getMessage())
         .log("failed to persist import job");
@@ -332,7 +332,7 @@ final class ImportRun {
     boolean phaseChanged = next.phase() != job.phase();
     job = next;
     if (phaseChanged) {
-      LOG.atInfo()
+      log.atInfo()
           .addKeyValue("job", job.id())
           .addKeyValue("collection", collection())
           .addKeyValue("phase", job.phase())

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 public final class IndexScheduler {
-  private static final Logger LOG = LoggerFactory.getLogger(IndexScheduler.class);
+  private static final Logger log = LoggerFactory.getLogger(IndexScheduler.class);
   private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
   private static final Duration NO_NODE_RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -365,7 +365,7 @@ public final class IndexScheduler {
               attempts.recordSuccess(task.collection(), task.segment(), task.index().value());
               finish(task);
               if (record.isPresent()) {
-                LOG.atInfo()
+                log.atInfo()
                     .addKeyValue("segment", task.segment())
                     .addKeyValue("index", task.index())
                     .addKeyValue("rows", index.rows())
@@ -382,7 +382,7 @@ public final class IndexScheduler {
       finish(task);
       return;
     }
-    LOG.atWarn()
+    log.atWarn()
         .addKeyValue("segment", task.segment())
         .addKeyValue("index", task.index())
         .addKeyValue("reason", error.getMessage())

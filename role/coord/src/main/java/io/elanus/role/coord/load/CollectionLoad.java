@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 final class CollectionLoad {
-  private static final Logger LOG = LoggerFactory.getLogger(CollectionLoad.class);
+  private static final Logger log = LoggerFactory.getLogger(CollectionLoad.class);
 
   /// The longest time that [#awaitStatus] delays a response.
   private static final Duration MAX_STATUS_WAIT = Duration.ofMillis(50);
@@ -147,7 +147,7 @@ final class CollectionLoad {
 
   void onShardReleased() {
     if (shards.values().stream().allMatch(ShardLoad::isClosed)) {
-      LOG.atInfo().addKeyValue("collection", id).log("collection released");
+      log.atInfo().addKeyValue("collection", id).log("collection released");
       onReleased.run();
     }
   }
@@ -156,7 +156,7 @@ final class CollectionLoad {
   void onShardProgress() {
     if (!everLoaded && isLoaded(partitions())) {
       everLoaded = true;
-      LOG.atInfo()
+      log.atInfo()
           .addKeyValue("collection", id)
           .addKeyValue("shards", shards.size())
           .log("collection loaded");

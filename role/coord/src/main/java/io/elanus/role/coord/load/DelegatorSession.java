@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 final class DelegatorSession {
-  private static final Logger LOG = LoggerFactory.getLogger(DelegatorSession.class);
+  private static final Logger log = LoggerFactory.getLogger(DelegatorSession.class);
   private static final Duration SERVICE_TIME_POLL_INTERVAL = Duration.ofMillis(200);
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
@@ -162,7 +162,7 @@ final class DelegatorSession {
         _ -> {
           transitionTo(state == State.UNKNOWN ? State.OUT_OF_SYNC : State.IN_SYNC);
           views = ShardViewState.of(view);
-          LOG.atInfo()
+          log.atInfo()
               .addKeyValue("vchannel", vchannel)
               .addKeyValue("node", target)
               .addKeyValue("segments", view.segments().size())
@@ -240,7 +240,7 @@ final class DelegatorSession {
 
   /// Discards the watch, so that the shard is watched again.
   void invalidateWatch(String reason) {
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("vchannel", vchannel)
         .addKeyValue("reason", reason)
         .log("shard must be watched again");
@@ -291,7 +291,7 @@ final class DelegatorSession {
     failureReason = String.valueOf(error.getMessage());
     notBeforeNanos = loop.nanoTime() + backoff.delayAfterFailures(failures).toNanos();
     if (Integer.bitCount(failures) == 1) { // Only at powers of two, to avoid flooding the log.
-      LOG.atWarn()
+      log.atWarn()
           .addKeyValue("call", description)
           .addKeyValue("failures", failures)
           .addKeyValue("reason", failureReason)

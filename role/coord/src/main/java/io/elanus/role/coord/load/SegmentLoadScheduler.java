@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentLoadScheduler.class);
+  private static final Logger log = LoggerFactory.getLogger(SegmentLoadScheduler.class);
 
   private final LoadContext loadContext;
   private final CollectionId collection;
@@ -246,7 +246,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
   }
 
   private void reportCorruptIndex(SegmentId segment, String path, String reason) {
-    LOG.atWarn()
+    log.atWarn()
         .addKeyValue("segment", segment)
         .addKeyValue("path", path)
         .addKeyValue("reason", reason)
@@ -275,7 +275,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
         new LoadFailure(count, error, loadContext.loop.nanoTime() + delay.toNanos(), skipped));
     if (Integer.bitCount(count) == 1) {
       // Only at powers of two, to avoid flooding the log.
-      LOG.atWarn()
+      log.atWarn()
           .addKeyValue("collection", collection)
           .addKeyValue("segment", copy.segment())
           .addKeyValue("node", copy.node())
@@ -348,7 +348,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
           switch (outcome) {
             case CallOutcome.Success<Done> _ -> onReleased(node, segments, callback);
             case CallOutcome.Failure<Done>(var error) -> {
-              LOG.atWarn()
+              log.atWarn()
                   .addKeyValue("node", node)
                   .addKeyValue("segments", segments)
                   .addKeyValue("reason", error.getMessage())

@@ -40,8 +40,8 @@ public record UserRules(int maxUsers) {
   }
 
   /// Returns the change of a user's password or description. Returns null for a
-  /// [replay-only][io.elanus.wire.service.DdlRequest.UpdateCredential#replayOnly] request, which
-  /// only looks up an earlier response. Throws PARAMETER_INVALID for an unknown user.
+  /// [replay-only][DdlRequest.UpdateCredential#replayOnly] request, which only looks up an earlier
+  /// response. Throws PARAMETER_INVALID for an unknown user.
   public @Nullable AlterAccess update(RbacMeta current, DdlRequest.UpdateCredential request) {
     if (request.equals(
         DdlRequest.UpdateCredential.replayOnly(request.username(), request.description()))) {

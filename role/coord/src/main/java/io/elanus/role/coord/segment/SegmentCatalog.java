@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the coordinator's data loop.
 public final class SegmentCatalog {
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentCatalog.class);
+  private static final Logger log = LoggerFactory.getLogger(SegmentCatalog.class);
   private static final ExponentialBackoff COMMIT_BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(10));
 
@@ -111,7 +111,7 @@ public final class SegmentCatalog {
   /// @param mutation runs on the loop once all earlier changes to the collection are durable, and
   ///   adds its writes to the [SegmentChange]. An empty change is not written.
   /// @return the mutation's result, once the change is durable and applied in memory. Fails with
-  ///   the [io.elanus.base.error.DbException] of the mutation or of the store.
+  ///   the [DbException] of the mutation or of the store.
   public <T> CompletableFuture<T> change(
       CollectionId collection, BiFunction<CollectionSegments, SegmentChange, T> mutation) {
     CompletableFuture<T> response = new CompletableFuture<>();
@@ -175,7 +175,7 @@ public final class SegmentCatalog {
             return;
           }
           if (failures % 10 == 0) {
-            LOG.atWarn()
+            log.atWarn()
                 .addKeyValue("attempt", failures + 1)
                 .setCause(error)
                 .log("outcome of segment metadata write is unknown; retrying");

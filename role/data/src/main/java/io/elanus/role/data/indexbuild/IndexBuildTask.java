@@ -30,8 +30,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Builds one index of one segment. The file is written atomically and has a checksum for every
-/// section ([io.elanus.engine.index.VectorIndexFormat],
-/// [io.elanus.engine.expr.index.ScalarIndexFormat]).
+/// section ([VectorIndexFormat], [ScalarIndexFormat]).
 ///
 /// Not thread-safe. Methods block the calling thread.
 public final class IndexBuildTask {

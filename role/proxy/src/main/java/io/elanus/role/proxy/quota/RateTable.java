@@ -8,7 +8,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 
-/// The configured rate limits of each [io.elanus.wire.access.RateClass].
+/// The configured rate limits of each [RateClass].
 ///
 /// Immutable.
 public record RateTable(Map<RateClass, Rates> rates) {

@@ -26,9 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Validates the parameters of a new index, resolves AUTOINDEX and fills in defaults.
 ///
-/// The parameters of each vector [io.elanus.engine.index.vector.IndexType] are checked by the index
-/// engine. Scalar indexes never change a result, and their types differ here only in the fields
-/// that they accept.
+/// The parameters of each vector [IndexType] are checked by the index engine. Scalar indexes never
+/// change a result, and their types differ here only in the fields that they accept.
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///

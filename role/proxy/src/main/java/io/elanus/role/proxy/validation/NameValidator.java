@@ -11,8 +11,8 @@ import java.util.TreeSet;
 /// Validates the names of catalog objects. In general, a name has at most 255 bytes, starts with an
 /// ASCII letter or an underscore, and continues with letters, digits and underscores.
 ///
-/// The checks throw a [io.elanus.base.error.DbException] with Milvus's message and, unless noted,
-/// the code PARAMETER_INVALID.
+/// The checks throw a [DbException] with Milvus's message and, unless noted, the code
+/// PARAMETER_INVALID.
 ///
 /// Thread-safe: stateless.
 public final class NameValidator {

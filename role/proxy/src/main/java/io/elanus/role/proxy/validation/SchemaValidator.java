@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Set;
 
 /// Validates new and altered schemas. The checks run in the same order as in Milvus, because
-/// clients see only the first violation, which is thrown as a [io.elanus.base.error.DbException].
-/// Features that Milvus allows but Elanus lacks are rejected last, never ignored.
+/// clients see only the first violation, which is thrown as a [DbException]. Features that Milvus
+/// allows but Elanus lacks are rejected last, never ignored.
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 /// Mutable state is confined to the delegator's event loop. [#read] and [#status] may be called
 /// from any thread.
 final class ShardDelegator implements WalTail.Listener {
-  private static final Logger LOG = LoggerFactory.getLogger(ShardDelegator.class);
+  private static final Logger log = LoggerFactory.getLogger(ShardDelegator.class);
   private static final int MAILBOX_CAPACITY = 65_536;
 
   private final VChannel vchannel;
@@ -213,7 +213,7 @@ final class ShardDelegator implements WalTail.Listener {
       deps.metrics().recordConsumed(batch.messages().size());
       forwarder.advanceWhenAcked(batch.tick());
     } catch (RuntimeException e) {
-      LOG.atError().addKeyValue("vchannel", vchannel).setCause(e).log("failed to apply WAL batch");
+      log.atError().addKeyValue("vchannel", vchannel).setCause(e).log("failed to apply WAL batch");
       close(e);
     }
   }
@@ -295,7 +295,7 @@ final class ShardDelegator implements WalTail.Listener {
     serviceTime = tick;
     waiters.advance(tick);
     if (!caughtUp.isDone() && tick.isAtLeast(catchUpTo)) {
-      LOG.atInfo()
+      log.atInfo()
           .addKeyValue("vchannel", vchannel)
           .addKeyValue("serviceTime", tick)
           .log("delegator caught up and is serving reads");
@@ -439,7 +439,7 @@ final class ShardDelegator implements WalTail.Listener {
     retireGrowing(queryView);
     publishView();
     old.release();
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("vchannel", vchannel)
         .addKeyValue("version", queryView.version())
         .addKeyValue("segments", queryView.segments().size())
@@ -592,7 +592,7 @@ final class ShardDelegator implements WalTail.Listener {
       }
       updates.clear();
     }
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("vchannel", vchannel)
         .addKeyValue("reason", String.valueOf(reason.getMessage()))
         .log("delegator closed");

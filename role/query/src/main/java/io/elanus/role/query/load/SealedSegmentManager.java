@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe. All loads and releases of a segment run in order on one blocking loop, chosen by
 /// segment id.
 final class SealedSegmentManager implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SealedSegmentManager.class);
+  private static final Logger log = LoggerFactory.getLogger(SealedSegmentManager.class);
   private static final int LOADERS = 4;
   private static final int LOADER_MAILBOX = 16_384;
 
@@ -137,7 +137,7 @@ final class SealedSegmentManager implements AutoCloseable {
     long nanos = clock.nanoTime() - start;
     metrics.addSegments(1, created.segment().rows(), created.reportedBytes);
     metrics.recordLoad(nanos);
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("segment", id)
         .addKeyValue("rows", created.segment().rows())
         .addKeyValue("tookUs", nanos / 1000)
@@ -155,7 +155,7 @@ final class SealedSegmentManager implements AutoCloseable {
     try {
       warmups.execute(() -> reads.forEach(read -> runIfLoaded(segment, read)));
     } catch (RejectedExecutionException e) {
-      LOG.atInfo()
+      log.atInfo()
           .addKeyValue("segment", segment.id())
           .log("warm-up queue is full, skipping warm-up");
     }
@@ -169,7 +169,7 @@ final class SealedSegmentManager implements AutoCloseable {
       read.run();
     } catch (DbException e) {
       // Logging is enough: reads that need this file fail with the same error.
-      LOG.atWarn()
+      log.atWarn()
           .addKeyValue("segment", segment.id())
           .addKeyValue("reason", e.getMessage())
           .log("failed to warm up segment file");
@@ -188,7 +188,7 @@ final class SealedSegmentManager implements AutoCloseable {
     if (removed != null) {
       metrics.addSegments(-1, -removed.segment().rows(), -removed.reportedBytes);
       removed.segment().release();
-      LOG.atInfo().addKeyValue("segment", id).log("segment released");
+      log.atInfo().addKeyValue("segment", id).log("segment released");
     }
     return Done.INSTANCE;
   }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /// Confined to the flusher's event loop. Futures complete on that loop, so their continuations can
 /// access the flusher's state.
 final class FlushRetrier {
-  private static final Logger LOG = LoggerFactory.getLogger(FlushRetrier.class);
+  private static final Logger log = LoggerFactory.getLogger(FlushRetrier.class);
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
 
   private final String name;
@@ -116,7 +116,7 @@ final class FlushRetrier {
     metrics.recordRetry();
     Duration delay = backoff.delay(retries);
     Duration jittered = delay.plusMillis(rng.nextInt((int) Math.max(1, delay.toMillis() / 2)));
-    LOG.atWarn()
+    log.atWarn()
         .addKeyValue("component", name)
         .addKeyValue("waitMs", jittered.toMillis())
         .log("{} failed, retrying: {}", job.operation, String.valueOf(cause));
@@ -131,7 +131,7 @@ final class FlushRetrier {
     try {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
-      LOG.atDebug().addKeyValue("component", name).log("closed with an attempt in flight");
+      log.atDebug().addKeyValue("component", name).log("closed with an attempt in flight");
     }
   }
 

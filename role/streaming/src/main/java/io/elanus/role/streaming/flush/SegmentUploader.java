@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the flusher's event loop, on which all futures complete.
 final class SegmentUploader {
-  private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);
+  private static final Logger log = LoggerFactory.getLogger(SegmentUploader.class);
 
   private final DataCoordService dataCoord;
   private final TsoService tso;
@@ -140,7 +140,7 @@ final class SegmentUploader {
 
   private void recordFlush(SegmentMeta meta, long startedNanos) {
     metrics.recordSegmentFlush(meta.stats().rows(), meta.stats().sizeBytes());
-    LOG.atInfo()
+    log.atInfo()
         .addKeyValue("vchannel", meta.location().vchannel())
         .addKeyValue("segment", meta.id())
         .addKeyValue("rows", meta.stats().rows())

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Confined to the reader's event loop; [#wake] and [#cancel] are thread-safe.
 public final class TailCursor implements WalTail.Subscription {
-  private static final Logger LOG = LoggerFactory.getLogger(TailCursor.class);
+  private static final Logger log = LoggerFactory.getLogger(TailCursor.class);
 
   /// Retries a full mailbox for about ten seconds before cancelling the cursor.
   private static final int MAX_SUBMIT_ATTEMPTS = 1000;
@@ -235,7 +235,7 @@ public final class TailCursor implements WalTail.Subscription {
     } catch (RuntimeException e) {
       closeReader();
       if (e instanceof DbException db && db.isRetriable()) {
-        LOG.atWarn()
+        log.atWarn()
             .addKeyValue("pchannel", tail.log().pchannel())
             .addKeyValue("from", from)
             .log("failed to read the log, retrying: {}", e.getMessage());

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// Best-first search of an [HnswGraph], used by queries and by the builder (Malkov and Yashunin,
 /// algorithm 2). Call [#setQuery], then [#descend], then one of the search methods.
 ///
-/// Candidates are [io.elanus.engine.index.vector.util.ScoredId] keys in `scratch.pool`, with
-/// [#EXPANDED] as the flag bit. The pool is both the candidate queue and the result list, because a
-/// candidate that drops out of the best `ef` would never be expanded.
+/// Candidates are [ScoredId] keys in `scratch.pool`, with [#EXPANDED] as the flag bit. The pool is
+/// both the candidate queue and the result list, because a candidate that drops out of the best
+/// `ef` would never be expanded.
 ///
 /// Not thread-safe.
 final class HnswSearcher {

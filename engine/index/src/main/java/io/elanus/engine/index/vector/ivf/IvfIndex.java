@@ -30,9 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// result. A filter that accepts no more rows than `nprobe` average lists hold is scanned instead.
 /// A range search continues until two consecutive lists have no row within the radius.
 ///
-/// With [io.elanus.engine.index.vector.dense.QuantizedVectors], the codes rank the rows and the
-/// best candidates are rescored with the original vectors. A range search always reads the original
-/// vectors.
+/// With [QuantizedVectors], the codes rank the rows and the best candidates are rescored with the
+/// original vectors. A range search always reads the original vectors.
 ///
 /// Immutable.
 public final class IvfIndex implements DenseIndex {

@@ -97,8 +97,7 @@ final class IvfLists implements CoarseClustering {
     }
   }
 
-  /// Computes the similarities (see [io.elanus.engine.index.vector.dense.VectorRows]) at the
-  /// positions `[from, from + count)`.
+  /// Computes the similarities (see [VectorRows]) at the positions `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
     if (!rows.isFloat32()) {
       scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, null, from, count), out);

@@ -11,8 +11,8 @@ import io.elanus.engine.index.vector.VectorMetrics;
 import java.util.Map;
 
 /// The service provider interface of vector indexes, comparable to Lucene's `KnnVectorsFormat`. A
-/// family serves the [io.elanus.engine.index.vector.IndexType]s that share one data structure, and
-/// supplies their parameters, their builder and their codec.
+/// family serves the [IndexType]s that share one data structure, and supplies their parameters,
+/// their builder and their codec.
 ///
 /// Every `type` argument is a type that the registry maps to this family. Unknown parameters are
 /// ignored.
@@ -85,7 +85,6 @@ public interface IndexFamily {
   /// @return an index whose memory belongs to the context's workspace
   VectorIndex build(BuildParams params, MetricType metric, Column vectors, BuildContext context);
 
-  /// Returns the codec for the indexes whose [io.elanus.engine.index.vector.VectorIndex#type]
-  /// belongs to this family.
+  /// Returns the codec for the indexes whose [VectorIndex#type] belongs to this family.
   IndexCodec codec();
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// A parallel loop over row numbers, in which the calling thread takes part. Interrupting any of
-/// its threads fails the loop with [io.elanus.base.error.ErrorCode#CANCELED].
+/// its threads fails the loop with [ErrorCode#CANCELED].
 ///
 /// Thread-safe: threads claim batches of rows from an atomic counter.
 public final class ParallelRows {
