@@ -37,7 +37,7 @@ enum Mutation {
   /// A previous owner of a channel can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 10),
   /// A channel treats a retried write as a new one.
-  WRITES_ARE_NOT_DEDUPLICATED("W-12", 23),
+  WRITES_ARE_NOT_DEDUPLICATED("W-12", 85),
   /// A channel applies a partial update without checking its precondition.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
