@@ -106,6 +106,7 @@ class LauncherTest {
     builder.command().addAll(List.of(args));
     builder.environment().put("ELANUS_JAVA_HOME", home.resolve("jdk").toString());
     builder.environment().put("PATH", home.resolve("tools") + ":" + System.getenv("PATH"));
+    builder.environment().remove("HOME"); // As in a systemd service.
     return builder.redirectErrorStream(true).start();
   }
 
