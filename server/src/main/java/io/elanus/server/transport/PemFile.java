@@ -13,15 +13,16 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.Base64;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.openssl.PEMEncryptedKeyPair;
 import org.bouncycastle.openssl.PEMException;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
-import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
-import org.bouncycastle.util.encoders.DecoderException;
 import org.jspecify.annotations.Nullable;
 
 /// The contents of a PEM file (RFC 7468) with certificates or a private key. Errors name the file
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 record PemFile(String setting, String path, String text) {
+  private static final Set<String> KEY_ALGORITHMS = Set.of("RSA", "EC", "EdDSA");
+  private static final Pattern KEY_BLOCK =
+      Pattern.compile("-----BEGIN ([A-Z ]*PRIVATE KEY)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
   static PemFile read(String setting, String path) throws IOException {
     PemFile unread = new PemFile(setting, path, "");
@@ -65,35 +69,40 @@ record PemFile(String setting, String path, String text) {
 
   /// Returns the first private key, which may be in PKCS #8, PKCS #1 (RSA) or SEC 1 (EC) format.
   PrivateKey privateKey() throws IOException {
-    PrivateKeyInfo key =
-        switch (firstKey()) {
-          case null -> throw error("has no private key", null);
-          case PrivateKeyInfo pkcs8 -> pkcs8;
-          case PEMKeyPair pair -> pair.getPrivateKeyInfo();
-          default ->
-              throw error(
-                  "has an encrypted private key; decrypt it: openssl pkcs8 -topk8 -nocrypt", null);
-        };
+    // PEMParser alone would reject a byte order mark, indentation, missing line breaks, and
+    // unrelated blocks such as DH parameters.
+    Matcher block = KEY_BLOCK.matcher(text);
+    if (!block.find()) {
+      throw error("has no private key", null);
+    }
+    if (block.group(1).startsWith("ENCRYPTED") || block.group(2).contains("DEK-Info:")) {
+      throw error("has an encrypted private key; decrypt it: openssl pkcs8 -topk8 -nocrypt", null);
+    }
     try {
-      return new JcaPEMKeyConverter().getPrivateKey(key);
+      PrivateKey key =
+          new JcaPEMKeyConverter().getPrivateKey(parseKey(block.group(1), block.group(2)));
+      if (!KEY_ALGORITHMS.contains(key.getAlgorithm())) {
+        throw new PEMException("unsupported algorithm " + key.getAlgorithm());
+      }
+      return key;
     } catch (PEMException e) {
       throw error("has an unsupported private key; expected RSA, EC or EdDSA", e);
     }
   }
 
-  /// Skips the certificates and EC parameters that may precede the key.
-  private @Nullable Object firstKey() throws IOException {
-    try (PEMParser parser = new PEMParser(new StringReader(text))) {
-      for (Object entry = parser.readObject(); entry != null; entry = parser.readObject()) {
-        if (entry instanceof PrivateKeyInfo
-            || entry instanceof PEMKeyPair
-            || entry instanceof PKCS8EncryptedPrivateKeyInfo
-            || entry instanceof PEMEncryptedKeyPair) {
-          return entry;
-        }
+  private PrivateKeyInfo parseKey(String label, String base64) throws IOException {
+    try {
+      String body = Base64.getEncoder().encodeToString(Base64.getMimeDecoder().decode(base64));
+      String normalized =
+          "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
+      try (PEMParser parser = new PEMParser(new StringReader(normalized))) {
+        return switch (parser.readObject()) {
+          case PrivateKeyInfo pkcs8 -> pkcs8;
+          case PEMKeyPair pair -> pair.getPrivateKeyInfo();
+          case null, default -> throw new PEMException("no key in block " + label);
+        };
       }
-      return null;
-    } catch (IOException | DecoderException e) {
+    } catch (IOException | IllegalArgumentException e) {
       throw error("has a corrupt private key", e);
     }
   }

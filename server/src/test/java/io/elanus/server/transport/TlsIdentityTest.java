@@ -9,9 +9,11 @@ import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
 import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -140,5 +142,36 @@ class TlsIdentityTest {
                 + "\n-----END EC PRIVATE KEY-----\n");
 
     assertThat(identity(ONE_WAY_TLS, pair.certificate(), combined).context().isServer()).isTrue();
+  }
+
+  @Test
+  void acceptsKeyRegardlessOfLayoutAndSurroundingText() throws IOException {
+    String pem = Files.readString(rsa.key());
+    for (String variant :
+        List.of(
+            "\uFEFF" + pem,
+            pem.indent(2),
+            pem.replaceAll("\\R", " "),
+            pem.replace("=", ""),
+            Files.readString(rsa.certificate()).strip() + pem,
+            "-----BEGIN DH PARAMETERS-----\nAA==\n-----END DH PARAMETERS-----\n" + pem)) {
+      Path key = Files.writeString(directory.resolve("variant.key"), variant);
+
+      assertThat(identity(1, rsa.certificate(), key).context().isServer()).isTrue();
+    }
+  }
+
+  @Test
+  void rejectsUnsupportedKeyAlgorithm() throws Exception {
+    byte[] pkcs8 =
+        KeyPairGenerator.getInstance("X25519").generateKeyPair().getPrivate().getEncoded();
+    Path key =
+        Files.writeString(
+            directory.resolve("x25519.key"),
+            "-----BEGIN PRIVATE KEY-----\n"
+                + Base64.getEncoder().encodeToString(pkcs8)
+                + "\n-----END PRIVATE KEY-----\n");
+
+    assertRejected(rsa.certificate(), key, "unsupported private key");
   }
 }
