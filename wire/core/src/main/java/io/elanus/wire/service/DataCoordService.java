@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
@@ -207,8 +208,8 @@ public interface DataCoordService {
       VChannel vchannel,
       MessageId position,
       HybridTs tick,
-      HybridTs truncatedTo,
-      HybridTs emptiedTo) {
+      @JsonProperty("truncatedTo") HybridTs truncatedTo,
+      @JsonProperty("emptiedTo") HybridTs emptiedTo) {
     public ChannelCheckpoint {
       // Both are absent in older checkpoints.
       truncatedTo = Objects.requireNonNullElse(truncatedTo, HybridTs.ZERO);

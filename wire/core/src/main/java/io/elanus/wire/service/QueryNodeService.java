@@ -121,7 +121,11 @@ public interface QueryNodeService {
   /// @param truncatedTo rows up to this timestamp are hidden by a truncation
   /// @param schema the schema with which to read
   /// @param ttlMs the time to live of rows, or 0 for none
-  record ReadSnapshot(HybridTs readTs, HybridTs truncatedTo, CollectionSchema schema, long ttlMs) {}
+  record ReadSnapshot(
+      HybridTs readTs,
+      @JsonProperty("truncatedTo") HybridTs truncatedTo,
+      CollectionSchema schema,
+      long ttlMs) {}
 
   /// Requests that `search` run on `segments` as of `snapshot`.
   record SearchSegments(
