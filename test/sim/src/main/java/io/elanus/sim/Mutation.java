@@ -131,7 +131,7 @@ enum Mutation {
                   checkpoint.vchannel(),
                   new MessageId(checkpoint.position().value() + 5),
                   checkpoint.tick(),
-                  checkpoint.truncatedTo())
+                  checkpoint.truncationTick())
               : request;
       case SEGMENTS_LACK_DELTAS ->
           request instanceof LoadSegment load

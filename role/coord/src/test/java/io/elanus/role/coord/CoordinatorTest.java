@@ -320,7 +320,7 @@ class CoordinatorTest {
   @Test
   void ddlIsAtomicUnderCrashAtAnyStep() {
     boolean finished = false;
-    int seen = 0;
+    int runsWithCollection = 0;
     for (int steps = 0; !finished; steps += 1) {
       CoordinatorFixture fresh = new CoordinatorFixture();
       CoordinatorFixture.Instance first = fresh.start();
@@ -339,14 +339,14 @@ class CoordinatorTest {
         assertThat(sent).isNotDone();
         assertThat(copies).isZero();
       } else {
-        seen++;
+        runsWithCollection++;
         assertThat(copies).isEqualTo(3);
         assertThat(second.coordinator.catalogView().startPositions(found.id())).hasSize(2);
       }
       second.ddl(newCollection(CoordinatorFixture.schema("c"), /* shards= */ 2));
       assertThat(second.coordinator.catalogView().collections()).hasSize(1);
     }
-    assertThat(seen).isPositive();
+    assertThat(runsWithCollection).isPositive();
   }
 
   @Test

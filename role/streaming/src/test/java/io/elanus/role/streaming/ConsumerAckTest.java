@@ -37,7 +37,7 @@ class ConsumerAckTest {
 
       ChannelCheckpoint checkpoint = harness.coord.checkpoint(vchannel(1));
       assertThat(checkpoint.position()).isGreaterThan(truncated.id());
-      assertThat(checkpoint.truncatedTo()).isEqualTo(truncated.timeTick());
+      assertThat(checkpoint.truncationTick()).isEqualTo(truncated.timeTick());
       assertThat(harness.coord.acks).extracting(WalMessage::vchannel).containsExactly(vchannel(1));
       assertThat(harness.coord.acks.getFirst().timeTick()).isEqualTo(truncated.timeTick());
       assertThat(harness.coord.segments).isEmpty();
@@ -78,7 +78,7 @@ class ConsumerAckTest {
       harness.coord.acknowledges = false;
       AppendResult truncated = harness.appendOne(truncate(5, vchannel(1), 1));
       harness.threads.advance(Duration.ofMinutes(1)); // Lets log truncation run.
-      HybridTs stored = harness.coord.checkpoint(vchannel(1)).truncatedTo();
+      HybridTs stored = harness.coord.checkpoint(vchannel(1)).truncationTick();
       assertThat(stored).isEqualTo(truncated.timeTick());
       harness.coord.acknowledges = true;
 

@@ -278,7 +278,7 @@ abstract class CrashPointSuite {
           .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
           .join()
           .checkpoint()
-          .truncatedTo()
+          .truncationTick()
           .isAfter(HybridTs.ZERO);
     }
 

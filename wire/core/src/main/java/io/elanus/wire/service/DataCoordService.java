@@ -201,24 +201,24 @@ public interface DataCoordService {
   /// @param vchannel the shard
   /// @param position the log position at which replay starts, inclusive
   /// @param tick the time tick up to which all writes are persisted
-  /// @param truncatedTo rows up to this tick were truncated; zero if the collection never was
-  /// @param emptiedTo the highest tick up to which a compaction applied deletes and left no rows,
-  ///   and hence no segment to record that tick. Only the coordinator sets it.
+  /// @param truncationTick rows up to this tick were truncated; zero if the collection never was
+  /// @param emptyCompactionTick the highest tick up to which a compaction applied deletes and left
+  ///   no rows, and hence no segment to record that tick. Only the coordinator sets it.
   record ChannelCheckpoint(
       VChannel vchannel,
       MessageId position,
       HybridTs tick,
-      @JsonProperty("truncatedTo") HybridTs truncatedTo,
-      @JsonProperty("emptiedTo") HybridTs emptiedTo) {
+      @JsonProperty("truncatedTo") HybridTs truncationTick,
+      @JsonProperty("emptiedTo") HybridTs emptyCompactionTick) {
     public ChannelCheckpoint {
       // Both are absent in older checkpoints.
-      truncatedTo = Objects.requireNonNullElse(truncatedTo, HybridTs.ZERO);
-      emptiedTo = Objects.requireNonNullElse(emptiedTo, HybridTs.ZERO);
+      truncationTick = Objects.requireNonNullElse(truncationTick, HybridTs.ZERO);
+      emptyCompactionTick = Objects.requireNonNullElse(emptyCompactionTick, HybridTs.ZERO);
     }
 
     public ChannelCheckpoint(
-        VChannel vchannel, MessageId position, HybridTs tick, HybridTs truncatedTo) {
-      this(vchannel, position, tick, truncatedTo, HybridTs.ZERO);
+        VChannel vchannel, MessageId position, HybridTs tick, HybridTs truncationTick) {
+      this(vchannel, position, tick, truncationTick, HybridTs.ZERO);
     }
 
     public ChannelCheckpoint(VChannel vchannel, MessageId position, HybridTs tick) {
@@ -226,13 +226,13 @@ public interface DataCoordService {
     }
 
     /// Returns this checkpoint with `truncatedTo` and `emptiedTo` no lower than the given ticks.
-    public ChannelCheckpoint raisedTo(HybridTs truncated, HybridTs emptied) {
+    public ChannelCheckpoint withTicksAtLeast(HybridTs truncated, HybridTs emptied) {
       return new ChannelCheckpoint(
           vchannel,
           position,
           tick,
-          HybridTs.max(truncatedTo, truncated),
-          HybridTs.max(emptiedTo, emptied));
+          HybridTs.max(truncationTick, truncated),
+          HybridTs.max(emptyCompactionTick, emptied));
     }
   }
 

@@ -118,12 +118,12 @@ public interface QueryNodeService {
   /// the segments were loaded.
   ///
   /// @param readTs inserts and deletes up to this timestamp are visible
-  /// @param truncatedTo rows up to this timestamp are hidden by a truncation
+  /// @param truncationTick rows up to this timestamp are hidden by a truncation
   /// @param schema the schema with which to read
   /// @param ttlMs the time to live of rows, or 0 for none
   record ReadSnapshot(
       HybridTs readTs,
-      @JsonProperty("truncatedTo") HybridTs truncatedTo,
+      @JsonProperty("truncatedTo") HybridTs truncationTick,
       CollectionSchema schema,
       long ttlMs) {}
 

@@ -93,7 +93,7 @@ public final class ChannelAssigner implements AutoCloseable {
     ChannelState state = ChannelState.UNINITIALIZED;
     @Nullable NodeId node;
     long term;
-    int attempts;
+    int failedOpens;
 
     Channel(PChannel pchannel) {
       this.pchannel = pchannel;
@@ -354,7 +354,7 @@ public final class ChannelAssigner implements AutoCloseable {
 
   private void onOpened(Channel channel, NodeId node) {
     channel.transitionTo(ChannelState.ASSIGNED);
-    channel.attempts = 0;
+    channel.failedOpens = 0;
     owners.put(channel.pchannel, node);
     log.atDebug()
         .addKeyValue("pchannel", channel.pchannel)
@@ -380,7 +380,7 @@ public final class ChannelAssigner implements AutoCloseable {
         .addKeyValue("term", channel.term)
         .setCause(cause)
         .log("failed to open channel, retrying");
-    Duration delay = BACKOFF.jitteredDelay(channel.attempts++, runtime.rng());
+    Duration delay = BACKOFF.jitteredDelay(channel.failedOpens++, runtime.rng());
     boolean rejected =
         cause instanceof DbException error && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE;
     if (rejected || !nodes.nodes().contains(node)) {

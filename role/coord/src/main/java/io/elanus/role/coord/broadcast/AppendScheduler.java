@@ -80,11 +80,11 @@ final class AppendScheduler {
   private void startWaiting() {
     while (!stopped && running < parallelTasks && !waiting.isEmpty()) {
       running++;
-      start(waiting.poll());
+      appendMissingCopies(waiting.poll());
     }
   }
 
-  private void start(BroadcastTask task) {
+  private void appendMissingCopies(BroadcastTask task) {
     Deadline deadline = Deadline.after(deps.threads().clock(), APPEND_TIMEOUT);
     CallContext context =
         new CallContext(deadline, "broadcast-" + task.id())

@@ -83,7 +83,7 @@ public final class Catalog implements CatalogView {
       new TreeMap<>(Map.of(ResourceGroupMeta.DEFAULT.name(), ResourceGroupMeta.DEFAULT));
 
   private volatile int collectionCount;
-  private volatile long capacity;
+  private volatile long shardPartitionCount;
 
   /// Loads the catalog, creating the default database and the RBAC defaults if they are missing.
   public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults) {
@@ -244,8 +244,8 @@ public final class Catalog implements CatalogView {
   }
 
   /// Returns shards times partitions, summed over all collections.
-  public long capacity() {
-    return capacity;
+  public long shardPartitionCount() {
+    return shardPartitionCount;
   }
 
   /// Returns the alias, or null if it does not exist.
@@ -379,7 +379,7 @@ public final class Catalog implements CatalogView {
     size.remove(databases.remove(name));
   }
 
-  private static long capacityOf(CollectionMeta meta) {
+  private static long shardPartitionCountOf(CollectionMeta meta) {
     return (long) meta.shards() * meta.partitions().size();
   }
 
@@ -391,7 +391,7 @@ public final class Catalog implements CatalogView {
     }
     collectionCount++;
     size.add(meta);
-    capacity += capacityOf(meta);
+    shardPartitionCount += shardPartitionCountOf(meta);
     collectionCounts.merge(meta.owner().databaseId(), 1, Integer::sum);
     Name name = nameOf(meta);
     names.put(name, meta.id());
@@ -404,7 +404,7 @@ public final class Catalog implements CatalogView {
   private void subtractFromTotals(CollectionMeta meta) {
     collectionCount--;
     size.remove(meta);
-    capacity -= capacityOf(meta);
+    shardPartitionCount -= shardPartitionCountOf(meta);
     collectionCounts.merge(meta.owner().databaseId(), -1, Integer::sum);
   }
 

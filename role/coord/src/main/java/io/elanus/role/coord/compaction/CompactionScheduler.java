@@ -442,7 +442,7 @@ public final class CompactionScheduler {
               written.forEach(segment -> change.put(SegmentRecord.live(segment)));
               ChannelCheckpoint checkpoint = state.checkpoint(plan.location().vchannel());
               if (written.isEmpty() && checkpoint != null) {
-                change.put(checkpoint.raisedTo(HybridTs.ZERO, plan.readTs()));
+                change.put(checkpoint.withTicksAtLeast(HybridTs.ZERO, plan.readTs()));
               }
               task.completionHook.prepare(change, targets);
               return true;

@@ -132,7 +132,8 @@ final class FlushReportHandler {
               change.put(
                   previous == null
                       ? checkpoint
-                      : checkpoint.raisedTo(previous.truncatedTo(), previous.emptiedTo()));
+                      : checkpoint.withTicksAtLeast(
+                          previous.truncationTick(), previous.emptyCompactionTick()));
               return true;
             });
     loop.whenComplete(
@@ -141,7 +142,7 @@ final class FlushReportHandler {
           if (outcome instanceof CallOutcome.Success<Boolean>(var moved) && moved) {
             listener.onSegmentsChanged(id, checkpoint.vchannel());
             gc.collect(id);
-            if (!checkpoint.truncatedTo().equals(HybridTs.ZERO)) {
+            if (!checkpoint.truncationTick().equals(HybridTs.ZERO)) {
               retirement.dropObsolete(id);
             }
           }

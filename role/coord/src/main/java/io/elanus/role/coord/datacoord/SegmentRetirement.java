@@ -103,7 +103,7 @@ final class SegmentRetirement {
   }
 
   private boolean isObsolete(CollectionSegments state, SegmentMeta segment) {
-    if (state.truncatedTo(segment.location().vchannel()).isAtLeast(segment.stats().maxTs())) {
+    if (state.truncationTick(segment.location().vchannel()).isAtLeast(segment.stats().maxTs())) {
       return true;
     }
     CollectionMeta collection = catalog.collection(segment.location().collectionId());

@@ -236,7 +236,7 @@ final class CollectionDdl {
 
   /// Throws GENERAL_CAPACITY_EXCEEDED if `added` more shard-partition pairs would exceed the limit.
   static void checkCapacity(Catalog catalog, CoordConfig config, long added) {
-    long total = catalog.capacity() + added;
+    long total = catalog.shardPartitionCount() + added;
     int limit = config.limits().maxCapacity();
     if (total > limit) {
       throw DbException.withFields(

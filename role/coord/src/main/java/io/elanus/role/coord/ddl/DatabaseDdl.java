@@ -30,7 +30,7 @@ final class DatabaseDdl {
   private final CoordConfig config;
 
   /// In-flight creations, which count against the database limit.
-  private int reserved;
+  private int reservedDatabases;
 
   DatabaseDdl(Catalog catalog, DdlRunner runner, CoordConfig config) {
     this.catalog = catalog;
@@ -52,11 +52,11 @@ final class DatabaseDdl {
       throw DbException.invalid("database already exist: " + request.name());
     }
     int limit = config.limits().maxDatabases();
-    if (catalog.databases().size() + reserved >= limit) {
+    if (catalog.databases().size() + reservedDatabases >= limit) {
       throw DbException.withFields(ErrorCode.DATABASE_NUM_LIMIT, "limit", limit);
     }
     PropertyKeys.checkTimezone(request.properties());
-    reserved++;
+    reservedDatabases++;
     return new DdlPlan.Change(
         /* idCount= */ 1,
         id ->
@@ -64,7 +64,7 @@ final class DatabaseDdl {
                 new Message.CreateDatabase(
                     new DatabaseMeta(
                         new DatabaseId(id), request.name(), request.properties(), HybridTs.ZERO))),
-        () -> reserved--);
+        () -> reservedDatabases--);
   }
 
   CompletableFuture<DdlResponse> alter(CallContext context, AlterDatabase request) {

@@ -56,7 +56,7 @@ record ImportJob(
   }
 
   /// Returns whether the client must commit the job explicitly.
-  boolean isManual() {
+  boolean needsExplicitCommit() {
     return "false".equalsIgnoreCase(request.options().get(ImportRequestValidator.AUTO_COMMIT));
   }
 

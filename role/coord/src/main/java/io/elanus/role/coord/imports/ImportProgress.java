@@ -71,7 +71,7 @@ final class ImportProgress {
 
   /// A manually committed job is reported as committing until it completes.
   private static ImportPhase reportedPhase(ImportJob job) {
-    return job.isManual() && job.phase() == ImportPhase.INDEX_BUILDING
+    return job.needsExplicitCommit() && job.phase() == ImportPhase.INDEX_BUILDING
         ? ImportPhase.COMMITTING
         : job.phase();
   }

@@ -94,7 +94,8 @@ final class ImportRun {
   /// Returns whether new deletes may apply to the job's rows. The rows of a manual job take the
   /// commit timestamp, so deletes before the commit never do.
   boolean needsDeltaLogs() {
-    return !job.phase().isFinished() && (!job.isManual() || commitRequested || job.isCommitted());
+    return !job.phase().isFinished()
+        && (!job.needsExplicitCommit() || commitRequested || job.isCommitted());
   }
 
   void close() {
@@ -161,7 +162,7 @@ final class ImportRun {
       }
       case IMPORTING -> {
         if (files.ensureWritten(collection)) {
-          if (job.isManual()) {
+          if (job.needsExplicitCommit()) {
             save(job.withPhase(ImportPhase.UNCOMMITTED));
           } else {
             registerSegments();
@@ -233,7 +234,7 @@ final class ImportRun {
     if (commit ? job.isCommitted() : aborted) {
       return false;
     }
-    if (!job.isManual()) {
+    if (!job.needsExplicitCommit()) {
       throw ImportRequestValidator.rejection(
           "job " + job.id() + " is auto-commit, manual commit/abort not allowed");
     }

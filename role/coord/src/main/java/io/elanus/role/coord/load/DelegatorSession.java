@@ -72,7 +72,7 @@ final class DelegatorSession {
   private final Runnable onCallFinished;
 
   private State state;
-  private ShardViewState views = ShardViewState.EMPTY;
+  private QueryViewState views = QueryViewState.EMPTY;
 
   /// The target of the last watch, whether or not it succeeded.
   private @Nullable NodeId node;
@@ -111,7 +111,7 @@ final class DelegatorSession {
     return state;
   }
 
-  ShardViewState views() {
+  QueryViewState views() {
     return views;
   }
 
@@ -161,7 +161,7 @@ final class DelegatorSession {
         context -> delegators.node(target).watch(context, request),
         _ -> {
           transitionTo(state == State.UNKNOWN ? State.OUT_OF_SYNC : State.IN_SYNC);
-          views = ShardViewState.of(view);
+          views = QueryViewState.of(view);
           log.atInfo()
               .addKeyValue("vchannel", vchannel)
               .addKeyValue("node", target)
@@ -180,7 +180,7 @@ final class DelegatorSession {
         context -> delegators.node(leader).updateView(context, request),
         _ -> {
           transitionTo(State.IN_SYNC);
-          views = ShardViewState.of(view);
+          views = QueryViewState.of(view);
           onAcked.run();
         });
   }
@@ -235,7 +235,7 @@ final class DelegatorSession {
   void markUnwatched() {
     transitionTo(State.UNWATCHED);
     node = null;
-    views = ShardViewState.EMPTY;
+    views = QueryViewState.EMPTY;
   }
 
   /// Discards the watch, so that the shard is watched again.
@@ -245,7 +245,7 @@ final class DelegatorSession {
         .addKeyValue("reason", reason)
         .log("shard must be watched again");
     transitionTo(State.UNKNOWN);
-    views = ShardViewState.EMPTY;
+    views = QueryViewState.EMPTY;
     serviceTime = HybridTs.ZERO;
   }
 

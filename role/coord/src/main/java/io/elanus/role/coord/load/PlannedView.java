@@ -25,7 +25,7 @@ import java.util.TreeSet;
 /// @param partitions the partitions that are served completely
 /// @param wholeCollection whether partitions created later are served too
 /// @param deltaTick the tick up to which all segments have every delete
-/// @param truncatedTo the tick up to which rows were truncated
+/// @param truncationTick the tick up to which rows were truncated
 record PlannedView(
     SortedMap<SegmentId, SortedSet<NodeId>> segments,
     SortedSet<SegmentId> replaced,
@@ -33,7 +33,7 @@ record PlannedView(
     boolean wholeCollection,
     List<IndexMeta> indexes,
     HybridTs deltaTick,
-    HybridTs truncatedTo) {
+    HybridTs truncationTick) {
   static final PlannedView EMPTY =
       new PlannedView(
           new TreeMap<>(),
@@ -62,7 +62,7 @@ record PlannedView(
         && partitions.equals(other.partitions)
         && wholeCollection == other.wholeCollection
         && indexes.equals(other.indexes)
-        && truncatedTo.equals(other.truncatedTo);
+        && truncationTick.equals(other.truncationTick);
   }
 
   /// Returns whether the view includes the copy of `segment` on `node`.
@@ -85,7 +85,7 @@ record PlannedView(
         wholeCollection && earlier.wholeCollection,
         indexes,
         deltaTick,
-        truncatedTo);
+        truncationTick);
   }
 
   QueryView toQueryView(long version, HybridTs readableFrom) {

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 /// is rebuilt. Any other failure is reported and retried with backoff.
 ///
 /// Confined to the coordinator's data loop.
-final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
+final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
   private static final Logger log = LoggerFactory.getLogger(SegmentLoadScheduler.class);
 
   private final LoadContext loadContext;

@@ -7,8 +7,8 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
+import io.elanus.role.coord.load.QueryViewPlanner.Target;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
-import io.elanus.role.coord.load.ShardViewPlanner.Target;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.LoadMeta;
@@ -28,7 +28,7 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Reconciles one shard with its load. Each [#step] takes the target from a [ShardViewPlanner],
+/// Reconciles one shard with its load. Each [#step] takes the target from a [QueryViewPlanner],
 /// loads segments through the [SegmentLoadScheduler], and publishes views through the
 /// [DelegatorSession].
 ///
@@ -252,7 +252,7 @@ final class ShardLoad {
       scheduleStep(ALTER_RETRY_DELAY);
       return;
     }
-    ShardViewPlanner planner = planner();
+    QueryViewPlanner planner = planner();
     if (!planner.isReady(target)) {
       return; // Each finished segment load triggers another step.
     }
@@ -278,7 +278,7 @@ final class ShardLoad {
   }
 
   private void tryUpdateView(Target target) {
-    ShardViewPlanner planner = planner();
+    QueryViewPlanner planner = planner();
     PlannedView next =
         planner.nextView(
             target,
@@ -398,8 +398,8 @@ final class ShardLoad {
     return planner().target(load.partitions(), session.isUnderMemoryPressure());
   }
 
-  private ShardViewPlanner planner() {
-    return new ShardViewPlanner(vchannel, stored(), session.views(), loader);
+  private QueryViewPlanner planner() {
+    return new QueryViewPlanner(vchannel, stored(), session.views(), loader);
   }
 
   private CollectionSegments stored() {

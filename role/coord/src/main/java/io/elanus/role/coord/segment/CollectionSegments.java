@@ -68,9 +68,9 @@ public final class CollectionSegments {
   }
 
   /// Returns the tick up to which the channel's rows were truncated, or zero.
-  public HybridTs truncatedTo(VChannel vchannel) {
+  public HybridTs truncationTick(VChannel vchannel) {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
-    return checkpoint == null ? HybridTs.ZERO : checkpoint.truncatedTo();
+    return checkpoint == null ? HybridTs.ZERO : checkpoint.truncationTick();
   }
 
   /// Returns the tick before which reads would miss rows, whichever segments they use.
@@ -78,7 +78,7 @@ public final class CollectionSegments {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
     return checkpoint == null
         ? HybridTs.ZERO
-        : HybridTs.max(checkpoint.truncatedTo(), checkpoint.emptiedTo());
+        : HybridTs.max(checkpoint.truncationTick(), checkpoint.emptyCompactionTick());
   }
 
   /// Returns the segments that are neither replaced nor dropped, in order of id.

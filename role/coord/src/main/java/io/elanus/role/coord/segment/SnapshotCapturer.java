@@ -88,13 +88,13 @@ public final class SnapshotCapturer {
       if (!collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
         return pollAgain(context, collection, ts);
       }
-      if (collection.vchannels().stream().anyMatch(v -> state.truncatedTo(v).isAfter(ts))) {
+      if (collection.vchannels().stream().anyMatch(v -> state.truncationTick(v).isAfter(ts))) {
         return capture(context, collection);
       }
       List<SegmentMeta> captured = new ArrayList<>();
       for (SegmentRecord record : state.live()) {
         SegmentMeta meta = record.meta();
-        if (state.truncatedTo(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
+        if (state.truncationTick(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
           continue; // Truncated, but not marked as dropped yet.
         }
         if (meta.deletesAppliedTs().isAfter(ts)) {

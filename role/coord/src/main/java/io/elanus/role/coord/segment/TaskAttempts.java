@@ -67,10 +67,10 @@ public record TaskAttempts(
 
   /// Returns the minimum delay before the next attempt, or null if the task is abandoned.
   @Nullable Duration quarantine() {
-    int late = failures - MAX_FAILURES;
-    if (late < 0) {
+    int quarantineIndex = failures - MAX_FAILURES;
+    if (quarantineIndex < 0) {
       return Duration.ZERO;
     }
-    return late < QUARANTINE.size() ? QUARANTINE.get(late) : null;
+    return quarantineIndex < QUARANTINE.size() ? QUARANTINE.get(quarantineIndex) : null;
   }
 }

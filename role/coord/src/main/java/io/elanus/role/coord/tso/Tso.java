@@ -54,9 +54,9 @@ public final class Tso implements TsoService, AutoCloseable {
   private final ChannelTerms terms;
   private final Leadership leadership;
   private final Loop loop;
-  private final PersistedBound window;
-  private final PersistedBound idRange;
-  private final AtomicLong last = new AtomicLong();
+  private final PersistedBound timestampBound;
+  private final PersistedBound idBound;
+  private final AtomicLong lastTimestamp = new AtomicLong();
   private final AtomicLong nextId = new AtomicLong();
   private final AtomicBoolean extendingWindow = new AtomicBoolean();
   private final AtomicBoolean extendingIds = new AtomicBoolean();
@@ -77,10 +77,10 @@ public final class Tso implements TsoService, AutoCloseable {
     this.store = store;
     this.terms = terms;
     this.loop = threads.loop("coord/tso", MAILBOX_CAPACITY);
-    this.window =
+    this.timestampBound =
         new PersistedBound(
             TIMESTAMP_KEY, store, threads, loop, needed -> Math.max(needed, now()) + WINDOW);
-    this.idRange = new PersistedBound(ID_KEY, store, threads, loop, needed -> needed + ID_RANGE);
+    this.idBound = new PersistedBound(ID_KEY, store, threads, loop, needed -> needed + ID_RANGE);
     FunctionCounter.builder("milvus_rootcoord_timestamp_calls", calls, LongAdder::sum)
         .description("Number of successful timestamp allocation calls.")
         .register(metrics);
@@ -98,18 +98,18 @@ public final class Tso implements TsoService, AutoCloseable {
   /// completes.
   public CompletableFuture<Void> start() {
     CompletableFuture<Void> timestamps =
-        window
+        timestampBound
             .load()
             .thenCompose(bound -> {
-              last.set(bound - 1);
-              return window.extend(Math.max(bound, now()) + 1);
+              lastTimestamp.set(bound - 1);
+              return timestampBound.extend(Math.max(bound, now()) + 1);
             });
     CompletableFuture<Void> ids =
-        idRange
+        idBound
             .load()
             .thenCompose(bound -> {
               nextId.set(bound == 0 ? now() : bound);
-              return idRange.extend(nextId.get() + 1);
+              return idBound.extend(nextId.get() + 1);
             });
     return CompletableFuture.allOf(timestamps, ids)
         .thenRun(() -> {
@@ -124,20 +124,22 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Extends the window while idle, so that the next caller does not wait for a write.
   private void extendWindowIfLow() {
-    if (now() + WINDOW / 2 > window.bound()) {
+    if (now() + WINDOW / 2 > timestampBound.bound()) {
       extendWindow();
     }
   }
 
   private void extendWindow() {
     if (extendingWindow.compareAndSet(false, true)) {
-      window.extend(window.bound() + 1).whenComplete((_, _) -> extendingWindow.set(false));
+      timestampBound
+          .extend(timestampBound.bound() + 1)
+          .whenComplete((_, _) -> extendingWindow.set(false));
     }
   }
 
   private void extendIdRange() {
     if (extendingIds.compareAndSet(false, true)) {
-      idRange.extend(idRange.bound() + 1).whenComplete((_, _) -> extendingIds.set(false));
+      idBound.extend(idBound.bound() + 1).whenComplete((_, _) -> extendingIds.set(false));
     }
   }
 
@@ -174,14 +176,14 @@ public final class Tso implements TsoService, AutoCloseable {
   /// window.
   private long tryGrant(int count) {
     while (true) {
-      long previous = last.get();
+      long previous = lastTimestamp.get();
       long first = Math.max(previous + 1, now());
       long end = first + count;
-      long bound = window.bound();
+      long bound = timestampBound.bound();
       if (end > bound) {
         return -end;
       }
-      if (last.compareAndSet(previous, end - 1)) {
+      if (lastTimestamp.compareAndSet(previous, end - 1)) {
         if (bound - end < WINDOW / 3) {
           extendWindow();
         }
@@ -193,7 +195,7 @@ public final class Tso implements TsoService, AutoCloseable {
   private CompletableFuture<TimestampRange> waitForWindow(
       CallContext context, AllocTimestamp request, long needed) {
     CompletableFuture<TimestampRange> granted =
-        window.extend(needed).thenComposeAsync(_ -> allocTimestamp(context, request), loop);
+        timestampBound.extend(needed).thenComposeAsync(_ -> allocTimestamp(context, request), loop);
     return LoopTimeouts.withDeadline(
         context.deadline(), threads, LoopTimeouts.unlessClosed(loop), granted);
   }
@@ -226,7 +228,7 @@ public final class Tso implements TsoService, AutoCloseable {
       return CompletableFuture.completedFuture(new IdRange(first, count));
     }
     CompletableFuture<IdRange> ids =
-        idRange.extend(-first).thenComposeAsync(_ -> allocId(context, request), loop);
+        idBound.extend(-first).thenComposeAsync(_ -> allocId(context, request), loop);
     return LoopTimeouts.withDeadline(
         context.deadline(), threads, LoopTimeouts.unlessClosed(loop), ids);
   }
@@ -236,7 +238,7 @@ public final class Tso implements TsoService, AutoCloseable {
   /// timestamps advance.
   public CompletableFuture<Void> advanceIdsToNow() {
     long from = now();
-    return idRange.extend(from + 1).thenRun(() -> nextId.accumulateAndGet(from, Math::max));
+    return idBound.extend(from + 1).thenRun(() -> nextId.accumulateAndGet(from, Math::max));
   }
 
   /// Returns the first of `count` ids, or the negated required bound if they exceed the range.
@@ -244,7 +246,7 @@ public final class Tso implements TsoService, AutoCloseable {
     while (true) {
       long first = nextId.get();
       long end = first + count;
-      long bound = idRange.bound();
+      long bound = idBound.bound();
       if (end > bound) {
         return -end;
       }

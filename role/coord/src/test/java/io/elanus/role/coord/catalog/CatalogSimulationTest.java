@@ -190,7 +190,9 @@ class CatalogSimulationTest {
         capacity += (long) meta.shards() * meta.partitions().size();
       }
       Catalog live = (Catalog) catalog;
-      assertThat(live.capacity()).isEqualTo(stored.capacity()).isEqualTo(capacity);
+      assertThat(live.shardPartitionCount())
+          .isEqualTo(stored.shardPartitionCount())
+          .isEqualTo(capacity);
       assertThat(live.collectionCountOf(live.requireDatabase(DB)))
           .isEqualTo(stored.collectionCount());
       assertThat(live.collectionCount())

@@ -24,12 +24,12 @@ class CatalogTest {
         List.of(
             new ResourceGroupMeta("a", nodes(/* requests= */ 1, /* limits= */ 1), HybridTs.ZERO),
             new ResourceGroupMeta("b", nodes(/* requests= */ 0, /* limits= */ 0), HybridTs.ZERO)));
-    TreeSet<Integer> requested = new TreeSet<>();
+    TreeSet<Integer> observedTotals = new TreeSet<>();
     List<ResourceGroupMeta> transfer =
         new AbstractList<>() {
           @Override
           public ResourceGroupMeta get(int index) {
-            requested.add(requested(catalog));
+            observedTotals.add(totalRequestedNodes(catalog));
             return new ResourceGroupMeta(
                 index == 0 ? "a" : "b", nodes(index, index), HybridTs.ZERO);
           }
@@ -42,14 +42,14 @@ class CatalogTest {
 
     catalog.putResourceGroups(transfer);
 
-    requested.add(requested(catalog));
-    assertThat(requested).containsExactly(1);
+    observedTotals.add(totalRequestedNodes(catalog));
+    assertThat(observedTotals).containsExactly(1);
     assertThat(catalog.resourceGroup("b"))
         .extracting("config")
         .isEqualTo(nodes(/* requests= */ 1, /* limits= */ 1));
   }
 
-  private static int requested(Catalog catalog) {
+  private static int totalRequestedNodes(Catalog catalog) {
     return catalog.resourceGroups().stream().mapToInt(group -> group.config().requests()).sum();
   }
 }

@@ -95,7 +95,7 @@ class DataCoordTest {
     fixture.checkpoint(SHARD_0, /* tick= */ 70);
 
     assertThat(fixture.liveIds()).containsExactly(2L, 6L);
-    assertThat(fixture.recovery().checkpoint().truncatedTo()).isEqualTo(new HybridTs(50));
+    assertThat(fixture.recovery().checkpoint().truncationTick()).isEqualTo(new HybridTs(50));
     fixture.restart();
     assertThat(fixture.liveIds()).containsExactly(2L, 6L);
   }

@@ -134,7 +134,7 @@ class LoadSimulationTest {
         case 7, 8 -> finishBuild();
         case 9, 10 -> finishCompaction();
         case 11 -> checkpoint(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
-        case 12 -> delta(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
+        case 12 -> flushDeltaLog(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
         case 13, 14 -> load();
         case 15 -> {
           if (Seeds.oneIn(rng, 3)) {
@@ -157,13 +157,13 @@ class LoadSimulationTest {
               fixture.dataCoord.compact(
                   CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true));
         }
-        case 24 -> regroup();
+        case 24 -> reassignReplicas();
         default -> throw new AssertionError();
       }
     }
 
     /// Reassigns the replicas to random nodes, which may be down.
-    private void regroup() {
+    private void reassignReplicas() {
       List<NodeId> first = List.of(QUERY_NODE);
       List<NodeId> both = List.of(QUERY_NODE, SECOND_NODE);
       fixture.replicaNodes =
@@ -192,7 +192,7 @@ class LoadSimulationTest {
               path,
               DataCoordFixture.stats(id, rows));
       originals.put(meta.id(), new Original(meta));
-      delegator.grow(meta);
+      delegator.addGrowingCopy(meta);
       report(meta);
     }
 
@@ -270,7 +270,7 @@ class LoadSimulationTest {
               CONTEXT, new ChannelCheckpoint(vchannel, new MessageId(tick), new HybridTs(tick)));
     }
 
-    private void delta(VChannel vchannel) {
+    private void flushDeltaLog(VChannel vchannel) {
       long id = 100_000 + nextDelta++;
       delegator.onDeltaPersisted(id);
       fixture.flushDeltaLog(id, vchannel, /* entries= */ 200, nextId * 10, nextId * 10 + 5);
@@ -333,7 +333,7 @@ class LoadSimulationTest {
       if (fixture.queryNodes.nodes().size() == 1) {
         fixture.queryNodes.add(SECOND_NODE, secondNode);
       }
-      regroup();
+      reassignReplicas();
       if (fixture.replicaNodes.stream().allMatch(assignment -> assignment.nodes().isEmpty())) {
         fixture.replicaNodes = List.of();
       }
@@ -446,7 +446,7 @@ class LoadSimulationTest {
       private final TreeMap<Long, Set<DelegatorService.ViewSegment>> copiesByDelta =
           new TreeMap<>();
 
-      void grow(SegmentMeta meta) {
+      void addGrowingCopy(SegmentMeta meta) {
         Shard shard = shards.get(meta.location().vchannel());
         if (shard != null) {
           shard.growing().add(meta.id());
@@ -484,7 +484,7 @@ class LoadSimulationTest {
           }
           request.recovery().segments().forEach(segment -> growing.remove(segment.id()));
           shards.put(from.vchannel(), new Shard(request.view(), request.load(), growing));
-          check(from.vchannel());
+          assertEachRowServedOnce(from.vchannel());
         }
         return maybeLoseResponse();
       }
@@ -517,7 +517,7 @@ class LoadSimulationTest {
                 truncated.containsKey(id)
                     && request.view().readableFrom().isAtLeast(truncated.get(id)));
         shards.put(request.vchannel(), next);
-        check(request.vchannel());
+        assertEachRowServedOnce(request.vchannel());
         return maybeLoseResponse();
       }
 
@@ -550,7 +550,7 @@ class LoadSimulationTest {
         copiesByDelta.put(delta, copies);
       }
 
-      private void check(VChannel vchannel) {
+      private void assertEachRowServedOnce(VChannel vchannel) {
         Shard shard = shards.get(vchannel);
         if (shard == null) {
           return;

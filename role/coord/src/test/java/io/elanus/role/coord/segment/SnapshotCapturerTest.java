@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Test;
 class SnapshotCapturerTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
-  private CompletableFuture<Contents> capture() {
+  private CompletableFuture<Contents> startCapture() {
     CompletableFuture<Contents> pending = fixture.dataCoord.capture(CONTEXT, fixture.collection());
     fixture.threads.pump();
     return pending;
   }
 
-  private Contents captured() {
-    CompletableFuture<Contents> pending = capture();
+  private Contents captureAndWait() {
+    CompletableFuture<Contents> pending = startCapture();
     checkpointAll();
     return await(pending);
   }
@@ -58,7 +58,7 @@ class SnapshotCapturerTest {
   @Test
   void capturesAllShardsUpToFlushTimestamp() {
     fixture.flush(1, /* rows= */ 100);
-    CompletableFuture<Contents> pending = capture();
+    CompletableFuture<Contents> pending = startCapture();
     fixture.flush(
         2, PARTITION_1, SHARD_1, /* rows= */ 100); // Still growing when the capture began.
     fixture.flush(900, /* rows= */ 100); // All its rows are newer than the capture.
@@ -81,7 +81,7 @@ class SnapshotCapturerTest {
     for (int i = 1; i <= 4; i++) {
       fixture.flush(i, /* rows= */ 100);
     }
-    CompletableFuture<Contents> pending = capture();
+    CompletableFuture<Contents> pending = startCapture();
     fixture.checkpoint(SHARD_0, /* tick= */ 5000);
     fixture.threads.advance(Duration.ofSeconds(10));
     assertThat(fixture.liveSegments().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(5000));
@@ -100,7 +100,7 @@ class SnapshotCapturerTest {
   void retriesAfterConcurrentTruncation() {
     fixture.flush(1, /* rows= */ 100);
     fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);
-    CompletableFuture<Contents> pending = capture();
+    CompletableFuture<Contents> pending = startCapture();
     fixture.wal.lastTick = 2000;
     fixture.truncate(SHARD_0, /* tick= */ 1500);
     fixture.truncate(SHARD_1, /* tick= */ 1500);
@@ -117,7 +117,7 @@ class SnapshotCapturerTest {
   void skipsTruncatedSegmentsNotYetMarkedDropped() {
     fixture.flush(1, /* rows= */ 100);
     fixture.flush(90, /* rows= */ 100);
-    CompletableFuture<Contents> pending = capture();
+    CompletableFuture<Contents> pending = startCapture();
     fixture.checkpoint(SHARD_1, /* tick= */ 2000);
     fixture.meta.hold();
     CompletableFuture<?> reported =
@@ -138,7 +138,7 @@ class SnapshotCapturerTest {
     for (int i = 1; i <= 4; i++) {
       fixture.flush(i, /* rows= */ 100);
     }
-    Contents contents = captured();
+    Contents contents = captureAndWait();
     fixture.threads.advance(Duration.ofSeconds(30));
     fixture.restartWithoutGarbageCollection();
     fixture.threads.advance(Duration.ofHours(30));
@@ -157,7 +157,7 @@ class SnapshotCapturerTest {
       fixture.flush(i, /* rows= */ 100);
     }
     fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1, /* minTs= */ 50, /* maxTs= */ 60);
-    addSnapshot(captured());
+    addSnapshot(captureAndWait());
     fixture.threads.advance(Duration.ofHours(30)); // Well past compaction and the drop tolerance.
     assertThat(fixture.liveSegments()).hasSize(1);
     assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();

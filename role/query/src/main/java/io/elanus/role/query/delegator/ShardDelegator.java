@@ -108,7 +108,7 @@ final class ShardDelegator implements WalTail.Listener {
     this.schema =
         ShardSchema.of(
                 request.recovery().collection(), request.load(), request.indexes(), List.of())
-            .withTruncation(request.recovery().checkpoint().truncatedTo());
+            .withTruncation(request.recovery().checkpoint().truncationTick());
     this.queryView = request.view();
     if (!request.load().wholeCollection()) {
       // An earlier load may have included more partitions.

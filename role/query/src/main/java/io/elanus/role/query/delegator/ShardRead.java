@@ -249,7 +249,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Returns the snapshot that remote nodes must read at.
   ReadSnapshot readSnapshot() {
     ShardSchema schema = view().schema();
-    return new ReadSnapshot(readTs, schema.truncatedTo(readTs), schema.schema(), schema.ttlMs());
+    return new ReadSnapshot(readTs, schema.truncationTick(readTs), schema.schema(), schema.ttlMs());
   }
 
   /// Builds the request to query `segments` on a remote node.
@@ -261,7 +261,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Returns the local segments to read, after pruning by partition and filter.
   private List<SegmentTarget> targets(@Nullable SegmentFilter compiled) {
     ShardSchema schema = view().schema();
-    ReadPoint readPoint = ReadPoint.of(readTs, schema.ttlMs()).after(schema.truncatedTo(readTs));
+    ReadPoint readPoint = ReadPoint.of(readTs, schema.ttlMs()).after(schema.truncationTick(readTs));
     List<PartitionId> partitions = request.scope().partitions();
     List<SegmentTarget> targets = new ArrayList<>(view().local().size());
     int skipped = 0;

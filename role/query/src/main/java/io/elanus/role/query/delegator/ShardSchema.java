@@ -65,7 +65,7 @@ record ShardSchema(
   }
 
   /// Returns the last truncation at or before `readTs`, or zero if there is none.
-  HybridTs truncatedTo(HybridTs readTs) {
+  HybridTs truncationTick(HybridTs readTs) {
     for (HybridTs tick : truncations.reversed()) {
       if (readTs.isAtLeast(tick)) {
         return tick;

@@ -114,7 +114,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   HybridTs deltaTick = HybridTs.ZERO;
   Map<String, String> properties = Map.of();
   HybridTs readableFrom = HybridTs.ZERO;
-  HybridTs truncatedTo = HybridTs.ZERO;
+  HybridTs truncationTick = HybridTs.ZERO;
   long version = 1;
   private long nextDelta = 1;
 
@@ -343,7 +343,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     ChannelRecovery recovery =
         new ChannelRecovery(
             collection(),
-            new ChannelCheckpoint(VCHANNEL, from, HybridTs.ZERO, truncatedTo),
+            new ChannelCheckpoint(VCHANNEL, from, HybridTs.ZERO, truncationTick),
             List.of(),
             List.of());
     return delegators.watch(

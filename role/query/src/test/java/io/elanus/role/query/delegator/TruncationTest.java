@@ -88,7 +88,7 @@ class TruncationTest {
 
   @Test
   void rewatchKeepsTruncatedRowsHidden() {
-    shard.truncatedTo = truncate();
+    shard.truncationTick = truncate();
     MessageId checkpoint = shard.tail.end();
     shard.insert(4, new Row(4, 1, 0));
     threads.await(

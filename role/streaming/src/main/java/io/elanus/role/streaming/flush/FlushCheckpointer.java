@@ -135,7 +135,7 @@ final class FlushCheckpointer {
       }
       FlushPoint point = shard.flushPoint(nextPosition, consumedTick);
       if (!shard.isSaved(point)) {
-        reports.add(report(point, shard.truncatedTo()));
+        reports.add(report(point, shard.truncationTick()));
       }
     }
     List<VChannel> obsolete = List.copyOf(dropped);
@@ -146,9 +146,10 @@ final class FlushCheckpointer {
 
   /// Returns `point` once the coordinator has accepted it, or empty if its collection is dropped or
   /// not yet in the catalog.
-  private CompletableFuture<Optional<FlushPoint>> report(FlushPoint point, HybridTs truncatedTo) {
+  private CompletableFuture<Optional<FlushPoint>> report(
+      FlushPoint point, HybridTs truncationTick) {
     ChannelCheckpoint checkpoint =
-        new ChannelCheckpoint(point.vchannel(), point.position(), point.tick(), truncatedTo);
+        new ChannelCheckpoint(point.vchannel(), point.position(), point.tick(), truncationTick);
     return retry
         .callCoordinator(
             "reporting the checkpoint of " + point.vchannel(),

@@ -34,7 +34,7 @@ final class ShardFlushState {
 
   private DeltaBuffer deltas = new DeltaBuffer();
   private HybridTs deltaTick;
-  private HybridTs truncatedTo = HybridTs.ZERO;
+  private HybridTs truncationTick = HybridTs.ZERO;
   private MessageId saved;
   private HybridTs savedTick;
   private boolean reported;
@@ -144,12 +144,12 @@ final class ShardFlushState {
   /// Discards all buffered data because the collection was truncated at `tick`.
   void truncate(HybridTs tick) {
     discard();
-    truncatedTo = tick;
+    truncationTick = tick;
   }
 
   /// Returns the tick of the last truncation consumed by this instance, or zero.
-  HybridTs truncatedTo() {
-    return truncatedTo;
+  HybridTs truncationTick() {
+    return truncationTick;
   }
 
   void discard() {

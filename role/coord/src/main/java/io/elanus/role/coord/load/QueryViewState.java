@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param acked the last acknowledged view
 /// @param unacked the merge of all views sent since, or null if there are none
-record ShardViewState(PlannedView acked, @Nullable PlannedView unacked) {
-  static final ShardViewState EMPTY = of(PlannedView.EMPTY);
+record QueryViewState(PlannedView acked, @Nullable PlannedView unacked) {
+  static final QueryViewState EMPTY = of(PlannedView.EMPTY);
 
-  static ShardViewState of(PlannedView acked) {
-    return new ShardViewState(acked, /* unacked= */ null);
+  static QueryViewState of(PlannedView acked) {
+    return new QueryViewState(acked, /* unacked= */ null);
   }
 
-  ShardViewState afterSending(PlannedView next) {
-    return new ShardViewState(acked, unacked == null ? next : next.mergedWith(unacked));
+  QueryViewState afterSending(PlannedView next) {
+    return new QueryViewState(acked, unacked == null ? next : next.mergedWith(unacked));
   }
 
   /// Returns whether the partition is served, whichever view is installed.

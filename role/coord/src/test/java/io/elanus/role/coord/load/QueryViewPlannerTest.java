@@ -21,16 +21,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests view planning on hand-built states, without nodes or an event loop.
-class ShardViewPlannerTest {
+class QueryViewPlannerTest {
   private static final SegmentId INPUT = new SegmentId(1);
   private static final SegmentId FIRST_OUTPUT = new SegmentId(2);
   private static final SegmentId SECOND_OUTPUT = new SegmentId(3);
 
   private final TestCollectionSegments stored = new TestCollectionSegments(COLLECTION_ID);
   private final Set<SegmentId> loaded = new TreeSet<>();
-  private ShardViewState views = ShardViewState.EMPTY;
+  private QueryViewState views = QueryViewState.EMPTY;
 
-  private final class FakeAvailability implements ShardViewPlanner.Availability {
+  private final class FakeAvailability implements QueryViewPlanner.Availability {
     @Override
     public SortedSet<NodeId> readyNodes(SegmentRecord record) {
       return isLoaded(record.id()) ? new TreeSet<>(Set.of(QUERY_NODE)) : new TreeSet<>();
@@ -56,7 +56,7 @@ class ShardViewPlannerTest {
   void serveInput() {
     stored.put(segment(INPUT));
     loaded.add(INPUT);
-    views = ShardViewState.of(nextView());
+    views = QueryViewState.of(nextView());
   }
 
   @Test
@@ -108,11 +108,11 @@ class ShardViewPlannerTest {
             DataCoordFixture.stats(id.value(), /* rows= */ 100)));
   }
 
-  private ShardViewPlanner planner() {
-    return new ShardViewPlanner(SHARD_0, stored.get(), views, new FakeAvailability());
+  private QueryViewPlanner planner() {
+    return new QueryViewPlanner(SHARD_0, stored.get(), views, new FakeAvailability());
   }
 
-  private ShardViewPlanner.Target target() {
+  private QueryViewPlanner.Target target() {
     return planner().target(new TreeSet<>(Set.of(PARTITION_1)), /* underMemoryPressure= */ false);
   }
 

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 /// delegator serves from memory until a view replaces it.
 ///
 /// Not thread-safe.
-final class ShardViewPlanner {
+final class QueryViewPlanner {
   /// The load and index state of the shard's sealed segments.
   interface Availability {
     /// Returns the nodes whose copy of the segment may be part of a view.
@@ -54,13 +54,13 @@ final class ShardViewPlanner {
 
   private final VChannel vchannel;
   private final CollectionSegments stored;
-  private final ShardViewState views;
+  private final QueryViewState views;
   private final Availability availability;
 
-  ShardViewPlanner(
+  QueryViewPlanner(
       VChannel vchannel,
       CollectionSegments stored,
-      ShardViewState views,
+      QueryViewState views,
       Availability availability) {
     this.vchannel = vchannel;
     this.stored = stored;
@@ -144,7 +144,7 @@ final class ShardViewPlanner {
         wholeCollection,
         indexes,
         checkpoint.tick(),
-        checkpoint.truncatedTo());
+        checkpoint.truncationTick());
   }
 
   /// Returns the view closest to `target` that a watched shard can serve with the ready copies.
@@ -194,7 +194,7 @@ final class ShardViewPlanner {
         servesAll,
         indexes,
         nextDeltaTick(serviceTime),
-        stored.truncatedTo(vchannel));
+        stored.truncationTick(vchannel));
   }
 
   /// Returns the partitions that are already served or whose segments are all ready.
