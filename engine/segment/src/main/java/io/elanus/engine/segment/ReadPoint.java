@@ -26,7 +26,7 @@ public record ReadPoint(HybridTs readTs, HybridTs expired) {
   }
 
   /// Returns a snapshot that also hides all rows with a timestamp of at most `tick`.
-  public ReadPoint after(HybridTs tick) {
+  public ReadPoint hidingRowsUpTo(HybridTs tick) {
     return new ReadPoint(readTs, HybridTs.max(expired, tick));
   }
 

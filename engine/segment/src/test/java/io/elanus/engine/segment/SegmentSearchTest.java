@@ -74,7 +74,7 @@ class SegmentSearchTest {
     segment.release();
   }
 
-  private void index(String type) {
+  private void attachIndex(String type) {
     BuildParams params =
         IndexParams.parseBuild(
             IndexType.valueOf(type), Map.of("M", "2", "efConstruction", "8", "nlist", "32"));
@@ -120,7 +120,7 @@ class SegmentSearchTest {
   void exhaustiveSearchMatchesScan(String type) {
     segment.search(spec(100), all, 0, 1, outs);
     int[] exact = hits();
-    index(type);
+    attachIndex(type);
     segment.search(spec(100), all, 0, 1, outs);
     assertThat(hits()).as("the index misses rows").isNotEqualTo(exact);
 
@@ -132,7 +132,7 @@ class SegmentSearchTest {
   @ParameterizedTest
   @ValueSource(strings = {"FLAT", "HNSW", "IVF_SQ8"})
   void searchReturnsDistinctKeysAndCanBeCancelled(String type) {
-    index(type);
+    attachIndex(type);
 
     DistinctSearch.search(segment, spec(700), all, 0, 1, outs);
 

@@ -288,7 +288,7 @@ class SegmentFilesTest {
             /* dynamicFieldEnabled= */ false,
             1,
             SegmentFixtures.schema(/* stringKeys= */ false).fields().stream()
-                .map(f -> f.withTypeParams(dim(f)))
+                .map(f -> f.withTypeParams(dimParamOnly(f)))
                 .toList());
     SegmentWriter writer = new SegmentWriter(store, "segments/old", plain);
     writer.add(SegmentFixtures.batch(rows(10), /* stringKeys= */ false), new HybridTs(77));
@@ -299,7 +299,7 @@ class SegmentFilesTest {
     SealedSegment.open(store, "segments/old").verifyAll();
   }
 
-  private static Map<String, String> dim(FieldSchema field) {
+  private static Map<String, String> dimParamOnly(FieldSchema field) {
     return field.dim() == 0 ? Map.of() : Map.of("dim", Integer.toString(field.dim()));
   }
 

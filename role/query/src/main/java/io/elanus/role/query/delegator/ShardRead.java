@@ -261,7 +261,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Returns the local segments to read, after pruning by partition and filter.
   private List<SegmentTarget> targets(@Nullable SegmentFilter compiled) {
     ShardSchema schema = view().schema();
-    ReadPoint readPoint = ReadPoint.of(readTs, schema.ttlMs()).after(schema.truncationTick(readTs));
+    ReadPoint readPoint =
+        ReadPoint.of(readTs, schema.ttlMs()).hidingRowsUpTo(schema.truncationTick(readTs));
     List<PartitionId> partitions = request.scope().partitions();
     List<SegmentTarget> targets = new ArrayList<>(view().local().size());
     int skipped = 0;

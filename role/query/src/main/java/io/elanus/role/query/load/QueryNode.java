@@ -128,7 +128,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   private static List<SegmentTarget> targets(List<LoadedSegment> acquired, ReadSnapshot snapshot) {
     ReadPoint readPoint =
-        ReadPoint.of(snapshot.readTs(), snapshot.ttlMs()).after(snapshot.truncationTick());
+        ReadPoint.of(snapshot.readTs(), snapshot.ttlMs()).hidingRowsUpTo(snapshot.truncationTick());
     List<SegmentTarget> targets = new ArrayList<>(acquired.size());
     for (LoadedSegment segment : acquired) {
       segment.segment().updateSchema(snapshot.schema());

@@ -1,12 +1,12 @@
 package io.elanus.role.query.load;
 
-import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING;
-import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING_INDEX;
 import static io.elanus.role.query.load.QueryNodeFixture.CONTEXT;
-import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING;
-import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING_INDEX;
-import static io.elanus.role.query.load.QueryNodeFixture.REBUILT_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.INDEX_A;
+import static io.elanus.role.query.load.QueryNodeFixture.INDEX_B;
+import static io.elanus.role.query.load.QueryNodeFixture.REBUILT_INDEX_B;
 import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
+import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_A;
+import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_B;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +26,7 @@ class CorruptIndexLoadTest {
   private final QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 0);
 
   private void assertLoadFailsWithIndexPath(SegmentMeta segment, String corruption) {
-    assertThatThrownBy(() -> fixture.load(segment, ASCENDING_INDEX, DESCENDING_INDEX))
+    assertThatThrownBy(() -> fixture.load(segment, INDEX_A, INDEX_B))
         .as(corruption)
         .isInstanceOfSatisfying(
             DbException.class,
@@ -34,24 +34,24 @@ class CorruptIndexLoadTest {
               assertThat(e.code()).isEqualTo(ErrorCode.SEGMENT_LOAD_FAILED);
               assertThat(e.isRetriable()).isFalse();
             })
-        .hasMessageContaining(DESCENDING_INDEX.path())
-        .hasMessageNotContaining(ASCENDING_INDEX.path());
+        .hasMessageContaining(INDEX_B.path())
+        .hasMessageNotContaining(INDEX_A.path());
   }
 
   /// Returns named ways to corrupt the index file.
   private Map<String, Runnable> corruptions() {
-    byte[] good = fixture.store.get(DESCENDING_INDEX.path());
+    byte[] good = fixture.store.get(INDEX_B.path());
     Map<String, Runnable> corruptions = new TreeMap<>();
     corruptions.put("flipped", () -> put(flipped(good, good.length / 2)));
     corruptions.put("magic", () -> put(flipped(good, 0)));
     corruptions.put("truncated", () -> put(Arrays.copyOf(good, good.length / 2)));
     corruptions.put("empty", () -> put(new byte[0]));
-    corruptions.put("missing", () -> fixture.store.delete(DESCENDING_INDEX.path()));
+    corruptions.put("missing", () -> fixture.store.delete(INDEX_B.path()));
     return corruptions;
   }
 
   private void put(byte[] bytes) {
-    fixture.store.put(DESCENDING_INDEX.path(), bytes);
+    fixture.store.put(INDEX_B.path(), bytes);
   }
 
   private static byte[] flipped(byte[] good, int offset) {
@@ -64,17 +64,17 @@ class CorruptIndexLoadTest {
 
   @Test
   void reportsCorruptIndexAndLoadsWithoutIt() {
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
     corruptions()
         .forEach((corruption, corrupt) -> {
           corrupt.run();
           assertLoadFailsWithIndexPath(segment, corruption);
           assertThat(fixture.node.acquire(SEGMENT)).isNull();
 
-          fixture.load(segment, ASCENDING_INDEX);
+          fixture.load(segment, INDEX_A);
 
-          assertThat(fixture.indexOf(ASCENDING)).isNotNull();
-          assertThat(fixture.indexOf(DESCENDING)).isNull();
+          assertThat(fixture.indexOf(VECTOR_FIELD_A)).isNotNull();
+          assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNull();
           fixture.assertBothFieldsSearchable();
           fixture.threads.await(
               fixture.node.release(CONTEXT, new ReleaseSegments(List.of(SEGMENT))));
@@ -83,23 +83,23 @@ class CorruptIndexLoadTest {
 
   @Test
   void corruptIndexLeavesLoadedSegmentUnchanged() {
-    SegmentMeta segment = fixture.write();
-    fixture.load(segment, ASCENDING_INDEX);
-    VectorIndex intactIndex = fixture.indexOf(ASCENDING);
+    SegmentMeta segment = fixture.writeSegment();
+    fixture.load(segment, INDEX_A);
+    VectorIndex intactIndex = fixture.indexOf(VECTOR_FIELD_A);
     corruptions()
         .forEach((corruption, corrupt) -> {
           corrupt.run();
           assertLoadFailsWithIndexPath(segment, corruption);
 
-          assertThat(fixture.indexOf(ASCENDING)).isNotNull().isSameAs(intactIndex);
-          assertThat(fixture.indexOf(DESCENDING)).isNull();
+          assertThat(fixture.indexOf(VECTOR_FIELD_A)).isNotNull().isSameAs(intactIndex);
+          assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNull();
         });
     fixture.assertBothFieldsSearchable();
 
-    fixture.load(segment, ASCENDING_INDEX, REBUILT_INDEX);
+    fixture.load(segment, INDEX_A, REBUILT_INDEX_B);
 
-    assertThat(fixture.indexOf(ASCENDING)).isSameAs(intactIndex);
-    assertThat(fixture.indexOf(DESCENDING)).isNotNull();
+    assertThat(fixture.indexOf(VECTOR_FIELD_A)).isSameAs(intactIndex);
+    assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNotNull();
     fixture.assertBothFieldsSearchable();
   }
 }

@@ -1,12 +1,12 @@
 package io.elanus.role.query.load;
 
-import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING;
-import static io.elanus.role.query.load.QueryNodeFixture.ASCENDING_INDEX;
 import static io.elanus.role.query.load.QueryNodeFixture.CONTEXT;
-import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING;
-import static io.elanus.role.query.load.QueryNodeFixture.DESCENDING_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.INDEX_A;
+import static io.elanus.role.query.load.QueryNodeFixture.INDEX_B;
 import static io.elanus.role.query.load.QueryNodeFixture.PATH;
 import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
+import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_A;
+import static io.elanus.role.query.load.QueryNodeFixture.VECTOR_FIELD_B;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -37,12 +37,11 @@ class LoadedDataTest {
   private static LoadModes uniformModes(boolean isMapped, WarmupPolicy warmup) {
     LoadMode mode = new LoadMode(isMapped, warmup);
     Map<Long, LoadMode> fields = new TreeMap<>();
-    for (long field = 0; field <= DESCENDING.value(); field++) {
+    for (long field = 0; field <= VECTOR_FIELD_B.value(); field++) {
       fields.put(field, mode);
     }
     return new LoadModes(
-        fields,
-        Map.of(ASCENDING_INDEX.indexId().value(), mode, DESCENDING_INDEX.indexId().value(), mode));
+        fields, Map.of(INDEX_A.indexId().value(), mode, INDEX_B.indexId().value(), mode));
   }
 
   private static CompletableFuture<SegmentLoaded> load(
@@ -69,28 +68,23 @@ class LoadedDataTest {
       bytes += file.key().endsWith("manifest") ? 0 : file.sizeBytes();
     }
     return bytes
-        + fixture.store.size(ASCENDING_INDEX.path()).orElseThrow()
-        + fixture.store.size(DESCENDING_INDEX.path()).orElseThrow();
+        + fixture.store.size(INDEX_A.path()).orElseThrow()
+        + fixture.store.size(INDEX_B.path()).orElseThrow();
   }
 
   @Test
   void searchesAndReleasesMemoryInEveryLoadMode() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
     for (WarmupPolicy warmup : WarmupPolicy.values()) {
       for (boolean isMapped : new boolean[] {true, false}) {
         fixture.threads.await(
-            load(
-                fixture,
-                segment,
-                uniformModes(isMapped, warmup),
-                ASCENDING_INDEX,
-                DESCENDING_INDEX));
+            load(fixture, segment, uniformModes(isMapped, warmup), INDEX_A, INDEX_B));
 
         assertThat(residentBytes(fixture)).isEqualTo(isMapped ? 0 : storedBytes(fixture));
         assertThat(mappedBytes(fixture)).isEqualTo(isMapped ? storedBytes(fixture) : 0);
         fixture.assertBothFieldsSearchable();
-        assertThat(fixture.indexOf(ASCENDING)).isNotNull();
+        assertThat(fixture.indexOf(VECTOR_FIELD_A)).isNotNull();
         release(fixture);
         assertThat(residentBytes(fixture)).isZero();
         assertThat(mappedBytes(fixture)).isZero();
@@ -101,7 +95,7 @@ class LoadedDataTest {
   @Test
   void rejectsLoadOverBudgetWithoutLeak() {
     QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 20_000);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
 
     assertThatThrownBy(() ->
             fixture.threads.await(
@@ -109,59 +103,53 @@ class LoadedDataTest {
                     fixture,
                     segment,
                     uniformModes(/* isMapped= */ false, WarmupPolicy.SYNC),
-                    ASCENDING_INDEX)))
+                    INDEX_A)))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED))
         .hasMessageContaining("limit(MB)");
 
     assertThat(residentBytes(fixture)).isZero();
     fixture.threads.await(
-        load(
-            fixture,
-            segment,
-            uniformModes(/* isMapped= */ true, WarmupPolicy.SYNC),
-            ASCENDING_INDEX));
-    assertThat(fixture.nearest(ASCENDING, 7)).isEqualTo(7);
+        load(fixture, segment, uniformModes(/* isMapped= */ true, WarmupPolicy.SYNC), INDEX_A));
+    assertThat(fixture.nearest(VECTOR_FIELD_A, 7)).isEqualTo(7);
   }
 
   @Test
   void indexOverBudgetLeavesSegmentUnchanged() {
     QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 100);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
     LoadModes modes =
         new LoadModes(
-            Map.of(),
-            Map.of(ASCENDING_INDEX.indexId().value(), new LoadMode(false, WarmupPolicy.SYNC)));
+            Map.of(), Map.of(INDEX_A.indexId().value(), new LoadMode(false, WarmupPolicy.SYNC)));
     fixture.threads.await(load(fixture, segment, modes));
 
-    assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX)))
+    assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, INDEX_A)))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED));
 
-    assertThat(fixture.indexOf(ASCENDING)).isNull();
-    assertThat(fixture.nearest(ASCENDING, 7)).isEqualTo(7);
+    assertThat(fixture.indexOf(VECTOR_FIELD_A)).isNull();
+    assertThat(fixture.nearest(VECTOR_FIELD_A, 7)).isEqualTo(7);
   }
 
   @Test
   void releasesMemoryOfUnreadableIndex() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
     LoadModes modes = uniformModes(/* isMapped= */ false, WarmupPolicy.SYNC);
-    fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX));
+    fixture.threads.await(load(fixture, segment, modes, INDEX_A));
     long before = residentBytes(fixture);
-    fixture.store.put(DESCENDING_INDEX.path(), new byte[1000]);
+    fixture.store.put(INDEX_B.path(), new byte[1000]);
 
-    assertThatThrownBy(() ->
-            fixture.threads.await(load(fixture, segment, modes, ASCENDING_INDEX, DESCENDING_INDEX)))
-        .hasMessageContaining(DESCENDING_INDEX.path());
+    assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, INDEX_A, INDEX_B)))
+        .hasMessageContaining(INDEX_B.path());
 
     assertThat(residentBytes(fixture)).isEqualTo(before);
   }
 
   /// Flips one bit in the column file of `ASCENDING`.
   private static void corruptVectors(QueryNodeFixture fixture) {
-    String key = PATH + "/f" + ASCENDING.value() + ".col";
+    String key = PATH + "/f" + VECTOR_FIELD_A.value() + ".col";
     byte[] bytes = fixture.store.get(key);
     bytes[bytes.length / 2] ^= 1;
     fixture.store.put(key, bytes);
@@ -170,7 +158,7 @@ class LoadedDataTest {
   @Test
   void eagerLoadDetectsCorruption() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
     corruptVectors(fixture);
 
     for (boolean isMapped : new boolean[] {true, false}) {
@@ -186,13 +174,13 @@ class LoadedDataTest {
   void lazyLoadDetectsCorruptionOnFirstUse() {
     for (WarmupPolicy warmup : List.of(WarmupPolicy.ASYNC, WarmupPolicy.DISABLE)) {
       QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-      SegmentMeta segment = fixture.write();
+      SegmentMeta segment = fixture.writeSegment();
       corruptVectors(fixture);
 
       fixture.threads.await(load(fixture, segment, uniformModes(/* isMapped= */ true, warmup)));
 
-      assertThat(fixture.nearest(DESCENDING, 7)).isEqualTo(QueryNodeFixture.ROWS - 7);
-      assertThatThrownBy(() -> fixture.nearest(ASCENDING, 7))
+      assertThat(fixture.nearest(VECTOR_FIELD_B, 7)).isEqualTo(QueryNodeFixture.ROWS - 7);
+      assertThatThrownBy(() -> fixture.nearest(VECTOR_FIELD_A, 7))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
           .hasMessageContaining(PATH);
@@ -208,9 +196,9 @@ class LoadedDataTest {
 
   private static String indexOpenedAt(WarmupPolicy warmup) {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
     CompletableFuture<SegmentLoaded> load =
-        load(fixture, segment, uniformModes(/* isMapped= */ true, warmup), ASCENDING_INDEX);
+        load(fixture, segment, uniformModes(/* isMapped= */ true, warmup), INDEX_A);
     while (!load.isDone()) {
       fixture.threads.step();
     }
@@ -221,7 +209,7 @@ class LoadedDataTest {
     if (isIndexOpen(fixture)) {
       return "background";
     }
-    fixture.nearest(ASCENDING, 7);
+    fixture.nearest(VECTOR_FIELD_A, 7);
     return isIndexOpen(fixture) ? "first use" : "never";
   }
 
@@ -237,14 +225,10 @@ class LoadedDataTest {
   @Test
   void skipsWarmupAfterRelease() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-    SegmentMeta segment = fixture.write();
+    SegmentMeta segment = fixture.writeSegment();
 
     var load =
-        load(
-            fixture,
-            segment,
-            uniformModes(/* isMapped= */ true, WarmupPolicy.ASYNC),
-            ASCENDING_INDEX);
+        load(fixture, segment, uniformModes(/* isMapped= */ true, WarmupPolicy.ASYNC), INDEX_A);
     release(fixture); // Runs after the load but before its background warm-up.
 
     assertThat(load).isCompleted();
@@ -254,21 +238,21 @@ class LoadedDataTest {
   @Test
   void fallsBackToScanWhenLazyIndexIsCorrupt() {
     QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
-    SegmentMeta segment = fixture.write();
-    byte[] bytes = fixture.store.get(ASCENDING_INDEX.path());
+    SegmentMeta segment = fixture.writeSegment();
+    byte[] bytes = fixture.store.get(INDEX_A.path());
     bytes[bytes.length / 2] ^= 1;
-    fixture.store.put(ASCENDING_INDEX.path(), bytes);
+    fixture.store.put(INDEX_A.path(), bytes);
 
     fixture.threads.await(
         load(
             fixture,
             segment,
             uniformModes(/* isMapped= */ true, WarmupPolicy.DISABLE),
-            ASCENDING_INDEX,
-            DESCENDING_INDEX));
+            INDEX_A,
+            INDEX_B));
 
     fixture.assertBothFieldsSearchable();
-    assertThat(fixture.indexOf(ASCENDING)).isNull();
-    assertThat(fixture.indexOf(DESCENDING)).isNotNull();
+    assertThat(fixture.indexOf(VECTOR_FIELD_A)).isNull();
+    assertThat(fixture.indexOf(VECTOR_FIELD_B)).isNotNull();
   }
 }

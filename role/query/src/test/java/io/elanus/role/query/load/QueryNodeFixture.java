@@ -60,13 +60,13 @@ final class QueryNodeFixture {
   static final SegmentId SEGMENT = new SegmentId(3);
   static final String PATH = "segments/7/70/3";
   static final FieldId KEY = new FieldId(100);
-  static final FieldId ASCENDING = new FieldId(101);
-  static final FieldId DESCENDING = new FieldId(102);
-  static final SegmentIndexMeta ASCENDING_INDEX = indexMeta(1, ASCENDING, "indexes/7/3/1-9");
-  static final SegmentIndexMeta DESCENDING_INDEX = indexMeta(2, DESCENDING, "indexes/7/3/2-9");
+  static final FieldId VECTOR_FIELD_A = new FieldId(101);
+  static final FieldId VECTOR_FIELD_B = new FieldId(102);
+  static final SegmentIndexMeta INDEX_A = indexMeta(1, VECTOR_FIELD_A, "indexes/7/3/1-9");
+  static final SegmentIndexMeta INDEX_B = indexMeta(2, VECTOR_FIELD_B, "indexes/7/3/2-9");
 
-  /// A second build of [#DESCENDING_INDEX] under another path.
-  static final SegmentIndexMeta REBUILT_INDEX = indexMeta(2, DESCENDING, "indexes/7/3/2-10");
+  /// A second build of [#INDEX_B] under another path.
+  static final SegmentIndexMeta REBUILT_INDEX_B = indexMeta(2, VECTOR_FIELD_B, "indexes/7/3/2-10");
 
   static final int ROWS = 1500;
 
@@ -98,17 +98,17 @@ final class QueryNodeFixture {
     FieldSchema key =
         FieldSchema.of(KEY.value(), "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
     FieldSchema ascending =
-        FieldSchema.of(ASCENDING.value(), "ascending", DataType.FLOAT_VECTOR)
+        FieldSchema.of(VECTOR_FIELD_A.value(), "ascending", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "2"));
     FieldSchema descending =
-        FieldSchema.of(DESCENDING.value(), "descending", DataType.FLOAT_VECTOR)
+        FieldSchema.of(VECTOR_FIELD_B.value(), "descending", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "2"));
     return new CollectionSchema("c", "", false, 1, List.of(key, ascending, descending));
   }
 
-  /// Writes the segment and its indexes. For each key below `ROWS`, the vector in [#ASCENDING] is
-  /// `(key, 0)` and the one in [#DESCENDING] is `(ROWS - key, 0)`.
-  SegmentMeta write() {
+  /// Writes the segment and its indexes. For each key below `ROWS`, the vector in [#VECTOR_FIELD_A]
+  /// is `(key, 0)` and the one in [#VECTOR_FIELD_B] is `(ROWS - key, 0)`.
+  SegmentMeta writeSegment() {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
     ColumnBuilder ascending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
     ColumnBuilder descending = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
@@ -119,14 +119,14 @@ final class QueryNodeFixture {
     }
     Map<FieldId, Column> columns = new TreeMap<>();
     columns.put(KEY, keys.build());
-    columns.put(ASCENDING, ascending.build());
-    columns.put(DESCENDING, descending.build());
+    columns.put(VECTOR_FIELD_A, ascending.build());
+    columns.put(VECTOR_FIELD_B, descending.build());
     SegmentWriter writer = new SegmentWriter(store, PATH, schema());
     writer.add(new ColumnBatch(ROWS, columns), new HybridTs(5));
     SegmentStats written = writer.finish();
-    build(columns, ASCENDING_INDEX);
-    build(columns, DESCENDING_INDEX);
-    build(columns, REBUILT_INDEX);
+    build(columns, INDEX_A);
+    build(columns, INDEX_B);
+    build(columns, REBUILT_INDEX_B);
     return SegmentMeta.flushed(
         SEGMENT, new SegmentMeta.Location(COLLECTION, PARTITION, VCHANNEL), PATH, written);
   }
@@ -178,8 +178,8 @@ final class QueryNodeFixture {
 
   void assertBothFieldsSearchable() {
     for (int key = 0; key < ROWS; key += 97) {
-      assertThat(nearest(ASCENDING, key)).isEqualTo(key);
-      assertThat(nearest(DESCENDING, ROWS - key)).isEqualTo(key);
+      assertThat(nearest(VECTOR_FIELD_A, key)).isEqualTo(key);
+      assertThat(nearest(VECTOR_FIELD_B, ROWS - key)).isEqualTo(key);
     }
   }
 

@@ -32,7 +32,7 @@ class SealedSegmentManagerTest {
 
   @BeforeEach
   void load() {
-    fixture.threads.await(manager.load(new LoadSegment(fixture.write(), List.of())));
+    fixture.threads.await(manager.load(new LoadSegment(fixture.writeSegment(), List.of())));
   }
 
   private double mappedBytes() {

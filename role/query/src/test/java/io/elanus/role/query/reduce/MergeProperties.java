@@ -55,7 +55,7 @@ class MergeProperties {
 
   private static PrimaryKeys keys(List<Long> keys, boolean stringKeys) {
     return stringKeys
-        ? PrimaryKeys.of(keys.stream().map(MergeProperties::text).toArray(String[]::new))
+        ? PrimaryKeys.of(keys.stream().map(MergeProperties::stringKey).toArray(String[]::new))
         : PrimaryKeys.of(keys.stream().mapToLong(Long::longValue).toArray());
   }
 
@@ -66,7 +66,7 @@ class MergeProperties {
   }
 
   /// Returns a string key that sorts like the number.
-  private static String text(long key) {
+  private static String stringKey(long key) {
     return String.format(Locale.ROOT, "%05d", key);
   }
 
@@ -130,7 +130,7 @@ class MergeProperties {
                 .queries
                 .get(q)
                 .get(merged.rows()[offset] - 1000 * q);
-        assertThat(key).isEqualTo(stringKeys ? text(found.key) : (Object) found.key);
+        assertThat(key).isEqualTo(stringKeys ? stringKey(found.key) : (Object) found.key);
         assertThat(merged.rowTs()[offset]).isEqualTo(found.ts);
         assertThat(found.key).isEqualTo(expected.get(i).key);
       }

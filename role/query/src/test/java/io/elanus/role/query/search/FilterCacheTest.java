@@ -27,7 +27,7 @@ class FilterCacheTest {
   }
 
   /// Returns a filter, distinct for each `first`, that weighs at least a tenth of the cache.
-  private static String list(int first) {
+  private static String longFilter(int first) {
     return IntStream.range(first, first + 400)
         .mapToObj(Integer::toString)
         .collect(Collectors.joining(",", "number in [", "]"));
@@ -42,12 +42,12 @@ class FilterCacheTest {
   void weighsFiltersByLength() {
     List<SegmentFilter> compiled = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      compiled.add(get(list(i)));
+      compiled.add(get(longFilter(i)));
     }
 
     int kept = 0;
     for (int i = 0; i < 20; i++) {
-      kept += get(list(i)) == compiled.get(i) ? 1 : 0;
+      kept += get(longFilter(i)) == compiled.get(i) ? 1 : 0;
     }
 
     assertThat(kept).isLessThanOrEqualTo(10);
@@ -56,7 +56,7 @@ class FilterCacheTest {
   @Test
   void oneOffFiltersDoNotEvictHotFilters() {
     for (int i = 0; i < 100; i++) {
-      get(list(i));
+      get(longFilter(i));
       get("number > " + i % 10);
     }
     List<SegmentFilter> compiled = new ArrayList<>();
@@ -65,7 +65,7 @@ class FilterCacheTest {
     }
 
     for (int i = 100; i < 200; i++) {
-      get(list(i));
+      get(longFilter(i));
     }
 
     for (int i = 0; i < 10; i++) {

@@ -165,10 +165,10 @@ final class QuantizedHnswSearcher {
       for (int group = 0; group < codes.groups; group++) {
         long offset = codes.codes(block, group);
         FastScanKernels.Group lanes = new FastScanKernels.Group(offset, codes.subspaces);
-        int above = KERNELS.scoreGroup(lanes, table, floor, scores, 16 * group);
-        while (above != 0) {
-          int i = 16 * group + Integer.numberOfTrailingZeros(above);
-          above &= above - 1;
+        int competitiveLanes = KERNELS.scoreGroup(lanes, table, floor, scores, 16 * group);
+        while (competitiveLanes != 0) {
+          int i = 16 * group + Integer.numberOfTrailingZeros(competitiveLanes);
+          competitiveLanes &= competitiveLanes - 1;
           int row = NeighborCodes.linkAt(block, i);
           if (row < 0) {
             break;
@@ -216,10 +216,10 @@ final class QuantizedHnswSearcher {
       for (int group = 0; group < codes.groups; group++) {
         long offset = codes.codes(block, group);
         FastScanKernels.Group lanes = new FastScanKernels.Group(offset, codes.subspaces);
-        int above = KERNELS.scoreGroup(lanes, table, floor, scores, 16 * group);
-        while (above != 0) {
-          int i = 16 * group + Integer.numberOfTrailingZeros(above);
-          above &= above - 1;
+        int competitiveLanes = KERNELS.scoreGroup(lanes, table, floor, scores, 16 * group);
+        while (competitiveLanes != 0) {
+          int i = 16 * group + Integer.numberOfTrailingZeros(competitiveLanes);
+          competitiveLanes &= competitiveLanes - 1;
           int row = NeighborCodes.linkAt(block, i);
           if (row < 0) {
             break;

@@ -62,7 +62,7 @@ final class BinaryKMeans {
       Arrays.fill(counts, 0);
       for (int member : members[c]) {
         context.checkCancelled();
-        count(rows.addressOf(member * step), counts);
+        addBitCounts(rows.addressOf(member * step), counts);
       }
       for (int b = 0; b < bytes; b++) {
         int value = 0;
@@ -74,7 +74,7 @@ final class BinaryKMeans {
     }
   }
 
-  private void count(long row, int[] counts) {
+  private void addBitCounts(long row, int[] counts) {
     for (int b = 0; b < bytes; b++) {
       int value = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + b);
       for (int bit = 0; bit < 8; bit++) {
