@@ -60,7 +60,8 @@ final class ClusterStorage {
     try {
       PrivateDirectory.create(directory);
     } catch (IOException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, "cannot create " + directory + ": " + e)
+      throw DbException.withMessageSuffix(
+              ErrorCode.IO_FAILED, "cannot create " + directory + ": " + e)
           .causedBy(e);
     }
     return directory;

@@ -41,7 +41,7 @@ record ClusterStorageConfig(
   }
 
   private static DbException invalidSetting(String key, String expected, String actual) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.PARAMETER_INVALID,
         "setting " + key + ": expected " + expected + ", got '" + actual + "'");
   }

@@ -48,7 +48,7 @@ public final class ByteReader {
 
   private void requireRemaining(int count) {
     if (count < 0 || end - position < count) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "truncated record: cannot read " + count + " bytes at offset " + position);
     }
@@ -86,7 +86,7 @@ public final class ByteReader {
         return value;
       }
     }
-    throw DbException.described(ErrorCode.DATA_INTEGRITY, "varint longer than 10 bytes");
+    throw DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "varint longer than 10 bytes");
   }
 
   /// Reads a varint length and returns a copy of that many bytes.

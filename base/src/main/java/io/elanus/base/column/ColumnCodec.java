@@ -51,7 +51,7 @@ public final class ColumnCodec {
   public static Column readColumn(ByteReader in) {
     Column column = readBatch(in, 0).column(SINGLE_COLUMN_ID);
     if (column == null) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "expected a single column, found a batch");
     }
     return column;
@@ -115,7 +115,7 @@ public final class ColumnCodec {
       @Nullable MemorySegment offsets,
       @Nullable MemorySegment validity) {
     if (type.isVariableWidth() != (offsets != null)) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "column of " + type + " has a wrong layout");
     }
     if (offsets != null) {
@@ -123,7 +123,7 @@ public final class ColumnCodec {
     }
     Column column = Column.fixed(type, dim, rows, data, validity);
     if (data.byteSize() != (long) column.ordinalAt(rows) * type.widthBytes(dim)) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "column of " + rows + " " + type + " has " + data.byteSize() + " bytes");
     }
@@ -153,7 +153,8 @@ public final class ColumnCodec {
     boolean isString = in.u8() == 1;
     int size = Math.toIntExact(in.varint());
     if (size > in.remaining()) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, size + " keys do not fit the record");
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY, size + " keys do not fit the record");
     }
     if (isString) {
       String[] keys = new String[size];

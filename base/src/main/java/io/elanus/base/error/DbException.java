@@ -41,18 +41,18 @@ public final class DbException extends RuntimeException {
   }
 
   /// Creates an error with exactly this message.
-  public static DbException verbatim(ErrorCode code, String message) {
+  public static DbException withExactMessage(ErrorCode code, String message) {
     return new DbException(code, message, code.type(), code.isRetriable(), null);
   }
 
   /// Creates an error with the message `context: base text`.
-  public static DbException of(ErrorCode code, String context) {
-    return verbatim(code, context + ": " + code.text());
+  public static DbException withMessagePrefix(ErrorCode code, String context) {
+    return withExactMessage(code, context + ": " + code.text());
   }
 
   /// Creates an error whose message is the base text.
   public static DbException of(ErrorCode code) {
-    return verbatim(code, code.text());
+    return withExactMessage(code, code.text());
   }
 
   /// Creates an error with the message `base text[name=value]...` from alternating names and
@@ -66,30 +66,30 @@ public final class DbException extends RuntimeException {
           .append(namesAndValues[i + 1])
           .append(']');
     }
-    return verbatim(code, text.toString());
+    return withExactMessage(code, text.toString());
   }
 
   /// Creates an error with the message `base text: description`.
-  public static DbException described(ErrorCode code, String description) {
-    return verbatim(code, code.text() + ": " + description);
+  public static DbException withMessageSuffix(ErrorCode code, String description) {
+    return withExactMessage(code, code.text() + ": " + description);
   }
 
   /// Creates a `PARAMETER_INVALID` error: `message: invalid parameter`.
   public static DbException invalid(String message) {
-    return of(ErrorCode.PARAMETER_INVALID, message);
+    return withMessagePrefix(ErrorCode.PARAMETER_INVALID, message);
   }
 
   /// Creates a `PARAMETER_INVALID` error: `message: invalid parameter[expected=X][actual=Y]`.
   public static DbException invalid(String message, Object expected, Object actual) {
     String head = message.isEmpty() ? "" : message + ": ";
-    return verbatim(
+    return withExactMessage(
         ErrorCode.PARAMETER_INVALID,
         head + "invalid parameter[expected=" + expected + "][actual=" + actual + "]");
   }
 
   /// Creates a `PARAMETER_INVALID` error for a value outside the inclusive range `[from, to]`.
   public static DbException outOfRange(String message, long actual, long from, long to) {
-    return verbatim(
+    return withExactMessage(
         ErrorCode.PARAMETER_INVALID,
         "%s: invalid parameter[%d out of range %d <= value <= %d]"
             .formatted(message, actual, from, to));

@@ -13,7 +13,7 @@ public final class FormatErrors {
   /// @param found the format version of the data
   /// @param supported the highest format version that this build reads
   public static DbException versionTooNew(String object, long found, long supported) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.OPERATION_UNSUPPORTED,
         object
             + " has format version "

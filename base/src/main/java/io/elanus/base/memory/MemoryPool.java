@@ -216,7 +216,7 @@ public final class MemoryPool {
     long neededMb =
         Math.ceilDiv(Math.min(bytes, Long.MAX_VALUE / 2) + reservation.bytes(), 1 << 20);
     if (canNeverFit(reservation, bytes)) {
-      return DbException.described(
+      return DbException.withMessageSuffix(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
           ("%s needs at least %d MB, but the memory pool '%s' is limited to %d MB; make it smaller or"
                   + " raise %s%s")
@@ -229,7 +229,7 @@ public final class MemoryPool {
                   use.isOnHeap() ? " and the maximum heap size" : ""));
     }
     // Milvus clients retry this code with backoff.
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.RATE_LIMIT,
         "%s needs %d MB, but the memory pool '%s' is in use; retry later or raise %s"
             .formatted(reservation.purpose(), neededMb, use.label(), MemoryBudget.SETTING));

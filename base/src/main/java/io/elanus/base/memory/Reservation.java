@@ -147,7 +147,7 @@ public final class Reservation implements AutoCloseable {
   private DbException rejection(long bytes) {
     synchronized (region) {
       return closed
-          ? DbException.described(ErrorCode.CANCELED, purpose + " has ended")
+          ? DbException.withMessageSuffix(ErrorCode.CANCELED, purpose + " has ended")
           : pool.rejection(this, bytes);
     }
   }

@@ -29,7 +29,7 @@ final class SpillFiles {
     try {
       Files.createDirectories(directory);
       if (sizeBytes > directory.toFile().getUsableSpace() - MIN_FREE_BYTES) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.DISK_LIMIT_EXCEEDED,
             "%s needs %d MB more, which fit neither in memory nor on disk; free disk space or raise %s"
                 .formatted(purpose, Math.ceilDiv(sizeBytes, 1 << 20), MemoryBudget.SETTING));
@@ -50,7 +50,7 @@ final class SpillFiles {
         return file.map(FileChannel.MapMode.READ_WRITE, 0, sizeBytes, lifetime);
       }
     } catch (IOException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.IO_FAILED, purpose + " cannot spill to disk: " + e.getMessage())
           .causedBy(e);
     }

@@ -48,7 +48,7 @@ final class Exporters {
       return headers;
     } catch (IllegalArgumentException | JacksonException e) {
       // The message omits the value, which may contain credentials.
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.PARAMETER_INVALID,
               "setting trace.otlp.headers: expected a JSON object of strings, optionally"
                   + " base64-encoded")

@@ -270,7 +270,7 @@ public final class RestHandler implements HttpHandler {
   }
 
   private static DbException malformedBody(String reason) {
-    return DbException.verbatim(
+    return DbException.withExactMessage(
         ErrorCode.INCORRECT_PARAMETER_FORMAT,
         ErrorCode.INCORRECT_PARAMETER_FORMAT.text() + ", error: " + reason);
   }

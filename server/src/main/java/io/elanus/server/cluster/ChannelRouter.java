@@ -113,7 +113,8 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
 
   private static <T> CompletableFuture<T> notRouted(String call) {
     return CompletableFuture.failedFuture(
-        DbException.described(ErrorCode.UNIMPLEMENTED, call + " must be sent to a specific node"));
+        DbException.withMessageSuffix(
+            ErrorCode.UNIMPLEMENTED, call + " must be sent to a specific node"));
   }
 
   @Override

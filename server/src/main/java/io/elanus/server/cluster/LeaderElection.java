@@ -149,6 +149,6 @@ public final class LeaderElection implements Leadership, AutoCloseable {
       held.close();
     }
     elected.completeExceptionally(
-        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the election is closed"));
+        DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the election is closed"));
   }
 }

@@ -114,7 +114,7 @@ public final class LeaderRouter implements AutoCloseable {
                   CompletableFuture.failedFuture(
                       context.deadline().hasPassed(threads.clock())
                           ? Futures.unwrap(failure)
-                          : DbException.described(
+                          : DbException.withMessageSuffix(
                               ErrorCode.SERVICE_UNAVAILABLE, "no coordinator is active")));
     }
     return currentLeader
@@ -142,7 +142,7 @@ public final class LeaderRouter implements AutoCloseable {
     try {
       return registry.node(node);
     } catch (DbException e) {
-      throw DbException.described(ErrorCode.SERVICE_NOT_READY, "no coordinator is active")
+      throw DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "no coordinator is active")
           .causedBy(e);
     }
   }
@@ -172,6 +172,6 @@ public final class LeaderRouter implements AutoCloseable {
   public void close() {
     watcher.close();
     leader.completeExceptionally(
-        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the process is stopping"));
+        DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the process is stopping"));
   }
 }

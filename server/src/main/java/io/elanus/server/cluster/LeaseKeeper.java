@@ -80,7 +80,8 @@ final class LeaseKeeper implements AutoCloseable {
       return;
     }
     if (!isHeld()) {
-      markLost(DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
+      markLost(
+          DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
       return;
     }
     long sentAtNanos = threads.clock().nanoTime();

@@ -108,7 +108,7 @@ public final class Session implements AutoCloseable {
   void checkEviction(Map<String, KeyValue> entries) {
     if (entries.containsKey(PREFIX + member.node() + EVICTION_SUFFIX)) {
       lease.revoke(
-          DbException.described(
+          DbException.withMessageSuffix(
               ErrorCode.SERVICE_UNAVAILABLE, "this process was evicted because it is unreachable"));
     }
   }

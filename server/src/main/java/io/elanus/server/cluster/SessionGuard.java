@@ -31,7 +31,8 @@ public final class SessionGuard {
             (self, method, arguments) -> {
               if (method.getReturnType() == CompletableFuture.class && !isAlive.getAsBoolean()) {
                 return CompletableFuture.failedFuture(
-                    DbException.described(rejection, "this process is not part of the cluster"));
+                    DbException.withMessageSuffix(
+                        rejection, "this process is not part of the cluster"));
               }
               try {
                 return method.invoke(target, arguments);

@@ -42,7 +42,7 @@ final class UnsupportedSettings {
       if (value != null
           && !value.isBlank()
           && !value.strip().equalsIgnoreCase(rule.allowedValue())) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.PARAMETER_INVALID,
             "setting %s: %s is not supported; remove the setting"
                 .formatted(rule.key(), rule.feature()));

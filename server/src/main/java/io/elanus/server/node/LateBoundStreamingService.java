@@ -22,7 +22,8 @@ final class LateBoundStreamingService implements StreamingService {
   private StreamingService target() {
     StreamingService service = target;
     if (service == null) {
-      throw DbException.described(ErrorCode.SERVICE_NOT_READY, "the WAL is not initialized yet");
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_NOT_READY, "the WAL is not initialized yet");
     }
     return service;
   }

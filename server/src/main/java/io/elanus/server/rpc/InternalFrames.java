@@ -91,7 +91,7 @@ final class InternalFrames {
     ByteReader in = new ByteReader(frame);
     int version = in.u8();
     if (version != VERSION) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "internal call of version " + version + " is not supported");
     }
     String requestId = in.string();
@@ -132,7 +132,7 @@ final class InternalFrames {
     }
     ErrorCode code = errorCodeOf(Math.toIntExact(in.varint()));
     int flags = in.u8();
-    DbException failure = DbException.verbatim(code, in.string());
+    DbException failure = DbException.withExactMessage(code, in.string());
     if ((flags & FLAG_INPUT_ERROR) != 0) {
       throw failure.asInput();
     }

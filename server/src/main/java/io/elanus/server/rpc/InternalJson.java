@@ -80,7 +80,7 @@ final class InternalJson {
     try {
       return MAPPER.readValue(json, type);
     } catch (JacksonException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.DATA_INTEGRITY,
               type.getSimpleName() + " can't be read: " + e.getOriginalMessage())
           .causedBy(e);

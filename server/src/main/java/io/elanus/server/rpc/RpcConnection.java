@@ -248,7 +248,7 @@ public final class RpcConnection implements AutoCloseable {
           };
       String description = status.getDescription();
       DbException error =
-          DbException.described(
+          DbException.withMessageSuffix(
               code,
               description == null || code == ErrorCode.DEADLINE_EXCEEDED
                   ? endpoint.name()

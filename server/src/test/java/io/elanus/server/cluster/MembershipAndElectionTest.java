@@ -122,7 +122,7 @@ final class MembershipAndElectionTest {
 
   @Test
   void retriesElectionAfterUnknownOutcome() {
-    meta.failNextAfterApply(1, DbException.described(ErrorCode.IO_FAILED, "response lost"));
+    meta.failNextAfterApply(1, DbException.withMessageSuffix(ErrorCode.IO_FAILED, "response lost"));
     LeaderElection candidate = candidate(1);
     CompletableFuture<Void> elected = candidate.campaign();
     threads.advance(TTL.multipliedBy(2));

@@ -416,7 +416,7 @@ class ClusterNodeIT {
       return probes.getAndIncrement() == 0
           ? CompletableFuture.completedFuture(null)
           : CompletableFuture.failedFuture(
-              DbException.of(ErrorCode.IO_FAILED, "broker unreachable"));
+              DbException.withMessagePrefix(ErrorCode.IO_FAILED, "broker unreachable"));
     }
 
     @Override

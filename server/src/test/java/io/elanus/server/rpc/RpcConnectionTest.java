@@ -92,7 +92,8 @@ class RpcConnectionTest {
   @Test
   void preservesEveryErrorCode() {
     for (ErrorCode code : ErrorCode.values()) {
-      DbException plain = DbException.verbatim(code, "collection \"ž\" is gone: " + code.text());
+      DbException plain =
+          DbException.withExactMessage(code, "collection \"ž\" is gone: " + code.text());
       for (DbException sent :
           List.of(plain, plain.asInput(), plain.asRetriable(), plain.asNonRetriable())) {
         tso.ids = _ -> CompletableFuture.failedFuture(sent);

@@ -98,7 +98,7 @@ final class SimMetaStore implements MetaStore {
         () ->
             responses.execute(() ->
                 response.completeExceptionally(
-                    DbException.described(
+                    DbException.withMessageSuffix(
                         ErrorCode.IO_FAILED, "the metadata store is unreachable"))));
   }
 

@@ -246,7 +246,8 @@ final class SimNetwork {
     void failConnection() {
       complete(
           null,
-          DbException.described(ErrorCode.NODE_NOT_AVAILABLE, "connection to " + to + " broke"));
+          DbException.withMessageSuffix(
+              ErrorCode.NODE_NOT_AVAILABLE, "connection to " + to + " broke"));
     }
 
     private void complete(@Nullable Object value, @Nullable DbException error) {

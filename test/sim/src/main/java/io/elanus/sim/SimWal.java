@@ -158,7 +158,7 @@ final class SimWal implements WalBackend {
       CompletableFuture<List<MessageId>> written =
           rng.nextInt(FAIL_ONE_IN) == 0
               ? CompletableFuture.failedFuture(
-                  DbException.described(ErrorCode.IO_FAILED, "simulated: write failed"))
+                  DbException.withMessageSuffix(ErrorCode.IO_FAILED, "simulated: write failed"))
               : store(records);
       written.whenComplete((ids, failure) -> {
         lastResponseNanos =

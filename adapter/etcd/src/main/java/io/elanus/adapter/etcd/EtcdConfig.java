@@ -54,7 +54,7 @@ public record EtcdConfig(
         boolean sslEnabled) {
   public EtcdConfig {
     if (sslEnabled) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.PARAMETER_INVALID,
           "setting etcd.ssl.enabled: TLS to etcd is not supported yet; set it to false");
     }

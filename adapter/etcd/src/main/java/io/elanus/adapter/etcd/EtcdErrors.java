@@ -14,11 +14,12 @@ final class EtcdErrors {
   private EtcdErrors() {}
 
   static DbException closed() {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the metadata store is closed");
+    return DbException.withMessageSuffix(
+        ErrorCode.SERVICE_UNAVAILABLE, "the metadata store is closed");
   }
 
   static DbException timedOut(String endpoints, Object timeout) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
             ErrorCode.IO_FAILED, "etcd at " + endpoints + " did not respond within " + timeout)
         .asRetriable();
   }
@@ -36,7 +37,7 @@ final class EtcdErrors {
     } else if (message.contains("too large") || message.contains("too many operations")) {
       code = ErrorCode.PARAMETER_TOO_LARGE;
     }
-    DbException error = DbException.described(code, message).causedBy(cause);
+    DbException error = DbException.withMessageSuffix(code, message).causedBy(cause);
     return isRejected(cause) ? error : error.asRetriable();
   }
 

@@ -165,7 +165,7 @@ public final class EtcdMetaStore implements MetaStore {
     int operations = TxnBatch.operations(txn);
     if (operations > TxnBatch.MAX_OPERATIONS) {
       return CompletableFuture.failedFuture(
-          DbException.described(
+          DbException.withMessageSuffix(
               ErrorCode.PARAMETER_TOO_LARGE,
               "transaction of "
                   + operations

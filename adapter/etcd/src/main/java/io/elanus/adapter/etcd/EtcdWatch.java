@@ -75,7 +75,8 @@ final class EtcdWatch implements Watch {
     @Override
     public void onCompleted() {
       if (this == current) {
-        terminate(DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "etcd ended the watch"));
+        terminate(
+            DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "etcd ended the watch"));
       }
     }
   }

@@ -321,7 +321,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
     if (batch.failure != null) {
       DbException unknown =
-          DbException.described(
+          DbException.withMessageSuffix(
                   ErrorCode.CHANNEL_NOT_AVAILABLE,
                   "Kafka did not acknowledge an append to " + pchannel + ": " + batch.failure)
               .causedBy(batch.failure);

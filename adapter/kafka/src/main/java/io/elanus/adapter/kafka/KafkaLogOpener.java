@@ -93,7 +93,7 @@ final class KafkaLogOpener {
     Throwable cause = Futures.unwrap(e);
     if (cause instanceof ProducerFencedException
         || cause instanceof InvalidProducerEpochException) {
-      return DbException.described(
+      return DbException.withMessageSuffix(
               ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + " was opened by another writer")
           .causedBy(cause);
     }

@@ -74,7 +74,7 @@ public final class KafkaWal implements WalBackend {
                   threads.loop("kafka/completions", 1 << 20));
         } catch (KafkaException e) {
           Throwable cause = e.getCause() == null ? e : e.getCause();
-          throw DbException.described(
+          throw DbException.withMessageSuffix(
                   ErrorCode.IO_FAILED,
                   "invalid Kafka settings (" + config + "): " + cause.getMessage())
               .causedBy(e);
@@ -145,7 +145,7 @@ public final class KafkaWal implements WalBackend {
   }
 
   private static DbException closed() {
-    return DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, "the log is closed");
+    return DbException.withMessageSuffix(ErrorCode.CHANNEL_NOT_AVAILABLE, "the log is closed");
   }
 
   /// Probes the brokers with a DescribeCluster request.
@@ -164,7 +164,7 @@ public final class KafkaWal implements WalBackend {
         .exceptionallyCompose(failure -> {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
           return CompletableFuture.failedFuture(
-              DbException.described(
+              DbException.withMessageSuffix(
                       ErrorCode.IO_FAILED, config + " cannot be reached: " + cause.getMessage())
                   .causedBy(cause)
                   .asRetriable());

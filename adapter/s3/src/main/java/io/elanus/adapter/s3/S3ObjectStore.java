@@ -115,7 +115,7 @@ public final class S3ObjectStore implements ObjectStore {
       Files.createDirectories(directory);
       return TempFiles.open(directory);
     } catch (IOException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.IO_FAILED, "temporary directory " + directory + " cannot be opened: " + e)
           .causedBy(e);
     }
@@ -158,7 +158,8 @@ public final class S3ObjectStore implements ObjectStore {
             ? "the bucket is missing"
             : String.valueOf(e.getMessage());
     DbException error =
-        DbException.described(ErrorCode.IO_FAILED, config + ": " + operation + ": " + reason)
+        DbException.withMessageSuffix(
+                ErrorCode.IO_FAILED, config + ": " + operation + ": " + reason)
             .causedBy(e);
     return rejected ? error : error.asRetriable();
   }
@@ -207,7 +208,7 @@ public final class S3ObjectStore implements ObjectStore {
             return true;
           });
     } catch (IOException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, "writing object " + key + ": " + e)
+      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "writing object " + key + ": " + e)
           .causedBy(e);
     } finally {
       TempFiles.discard(file);
@@ -295,7 +296,7 @@ public final class S3ObjectStore implements ObjectStore {
       }
       throw ioFailed("reading object " + key, e);
     } catch (IOException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, "reading object " + key + ": " + e)
+      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "reading object " + key + ": " + e)
           .causedBy(e)
           .asRetriable();
     }
@@ -322,7 +323,7 @@ public final class S3ObjectStore implements ObjectStore {
         return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena);
       }
     } catch (IOException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, "copying object " + key + ": " + e)
+      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "copying object " + key + ": " + e)
           .causedBy(e)
           .asRetriable();
     } finally {

@@ -147,7 +147,7 @@ final class ModelHttpClient implements AutoCloseable {
                 executor,
                 () -> {
                   result.completeExceptionally(
-                      DbException.described(
+                      DbException.withMessageSuffix(
                           ErrorCode.SERVICE_UNAVAILABLE,
                           "call service failed: no response within " + timeout.toSeconds() + " s"));
                   exchange.cancel(true);
@@ -185,17 +185,17 @@ final class ModelHttpClient implements AutoCloseable {
               : body;
       String message = "call service failed, errs:[" + status + ", " + excerpt + "]";
       throw status == 429 || status >= 500
-          ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, message)
-          : DbException.of(ErrorCode.FUNCTION_FAILED, message);
+          ? DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, message)
+          : DbException.withMessagePrefix(ErrorCode.FUNCTION_FAILED, message);
     }
     if (JsonHeapEstimator.estimateBytes(bytes, 0, bytes.length) > MAX_PARSED_BYTES) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.FUNCTION_FAILED, "call service failed, the response is too large");
     }
     try {
       return JSON.readTree(bytes);
     } catch (JacksonException e) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
               ErrorCode.FUNCTION_FAILED, "call service failed, unmarshal response failed")
           .causedBy(e);
     }
@@ -207,7 +207,7 @@ final class ModelHttpClient implements AutoCloseable {
       return error;
     }
     return cause instanceof IOException
-        ? DbException.described(
+        ? DbException.withMessageSuffix(
                 ErrorCode.SERVICE_UNAVAILABLE,
                 "call service failed: "
                     + Objects.requireNonNullElse(cause.getMessage(), "no connection"))

@@ -57,7 +57,7 @@ class ModelParams {
   final String required(String name) {
     String value = get(name, "");
     if (value.isEmpty()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING, name + " is required for the provider " + provider);
     }
     return value;
@@ -197,7 +197,7 @@ class ModelParams {
         return uri;
       }
       if (isHttp && uri.getRawAuthority() != null) { // For example, 192.168.999.999.
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_UNAVAILABLE,
             "call service failed: no such host: " + uri.getRawAuthority());
       }

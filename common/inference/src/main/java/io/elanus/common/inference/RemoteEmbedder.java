@@ -49,7 +49,7 @@ record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implemen
   private void read(JsonNode response, int expectedCount, List<float[]> out) {
     List<JsonNode> vectors = provider.decoder().vectors(response);
     if (vectors.size() != expectedCount) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.FUNCTION_FAILED,
           "get embedding failed, the number of texts and embeddings does not match text:[%d], embedding:[%d]"
               .formatted(expectedCount, vectors.size()));

@@ -196,7 +196,7 @@ public final class TextEmbeddings implements AutoCloseable {
 
   private static byte[] encode(float[] vector, DataType type, int dim) {
     if (vector.length != dim) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.FUNCTION_FAILED,
           "the required embedding dim is [%d], but the embedding obtained from the model is [%d]"
               .formatted(dim, vector.length));

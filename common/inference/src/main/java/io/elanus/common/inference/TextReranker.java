@@ -95,7 +95,7 @@ public final class TextReranker implements AutoCloseable {
         .thenApply(response -> {
           List<Float> scores = provider.decoder().scores(response);
           if (scores.size() != documents.size()) {
-            throw DbException.of(
+            throw DbException.withMessagePrefix(
                 ErrorCode.FUNCTION_FAILED,
                 "call rerank service failed, %d docs but got %d scores"
                     .formatted(documents.size(), scores.size()));

@@ -22,7 +22,8 @@ public record CsvOptions(char separator, String nullText) {
       separator = ",";
     }
     if (ILLEGAL_SEPARATORS.indexOf(separator.charAt(0)) >= 0 || separator.length() > 1) {
-      throw DbException.of(ErrorCode.IMPORT_FAILED, "unsupported csv separator: " + separator);
+      throw DbException.withMessagePrefix(
+          ErrorCode.IMPORT_FAILED, "unsupported csv separator: " + separator);
     }
     return new CsvOptions(separator.charAt(0), options.getOrDefault("nullkey", ""));
   }

@@ -57,6 +57,6 @@ public enum ImportFileFormat {
 
   /// Returns `IMPORT_FAILED`. The reasons keep Milvus's wording.
   private static DbException importError(String reason) {
-    return DbException.of(ErrorCode.IMPORT_FAILED, reason);
+    return DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, reason);
   }
 }

@@ -207,7 +207,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
         out.addBytes(vectors.toByteArray());
       }
       case STRING, TEXT, ARRAY_OF_STRUCT ->
-          throw DbException.described(
+          throw DbException.withMessageSuffix(
               ErrorCode.UNIMPLEMENTED, "REST input of " + field.type().wireName());
     }
   }
@@ -431,7 +431,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
   }
 
   private static DbException invalidData(String reason) {
-    return DbException.verbatim(
+    return DbException.withExactMessage(
         ErrorCode.INVALID_INSERT_DATA, ErrorCode.INVALID_INSERT_DATA.text() + ", error: " + reason);
   }
 }

@@ -141,7 +141,8 @@ public final class StringEncodedTypes {
       writer.write(new WKBReader().read(wkb), text);
       return text.toString();
     } catch (ParseException | IOException e) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
+      throw DbException.withMessageSuffix(
+              ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
           .causedBy(e);
     }
   }

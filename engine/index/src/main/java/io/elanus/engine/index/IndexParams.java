@@ -164,6 +164,6 @@ public final class IndexParams {
   }
 
   private static DbException rangeError(String message) {
-    return DbException.verbatim(ErrorCode.SEGCORE, message).asInput();
+    return DbException.withExactMessage(ErrorCode.SEGCORE, message).asInput();
   }
 }

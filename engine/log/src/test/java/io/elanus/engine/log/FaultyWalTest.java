@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests fault injection, and that the decorator otherwise satisfies the WAL contract.
 class FaultyWalTest extends WalBackendContract {
-  private final DbException failure = DbException.of(ErrorCode.IO_FAILED, "injected");
+  private final DbException failure =
+      DbException.withMessagePrefix(ErrorCode.IO_FAILED, "injected");
   private final FaultyWal faulty = new FaultyWal(new MemoryWal());
 
   @Override

@@ -89,7 +89,8 @@ public final class LocalModels implements AutoCloseable {
   }
 
   private static DbException shuttingDown() {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
+    return DbException.withMessageSuffix(
+        ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
   }
 
   private Transformer model(String name) {

@@ -167,7 +167,8 @@ final class Transformer implements AutoCloseable {
     lock.readLock().lock();
     try {
       if (isClosed) {
-        throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
+        throw DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
       }
       List<Text> encoded = new ArrayList<>();
       for (String text : texts) {
@@ -187,7 +188,7 @@ final class Transformer implements AutoCloseable {
       }
       return List.copyOf(results.values());
     } catch (OrtException e) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
               ErrorCode.FUNCTION_FAILED, "model [" + name + "] failed: " + e.getMessage())
           .causedBy(e);
     } finally {

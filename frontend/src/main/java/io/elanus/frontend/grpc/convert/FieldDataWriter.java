@@ -121,7 +121,7 @@ final class FieldDataWriter {
   }
 
   private static DbException unsupported(Column column) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.UNIMPLEMENTED, "results of type " + column.type().wireName());
   }
 

@@ -140,7 +140,7 @@ public final class SchemaConverter {
       Map<Integer, String> names, UnknownFieldSet unknownFields, String field) {
     names.forEach((number, name) -> {
       if (unknownFields.hasField(number)) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.UNIMPLEMENTED, name + " of field " + field + " is not supported yet");
       }
     });

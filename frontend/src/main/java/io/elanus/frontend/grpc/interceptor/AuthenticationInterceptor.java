@@ -127,7 +127,8 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     if (!method.getFullMethodName().equals(connect)) {
       return reject(call, Status.UNAUTHENTICATED, INVALID_CREDENTIALS);
     }
-    DbException reason = DbException.of(ErrorCode.NEED_AUTHENTICATE, INVALID_CREDENTIALS);
+    DbException reason =
+        DbException.withMessagePrefix(ErrorCode.NEED_AUTHENTICATE, INVALID_CREDENTIALS);
     ConnectResponse response =
         ConnectResponse.newBuilder().setStatus(WireStatus.of(reason, requestId)).build();
     call.sendHeaders(new Metadata());

@@ -212,7 +212,8 @@ final class CollectionCalls {
             results.add(describeOrFailure(context, descriptions, findById(context, id), "", ""));
           }
           if (results.isEmpty()) {
-            throw DbException.of(ErrorCode.PARAMETER_MISSING, "collection names cannot be empty");
+            throw DbException.withMessagePrefix(
+                ErrorCode.PARAMETER_MISSING, "collection names cannot be empty");
           }
           return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
               .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());

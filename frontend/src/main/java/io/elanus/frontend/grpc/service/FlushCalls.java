@@ -95,7 +95,7 @@ final class FlushCalls {
         observer,
         () -> {
           if (flushTs.equals(HybridTs.ZERO)) {
-            throw DbException.of(
+            throw DbException.withMessagePrefix(
                 ErrorCode.PARAMETER_MISSING, "FlushAllTss or FlushAllTs is required");
           }
           return allCollections(context)

@@ -141,7 +141,7 @@ final class IndexCalls {
   /// Returns the one index that a legacy RPC refers to; throws INDEX_DUPLICATE if several match.
   private static IndexStatus onlyIndex(CollectionIndexes found) {
     if (found.indexes().size() > 1) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.INDEX_DUPLICATE, "there are multiple indexes, please specify the index_name");
     }
     return found.indexes().getFirst();

@@ -104,7 +104,7 @@ final class LoadCalls {
                             ErrorCode.COLLECTION_NOT_LOADED, "collection", view.meta().id());
                       }
                       if (load.memoryError() != null) {
-                        throw DbException.verbatim(
+                        throw DbException.withExactMessage(
                             ErrorCode.MEMORY_LIMIT_EXCEEDED, load.memoryError());
                       }
                       return load;

@@ -743,7 +743,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   private static Status unavailable(String reason) {
     return WireStatus.of(
-        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, reason),
+        DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, reason),
         CallContextInterceptor.current().requestId());
   }
 

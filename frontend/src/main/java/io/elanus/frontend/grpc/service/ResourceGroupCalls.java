@@ -223,7 +223,7 @@ final class ResourceGroupCalls {
       }
     }
     if (request.getDstNodeIDsList().stream().anyMatch(target -> target != source)) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.OPERATION_UNSUPPORTED,
           "segments are assigned to the nodes of their resource group automatically");
     }

@@ -123,7 +123,8 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
   }
 
   private static DbException unsupported(String feature) {
-    return DbException.of(ErrorCode.UNIMPLEMENTED, feature + " is not supported yet");
+    return DbException.withMessagePrefix(
+        ErrorCode.UNIMPLEMENTED, feature + " is not supported yet");
   }
 
   private static DdlRequest toDropDdl(String database, String collection, SchemaDrop drop) {
@@ -143,7 +144,7 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
         yield new DdlRequest.DropFunctionFields(database, collection, drop.getFunctionName());
       }
       case IDENTIFIER_NOT_SET ->
-          throw DbException.of(
+          throw DbException.withMessagePrefix(
               ErrorCode.PARAMETER_MISSING,
               "drop request must specify field_name, field_id, or function_name");
     };

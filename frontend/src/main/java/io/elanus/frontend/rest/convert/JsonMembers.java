@@ -118,7 +118,7 @@ public final class JsonMembers {
   /// Returns the error for an absent required member, in Milvus's wording.
   public static DbException missing(String key) {
     String field = Character.toUpperCase(key.charAt(0)) + key.substring(1);
-    return DbException.verbatim(
+    return DbException.withExactMessage(
         ErrorCode.MISSING_REQUIRED_PARAMETERS,
         ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
             + ", error: Key: '"
@@ -130,7 +130,7 @@ public final class JsonMembers {
 
   /// Returns the error for a member of the wrong type; `expected` reads like "an array".
   public static DbException wrongType(String key, String expected, JsonNode actual) {
-    return DbException.verbatim(
+    return DbException.withExactMessage(
         ErrorCode.INCORRECT_PARAMETER_FORMAT,
         ErrorCode.INCORRECT_PARAMETER_FORMAT.text()
             + ", error: "

@@ -129,7 +129,7 @@ public final class RestRowWriter {
       case SPARSE_FLOAT_VECTOR -> sparse(column.bytesAt(row));
       case ARRAY -> array(column.bytesAt(row), Objects.requireNonNull(named.elementType()));
       case GEOMETRY, TIMESTAMPTZ, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
-          throw DbException.described(
+          throw DbException.withMessageSuffix(
               ErrorCode.UNIMPLEMENTED, "REST output of " + column.type().wireName());
     };
   }

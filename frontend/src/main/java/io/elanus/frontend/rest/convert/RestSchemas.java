@@ -255,7 +255,7 @@ public final class RestSchemas {
         return type;
       }
     }
-    throw DbException.verbatim(
+    throw DbException.withExactMessage(
         ErrorCode.PARAMETER_INVALID,
         "invalid parameter, data type " + name + " is invalid(case sensitive).");
   }

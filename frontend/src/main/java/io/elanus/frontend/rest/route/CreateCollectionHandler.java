@@ -144,7 +144,7 @@ final class CreateCollectionHandler implements RouteHandler {
     for (JsonNode node : JsonMembers.getObjects(call.body(), "indexParams")) {
       String field = JsonMembers.getString(node, "fieldName", "");
       if (schema.field(field) == null) {
-        throw DbException.verbatim(
+        throw DbException.withExactMessage(
             ErrorCode.MISSING_REQUIRED_PARAMETERS,
             ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
                 + ", error: `"

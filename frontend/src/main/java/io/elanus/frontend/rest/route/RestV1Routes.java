@@ -90,7 +90,7 @@ public final class RestV1Routes {
     for (String name : names) {
       JsonNode value = call.body().get(name);
       if (value == null || value.isNull() || (value.isString() && value.stringValue().isEmpty())) {
-        throw DbException.verbatim(
+        throw DbException.withExactMessage(
             ErrorCode.MISSING_REQUIRED_PARAMETERS,
             ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
                 + ", required parameters: ["

@@ -32,7 +32,7 @@ final class RouteHandlers {
           .exceptionally(failure -> {
             if (Futures.unwrap(failure) instanceof DbException error
                 && error.code() == ErrorCode.COLLECTION_NOT_FOUND) {
-              throw DbException.verbatim(
+              throw DbException.withExactMessage(
                       ErrorCode.COLLECTION_NOT_FOUND,
                       "can't find collection[database=%s][collection=%s]"
                           .formatted(database, collection))

@@ -92,7 +92,7 @@ final class SearchRoutes {
               + " either 'ids' or 'data', not both");
     }
     if (ids == null && data == null) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
           ErrorCode.MISSING_REQUIRED_PARAMETERS,
           "either 'ids' (for primary key search) or 'data' (for vector search) must be provided");
     }

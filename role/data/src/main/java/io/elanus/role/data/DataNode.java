@@ -145,7 +145,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       pool.execute(() -> {
         if (context.deadline().hasPassed(clock)) {
           response.completeExceptionally(
-              DbException.described(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
+              DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
           return;
         }
         execute(context, task, response);
@@ -188,7 +188,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   @Override
   public void close() {
     stopping.cancel(
-        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the DataNode is stopping"));
+        DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the DataNode is stopping"));
     builds.cancel();
     compactions.cancel();
     imports.cancel();

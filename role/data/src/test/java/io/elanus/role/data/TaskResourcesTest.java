@@ -169,7 +169,8 @@ class TaskResourcesTest {
 
   @Test
   void cancelledTasksLeaveNothing() {
-    beforePut = () -> cancellation.cancel(DbException.of(ErrorCode.CANCELED, "dropped"));
+    beforePut =
+        () -> cancellation.cancel(DbException.withMessagePrefix(ErrorCode.CANCELED, "dropped"));
     for (String task : TASKS) {
       cancellation = new Cancellation();
       assertThatThrownBy(() -> run(task, MemoryBudget.unlimited()), task)

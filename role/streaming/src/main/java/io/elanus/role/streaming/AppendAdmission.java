@@ -53,7 +53,7 @@ final class AppendAdmission {
     long bytes = request.messages().stream().mapToLong(WalMessage::heapBytes).sum();
     if (bytes > memory.maxAppendBytes()) {
       return CompletableFuture.failedFuture(
-          DbException.described(
+          DbException.withMessageSuffix(
               ErrorCode.MEMORY_LIMIT_EXCEEDED,
               "the write needs %d MB on one shard, but the limit is %d MB; split it or raise %s and the maximum heap size"
                   .formatted(
@@ -80,7 +80,7 @@ final class AppendAdmission {
   }
 
   private static DbException rateLimited(AppendRequest request) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.RATE_LIMIT,
         "writes to %s arrive faster than they are stored; retry later or raise %s"
             .formatted(request.vchannel(), MemoryBudget.SETTING));

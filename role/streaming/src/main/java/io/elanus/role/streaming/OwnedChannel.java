@@ -141,7 +141,7 @@ final class OwnedChannel {
   CompletableFuture<Void> close(String reason) {
     if (closing.compareAndSet(false, true)) {
       DbException error =
-          DbException.described(
+          DbException.withMessageSuffix(
               ErrorCode.CHANNEL_NOT_AVAILABLE, log.pchannel() + " was closed: " + reason);
       sequencer
           .close(error)

@@ -311,7 +311,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   // ---- Lifecycle
 
   private static DbException notAvailable(PChannel pchannel, String reason) {
-    return DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + ": " + reason)
+    return DbException.withMessageSuffix(ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + ": " + reason)
         .asRetriable();
   }
 

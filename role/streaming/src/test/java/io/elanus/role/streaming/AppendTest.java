@@ -259,7 +259,8 @@ final class AppendTest {
   @Test
   void failedAppendLeavesStateUnchanged() {
     harness.open().createCollection(1);
-    harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
+    harness.log.failNextAppends(
+        1, DbException.withMessagePrefix(ErrorCode.IO_FAILED, "disk").asRetriable());
 
     CompletableFuture<AppendResponse> failed = harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
@@ -274,7 +275,8 @@ final class AppendTest {
   @Test
   void validatesAgainstConfirmedStateAfterFailedBatch() {
     harness.open();
-    harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
+    harness.log.failNextAppends(
+        1, DbException.withMessagePrefix(ErrorCode.IO_FAILED, "disk").asRetriable());
     CompletableFuture<AppendResponse> create =
         harness.append(/* atomic= */ false, StreamingFixtures.create(collection(1)));
     CompletableFuture<AppendResponse> insert = harness.append(/* atomic= */ false, insert(1, 1, 1));
@@ -354,7 +356,7 @@ final class AppendTest {
   @Test
   void tsoFailureFailsOnlyQueuedAppends() {
     harness.open().createCollection(1);
-    harness.tso.failWith(DbException.of(ErrorCode.SERVICE_NOT_READY, "coordinator"));
+    harness.tso.failWith(DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "coordinator"));
     CompletableFuture<AppendResponse> failed = harness.append(/* atomic= */ false, insert(1, 1, 1));
     harness.threads.pump();
     harness.tso.failWith(null);

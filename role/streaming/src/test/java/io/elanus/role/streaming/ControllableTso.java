@@ -99,7 +99,7 @@ public final class ControllableTso implements TsoService {
     ChannelTerm owner = request.tickFor();
     if (owner != null && terms.getOrDefault(owner.pchannel(), 0L) > owner.term()) {
       return CompletableFuture.failedFuture(
-          DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, "a higher term exists"));
+          DbException.withMessageSuffix(ErrorCode.CHANNEL_NOT_AVAILABLE, "a higher term exists"));
     }
     TimestampRange range = grant(request.count());
     if (!holding) {

@@ -88,7 +88,8 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
   private CompletableFuture<Done> respond(VChannel vchannel, Runnable change) {
     if (failures > 0) {
       failures--;
-      return CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY, "coord"));
+      return CompletableFuture.failedFuture(
+          DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "coord"));
     }
     if (!collections.containsKey(vchannel)) {
       return CompletableFuture.failedFuture(
@@ -115,7 +116,8 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
   @Override
   public synchronized CompletableFuture<Done> ack(CallContext context, AckCopy request) {
     if (!acknowledges) {
-      return CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY, "coord"));
+      return CompletableFuture.failedFuture(
+          DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "coord"));
     }
     acks.add(request.copy());
     return CompletableFuture.completedFuture(Done.INSTANCE);
@@ -149,7 +151,8 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
       CallContext context, FindChannelRecovery request) {
     if (failures > 0) {
       failures--;
-      return CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY, "coord"));
+      return CompletableFuture.failedFuture(
+          DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "coord"));
     }
     CollectionMeta collection = collections.get(request.vchannel());
     if (collection == null) {

@@ -58,7 +58,7 @@ final class FlusherTest {
     private void check() {
       puts++;
       if (full) {
-        throw DbException.of(ErrorCode.IO_FAILED, "no space left");
+        throw DbException.withMessagePrefix(ErrorCode.IO_FAILED, "no space left");
       }
     }
 
@@ -272,7 +272,8 @@ final class FlusherTest {
       harness.threads.advance(Duration.ofSeconds(61));
       AppendResult last = harness.appendOne(insert(1, 4, 3));
       harness.threads.advance(Duration.ofSeconds(15)); // Recovery now needs no replay.
-      DbException unreadable = DbException.of(ErrorCode.IO_FAILED, "too many files").asRetriable();
+      DbException unreadable =
+          DbException.withMessagePrefix(ErrorCode.IO_FAILED, "too many files").asRetriable();
 
       harness.log.failNextRead(unreadable);
       harness.crash();

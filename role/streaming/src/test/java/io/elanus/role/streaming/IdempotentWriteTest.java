@@ -85,7 +85,8 @@ final class IdempotentWriteTest {
   @Test
   void appendsRetryOfFailedWrite() {
     harness.open().createCollection(1);
-    harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
+    harness.log.failNextAppends(
+        1, DbException.withMessagePrefix(ErrorCode.IO_FAILED, "disk").asRetriable());
     assertThatThrownBy(() -> harness.appendTxn(upsert(FIRST, 1))).hasMessageContaining("disk");
 
     harness.appendTxn(upsert(FIRST, 1));

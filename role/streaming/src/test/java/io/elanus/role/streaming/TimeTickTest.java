@@ -211,7 +211,8 @@ final class TimeTickTest {
       case 0 -> harness.node.demandTick(vchannel(collectionId), harness.tso.now());
       case 1, 2, 3 -> harness.log.releaseOne();
       case 4 ->
-          harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
+          harness.log.failNextAppends(
+              1, DbException.withMessagePrefix(ErrorCode.IO_FAILED, "disk").asRetriable());
       case 5 -> send(harness, sent, /* atomic= */ false, manualFlush(collectionId));
       case 6 ->
           send(

@@ -112,7 +112,7 @@ final class CrashSwitch {
   }
 
   private static DbException crashedError() {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the process is dead");
+    return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the process is dead");
   }
 
   private <T> CompletableFuture<T> write(String operation, Supplier<CompletableFuture<T>> write) {

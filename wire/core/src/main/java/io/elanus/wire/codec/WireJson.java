@@ -108,7 +108,7 @@ public final class WireJson {
     try {
       return MAPPER.readValue(json, type);
     } catch (JacksonException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.DATA_INTEGRITY,
               type.getSimpleName() + " cannot be read: " + e.getOriginalMessage())
           .causedBy(e);

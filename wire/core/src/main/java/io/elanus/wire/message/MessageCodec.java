@@ -143,7 +143,7 @@ public final class MessageCodec {
       throw FormatErrors.versionTooNew("WAL message", layout, LAYOUT_REPLICATED);
     }
     if (layout < LAYOUT_PLAIN) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "WAL message version " + layout + " is not known");
     }
     return layout;
@@ -158,7 +158,7 @@ public final class MessageCodec {
         return type;
       }
     }
-    throw DbException.described(
+    throw DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY, "WAL message type " + number + " is not known");
   }
 

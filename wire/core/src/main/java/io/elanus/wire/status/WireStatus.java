@@ -91,7 +91,7 @@ public final class WireStatus {
     }
     ErrorCode code =
         status.getCode() != 0 ? ofNumber(status.getCode()) : ofLegacyCode(status.getErrorCode());
-    DbException error = DbException.verbatim(code, status.getReason());
+    DbException error = DbException.withExactMessage(code, status.getReason());
     return "true".equals(status.getExtraInfoMap().get(IS_INPUT_ERROR)) ? error.asInput() : error;
   }
 

@@ -128,7 +128,8 @@ class WireStatusTest {
   @ParameterizedTest
   @EnumSource(ErrorCode.class)
   void roundTripsEveryCode(ErrorCode code) {
-    DbException decoded = WireStatus.toException(WireStatus.of(DbException.of(code, "why"), "r1"));
+    DbException decoded =
+        WireStatus.toException(WireStatus.of(DbException.withMessagePrefix(code, "why"), "r1"));
 
     assertThat(decoded).hasMessage("why: " + code.text());
     assertThat(decoded).extracting("code").isEqualTo(code);

@@ -44,7 +44,8 @@ public final class FilterCompiler {
   public static CompiledFilter compile(Expr expr) {
     String unsupported = ExprAnalysis.unsupported(expr);
     if (unsupported != null) {
-      throw DbException.of(ErrorCode.UNIMPLEMENTED, unsupported + " is not supported yet");
+      throw DbException.withMessagePrefix(
+          ErrorCode.UNIMPLEMENTED, unsupported + " is not supported yet");
     }
     FilterCompiler compiler = new FilterCompiler();
     if (expr instanceof Expr.RandomSample(Expr predicate, double factor)) {

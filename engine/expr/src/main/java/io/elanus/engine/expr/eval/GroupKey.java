@@ -107,7 +107,7 @@ public record GroupKey(
       byte[] document = column.bytesAt(row);
       if (!scalar.extract(document, path)) {
         if (strict) {
-          throw DbException.verbatim(
+          throw DbException.withExactMessage(
                   ErrorCode.SEGCORE,
                   "failed to cast json value to " + type() + ", wrong json data inner type")
               .asInput();

@@ -169,7 +169,7 @@ public final class ScalarIndexBuilder {
     }
     boolean isIntegral = type == DataType.BOOL || type.isIntegerBacked();
     if (!isIntegral && !type.isFloating()) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.INDEX_NOT_SUPPORTED, "scalar index over " + type.wireName());
     }
     byte[] key = new byte[Long.BYTES];

@@ -185,6 +185,6 @@ public final class ScalarIndexFormat {
   }
 
   private static DbException corrupt(String key, String reason) {
-    return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + reason);
+    return DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + reason);
   }
 }

@@ -185,7 +185,7 @@ public final class ValueIndexBuilder {
   }
 
   private static DbException tooLarge() {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.INDEX_NOT_SUPPORTED, "the segment has more keys than a scalar index can hold");
   }
 

@@ -68,7 +68,7 @@ public final class JsonPathReader {
       JsonToken token = find(parser, path);
       return token == null ? predicate.whenMissing() : predicate.test(parser, token);
     } catch (JacksonException e) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
               ErrorCode.DATA_INTEGRITY, "stored JSON can't be parsed: " + e.getOriginalMessage())
           .causedBy(e);
     }

@@ -79,7 +79,7 @@ public final class FilterExpressions {
     }
     String unsupported = ExprAnalysis.unsupported(expr);
     if (unsupported != null) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.UNIMPLEMENTED, errorPrefix + unsupported + " is not supported yet");
     }
     return expr;

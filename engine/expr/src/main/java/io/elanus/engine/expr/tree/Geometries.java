@@ -37,7 +37,8 @@ public final class Geometries {
     try {
       return new WKBReader(FACTORY).read(bytes);
     } catch (ParseException e) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
+      throw DbException.withMessageSuffix(
+              ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
           .causedBy(e);
     }
   }

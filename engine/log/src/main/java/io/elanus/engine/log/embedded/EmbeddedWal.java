@@ -69,7 +69,7 @@ public final class EmbeddedWal implements WalBackend {
     try {
       return LocalDirectory.openOrCreate(root);
     } catch (IOException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.IO_FAILED, "cannot create log directory " + root + ": " + e)
           .causedBy(e);
     }

@@ -53,7 +53,7 @@ final class ColumnFileWriter {
     for (Column column : columns) {
       int from = column.offsetAt(0);
       if (base + column.offsetAt(column.rows()) - from > Integer.MAX_VALUE) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_INTERNAL, "a segment's column holds 2 GiB or more");
       }
       for (int i = 0; i < column.rows(); i++) {

@@ -190,6 +190,6 @@ public record SegmentManifest(
 
   /// Returns a DATA_INTEGRITY error that names the object `key`.
   public static DbException corrupt(String key, String detail) {
-    return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + detail);
+    return DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + detail);
   }
 }

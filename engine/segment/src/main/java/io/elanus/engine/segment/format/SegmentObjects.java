@@ -34,7 +34,8 @@ public final class SegmentObjects {
       return cause; // The object itself is intact.
     }
     String detail = cause.code() == ErrorCode.IO_KEY_NOT_FOUND ? "is missing" : cause.getMessage();
-    return DbException.described(ErrorCode.SEGMENT_LOAD_FAILED, "object " + key + " " + detail)
+    return DbException.withMessageSuffix(
+            ErrorCode.SEGMENT_LOAD_FAILED, "object " + key + " " + detail)
         .causedBy(cause);
   }
 }

@@ -175,7 +175,7 @@ public final class SegmentWriter {
         continue;
       }
       if (column.type() != field.type() || column.dim() != field.dim()) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_INTERNAL,
             "field " + field.name() + " holds " + column.type() + " of dimension " + column.dim());
       }

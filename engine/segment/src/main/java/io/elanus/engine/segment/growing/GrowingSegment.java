@@ -105,7 +105,8 @@ public final class GrowingSegment implements Segment {
 
   /// Releases the owner's reference, and cancels interim index builds so that they release theirs.
   public void retire() {
-    retired.cancel(DbException.described(ErrorCode.CANCELED, "the growing segment was released"));
+    retired.cancel(
+        DbException.withMessageSuffix(ErrorCode.CANCELED, "the growing segment was released"));
     release();
   }
 
@@ -154,7 +155,8 @@ public final class GrowingSegment implements Segment {
     chunks.write(batch, ts.value());
     Column keyColumn = batch.column(keyField.id());
     if (keyColumn == null) {
-      throw DbException.described(ErrorCode.SERVICE_INTERNAL, "batch has no primary key column");
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_INTERNAL, "batch has no primary key column");
     }
     keys.add(keyColumn, first);
     chunks.publish(first + batch.rows());

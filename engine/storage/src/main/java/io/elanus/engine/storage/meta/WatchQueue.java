@@ -54,7 +54,7 @@ public final class WatchQueue implements AutoCloseable {
       if (pending.size() + events.size() > MAX_PENDING && !pending.isEmpty()) {
         pending.clear();
         failure =
-            DbException.described(
+            DbException.withMessageSuffix(
                 ErrorCode.SERVICE_UNAVAILABLE,
                 "watch fell more than " + MAX_PENDING + " events behind");
       } else {

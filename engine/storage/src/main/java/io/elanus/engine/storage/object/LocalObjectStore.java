@@ -73,7 +73,8 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   private static DbException ioFailed(String operation, IOException cause) {
-    return DbException.described(ErrorCode.IO_FAILED, operation + ": " + cause).causedBy(cause);
+    return DbException.withMessageSuffix(ErrorCode.IO_FAILED, operation + ": " + cause)
+        .causedBy(cause);
   }
 
   private Path pathOf(String key) {

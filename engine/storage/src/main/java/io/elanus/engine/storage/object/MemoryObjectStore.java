@@ -38,7 +38,7 @@ public final class MemoryObjectStore implements ObjectStore {
     try (WritableByteChannel out = Channels.newChannel(bytes)) {
       writer.writeTo(out);
     } catch (IOException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, "writing object " + key).causedBy(e);
+      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "writing object " + key).causedBy(e);
     }
     store(key, bytes.toByteArray(), true);
   }

@@ -66,7 +66,7 @@ public final class ObjectKeys {
 
   /// Returns IO_UNEXPECTED_EOF for a byte range outside an object.
   public static DbException beyondEnd(String key, long offset, long length, long sizeBytes) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.IO_UNEXPECTED_EOF,
         "object " + key + " has " + sizeBytes + " bytes, requested " + length + " at " + offset);
   }

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests fault injection, and that the decorator otherwise satisfies the store contract.
 class FaultyMetaStoreTest extends MetaStoreContract {
-  private final DbException failure = DbException.of(ErrorCode.IO_FAILED, "injected");
+  private final DbException failure =
+      DbException.withMessagePrefix(ErrorCode.IO_FAILED, "injected");
   private final FaultyMetaStore meta =
       new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
 

@@ -93,7 +93,7 @@ public final class Analyzer implements Tokenizer {
     return token -> {
       emitted[0] += token.term().length() + 1;
       if (emitted[0] > limit) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.PARAMETER_TOO_LARGE,
             "the analyzer expands a text of %d characters to more than %d"
                 .formatted(text.length(), limit));

@@ -144,7 +144,7 @@ final class AnalyzerBuildContext {
       case "remote" -> {}
       case "local" ->
           // Local files could differ between nodes, which would then produce different terms.
-          throw DbException.of(
+          throw DbException.withMessagePrefix(
               ErrorCode.UNIMPLEMENTED,
               "file type local of " + label + " is not supported: add the file as a file resource");
       default -> throw DbException.invalid("unsupported file type " + type + " of " + label);

@@ -75,7 +75,7 @@ public final class FieldAnalyzer {
     String multiParams = field.typeParams().get(MULTI_PARAMS);
     String json = multiParams == null ? field.typeParams().getOrDefault(PARAMS, "") : multiParams;
     if (json.length() > MAX_PARAM_CHARS) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.PARAMETER_TOO_LARGE,
           "analyzer params of %d characters, the limit is %d; use a file resource"
               .formatted(json.length(), MAX_PARAM_CHARS));
@@ -161,7 +161,7 @@ public final class FieldAnalyzer {
       return Collections.nCopies(textCount, defaultAnalyzer());
     }
     if (names.isEmpty()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING, "analyzer names must be set for multi analyzer");
     }
     if (names.size() == 1) {

@@ -59,7 +59,7 @@ final class Tokenizers {
   }
 
   static DbException unsupported(String label) {
-    return DbException.of(ErrorCode.UNIMPLEMENTED, label + " is not supported yet");
+    return DbException.withMessagePrefix(ErrorCode.UNIMPLEMENTED, label + " is not supported yet");
   }
 
   private static AnalyzerParams requireParams(@Nullable AnalyzerParams params, String label) {

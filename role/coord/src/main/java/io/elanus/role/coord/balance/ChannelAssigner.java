@@ -453,7 +453,7 @@ public final class ChannelAssigner implements AutoCloseable {
           checkTimer.cancel();
         }
         ready.completeExceptionally(
-            DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));
+            DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));
       });
     } catch (RejectedExecutionException e) {
       log.debug("already closed", e);

@@ -131,7 +131,7 @@ final class BroadcastTaskCodec {
       throw FormatErrors.versionTooNew("broadcast task " + id, version, VERSION);
     }
     if (version < 1) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has version " + version);
     }
     return version;
@@ -167,7 +167,7 @@ final class BroadcastTaskCodec {
         return state;
       }
     }
-    throw DbException.described(
+    throw DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has unknown state " + number);
   }
 
@@ -177,7 +177,7 @@ final class BroadcastTaskCodec {
         return kind;
       }
     }
-    throw DbException.described(
+    throw DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has unknown kind " + number);
   }
 }

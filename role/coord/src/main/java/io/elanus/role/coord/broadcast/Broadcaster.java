@@ -227,7 +227,7 @@ public final class Broadcaster implements AutoCloseable {
     BroadcastTask task = BroadcastTask.pending(id, message, guard);
     byte[] encoded = BroadcastTaskCodec.encode(task, BroadcastTask.State.PENDING);
     if (encoded.length > FencedStore.MAX_VALUE_BYTES) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.PARAMETER_TOO_LARGE,
           "the metadata change has %d bytes, but the limit is %d"
               .formatted(encoded.length, FencedStore.MAX_VALUE_BYTES));
@@ -322,7 +322,7 @@ public final class Broadcaster implements AutoCloseable {
             response.completeExceptionally(
                 stopped
                     ? closedError()
-                    : DbException.of(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
+                    : DbException.withMessagePrefix(ErrorCode.SERVICE_NOT_READY, "broadcaster"));
             return;
           }
           try {
@@ -445,7 +445,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   static DbException closedError() {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "broadcaster is closed");
+    return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "broadcaster is closed");
   }
 
   /// Runs `step` on the event loop, or fails `result` if the loop rejects it.

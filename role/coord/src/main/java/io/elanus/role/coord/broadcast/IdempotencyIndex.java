@@ -105,7 +105,7 @@ final class IdempotencyIndex {
         return duplicateResult(id, original.copies(), message);
       }
     }
-    throw DbException.described(
+    throw DbException.withMessageSuffix(
         ErrorCode.SERVICE_UNAVAILABLE,
         "the idempotency key expired during the lookup; retry the request");
   }

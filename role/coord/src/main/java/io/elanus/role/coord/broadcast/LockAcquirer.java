@@ -121,7 +121,7 @@ final class LockAcquirer {
   }
 
   private static DbException wrongRole(ClusterRole requiredRole) {
-    return DbException.verbatim(
+    return DbException.withExactMessage(
         ErrorCode.UNEXPECTED,
         switch (requiredRole) {
           case PRIMARY -> "cluster is not primary, cannot do any DDL/DCL";

@@ -338,7 +338,7 @@ public final class Catalog implements CatalogView {
   /// operations that refer to the object store, which is not replicated.
   public void requireNoReplication(String rejection) {
     if (replication.clusters().size() > 1) {
-      throw DbException.of(ErrorCode.OPERATION_UNSUPPORTED, rejection);
+      throw DbException.withMessagePrefix(ErrorCode.OPERATION_UNSUPPORTED, rejection);
     }
   }
 

@@ -60,7 +60,7 @@ public final class CatalogSize {
   /// Throws MEMORY_LIMIT_EXCEEDED if `request` would grow the catalog beyond `limitBytes`.
   public synchronized void admit(DdlRequest request, long limitBytes) {
     if (grows(request) && bytes + weight(request) > limitBytes) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
           "the catalog would exceed its limit of %d MB; drop collections or raise %s"
               .formatted(limitBytes >> 20, MemoryBudget.SETTING));

@@ -304,7 +304,7 @@ public final class CompactionScheduler {
               ? null
               : attempts.failureOf(record, TaskAttempts.COMPACTION, /* isRunning= */ false);
       if (failure != null) {
-        hook.onFailed(DbException.verbatim(ErrorCode.SERVICE_INTERNAL, failure));
+        hook.onFailed(DbException.withExactMessage(ErrorCode.SERVICE_INTERNAL, failure));
         return;
       }
     }
@@ -341,7 +341,7 @@ public final class CompactionScheduler {
 
   private static void cancel(Task task) {
     task.cancellation.cancel(
-        DbException.described(ErrorCode.CANCELED, "the compaction is no longer needed"));
+        DbException.withMessageSuffix(ErrorCode.CANCELED, "the compaction is no longer needed"));
   }
 
   private int outputCount(CompactionPlan plan) {

@@ -71,7 +71,8 @@ public final class FencedStore {
   }
 
   private static DbException deposedError(String detail) {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator deposed: " + detail);
+    return DbException.withMessageSuffix(
+        ErrorCode.SERVICE_UNAVAILABLE, "coordinator deposed: " + detail);
   }
 
   public long term() {

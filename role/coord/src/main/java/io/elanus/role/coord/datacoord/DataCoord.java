@@ -347,7 +347,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private <T> CompletableFuture<T> serve(Supplier<CompletableFuture<T>> request) {
     return loop.submit(() -> {
       if (!started) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_NOT_READY, "the coordinator is recovering segment metadata");
       }
       return request.get();
@@ -427,7 +427,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
           return jobs.startClustering(collection.id(), field.id());
         }
       }
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.COMPACTION_CLUSTERING_UNSUPPORTED,
           "collection " + collection.name() + " has no clustering key");
     });

@@ -149,7 +149,7 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   private static DbException notServing() {
-    return DbException.described(ErrorCode.SERVICE_NOT_READY, "coordinator is not serving");
+    return DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator is not serving");
   }
 
   private <T> CompletableFuture<T> ifServing(Supplier<T> read) {

@@ -127,7 +127,7 @@ final class CollectionDdl {
       throw CatalogErrors.aliasConflict(database.name(), name);
     }
     if (catalog.collectionByName(database, name) != null) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED, "create duplicate collection, collection: " + name);
     }
     CollectionMeta before = snapshot.collection();
@@ -222,7 +222,7 @@ final class CollectionDdl {
     try {
       return Integer.parseInt(value);
     } catch (NumberFormatException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.SERVICE_INTERNAL,
               "parse value of property fail, key:" + MAX_COLLECTIONS + ", value:" + value)
           .causedBy(e);

@@ -105,7 +105,7 @@ final class DdlRunner {
     Throwable cause = Futures.unwrap(failure);
     return CompletableFuture.failedFuture(
         cause instanceof RejectedExecutionException
-            ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed")
+            ? DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed")
                 .causedBy(cause)
             : cause);
   }
@@ -176,7 +176,7 @@ final class DdlRunner {
         .bindings()
         .forEach((name, id) -> {
           if (resolve(name) != id) {
-            throw DbException.of(
+            throw DbException.withMessagePrefix(
                 ErrorCode.COLLECTION_SCHEMA_MISMATCH,
                 "a name changed after the request was authorized");
           }

@@ -109,13 +109,13 @@ final class FileResourceDdl {
     long size =
         objects.size(path).orElseThrow(() -> DbException.invalid("file resource path not exist"));
     if (size > MAX_BYTES) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_TOO_LARGE,
           path + " has " + size + " bytes, but the limit for a file resource is " + MAX_BYTES);
     }
     long memoryLimit = runner.maxCatalogBytes() / DICTIONARY_EXPANSION;
     if (size > memoryLimit) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
           "%s has %d bytes, but the memory budget allows a file resource of %d; raise %s"
               .formatted(path, size, memoryLimit, MemoryBudget.SETTING));
@@ -125,12 +125,13 @@ final class FileResourceDdl {
 
   private static String validatePath(String path) {
     if (path.isEmpty()) {
-      throw DbException.described(ErrorCode.IO_FAILED, "Object name cannot be empty").asInput();
+      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "Object name cannot be empty")
+          .asInput();
     }
     try {
       ObjectKeys.validate(path);
     } catch (DbException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, String.valueOf(e.getMessage()))
+      throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, String.valueOf(e.getMessage()))
           .asInput()
           .causedBy(e);
     }

@@ -95,7 +95,7 @@ final class ImportDdl {
   private CollectionMeta require(CollectionId id) {
     CollectionMeta meta = catalog.collection(id);
     if (meta == null) {
-      throw DbException.of(ErrorCode.IMPORT_FAILED, "the collection was dropped");
+      throw DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, "the collection was dropped");
     }
     return meta;
   }
@@ -135,7 +135,7 @@ final class ImportDdl {
   private static PartitionId resolvePartition(CollectionMeta meta, String name) {
     if (SchemaAssembler.hasPartitionKey(meta.schema())) {
       if (!name.isEmpty()) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.IMPORT_FAILED,
             "not allow to set partition name for collection with partition key");
       }

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
   void check(ReplicateConfig before, ReplicateConfig after) {
     if (after.clusters().isEmpty()) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "replicate configuration has no clusters");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "replicate configuration has no clusters");
     }
     Set<String> ids = new HashSet<>();
     Set<String> uris = new HashSet<>();

@@ -95,7 +95,8 @@ final class SchemaAssembler {
       hasVector |= field.type().isVector();
     }
     if (primaryKeys == 0) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "primary key is not specified");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "primary key is not specified");
     }
     if (primaryKeys > 1) {
       throw DbException.invalid("there are more than one primary key");

@@ -149,7 +149,7 @@ final class SnapshotDdl {
   private static void checkSize(SnapshotMeta snapshot, int limit) {
     int bytes = WireJson.write(snapshot).length;
     if (bytes > limit) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.RESOURCE_INSUFFICIENT,
           "the metadata of snapshot "
               + snapshot.name()

@@ -141,7 +141,7 @@ final class SnapshotDirectory {
           : e;
     }
     if (manifest.version() != VERSION) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.OPERATION_UNSUPPORTED,
           uri()
               + " has version "

@@ -60,7 +60,7 @@ final class SnapshotPinDdl {
               catalog.requireCollection(request.database(), request.collection());
           SnapshotMeta snapshot = SnapshotDdl.require(catalog, collection, request.name());
           if (activePins(snapshot).size() >= MAX_PINS) {
-            throw DbException.of(
+            throw DbException.withMessagePrefix(
                 ErrorCode.RESOURCE_INSUFFICIENT,
                 "snapshot " + snapshot.name() + " has " + MAX_PINS + " pins already");
           }

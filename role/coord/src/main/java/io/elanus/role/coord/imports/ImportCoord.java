@@ -390,7 +390,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public void acquireAdmission() {
     if (unfinished.incrementAndGet() > config.maxJobs()) {
       unfinished.decrementAndGet();
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_SYSTEM_FAILED,
           "The number of jobs has reached the limit, please try again later.");
     }
@@ -431,7 +431,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private ImportRun find(long jobId, String notFoundMessage) {
     ImportRun run = runs.get(jobId);
     if (run == null) {
-      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage);
+      throw DbException.withMessagePrefix(ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage);
     }
     return run;
   }
@@ -478,7 +478,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             .filter(run -> request.jobId() == 0 || request.jobId() == run.job().id())
             .toList();
     if (found.isEmpty() && request.jobId() != 0) {
-      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage + request.jobId());
+      throw DbException.withMessagePrefix(
+          ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage + request.jobId());
     }
     return found.stream()
         .filter(run -> collectionId == null || run.collection().equals(collectionId))

@@ -24,7 +24,7 @@ public final class ImportRequestValidator {
   private ImportRequestValidator() {}
 
   static DbException rejection(String reason) {
-    return DbException.of(ErrorCode.IMPORT_FAILED, reason);
+    return DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, reason);
   }
 
   /// Validates a request.

@@ -158,7 +158,9 @@ public final class IndexScheduler {
   private static void cancel(Build build) {
     build
         .cancellation()
-        .cancel(DbException.described(ErrorCode.CANCELED, "the index build is no longer needed"));
+        .cancel(
+            DbException.withMessageSuffix(
+                ErrorCode.CANCELED, "the index build is no longer needed"));
   }
 
   /// Resets the attempts of an index's failed builds and queues them again.

@@ -290,7 +290,8 @@ final class CollectionLoad {
     if (message == null) {
       return error;
     }
-    DbException explained = DbException.verbatim(error.code(), error.getMessage() + ": " + message);
+    DbException explained =
+        DbException.withExactMessage(error.code(), error.getMessage() + ": " + message);
     boolean isCorrupt = shards.values().stream().anyMatch(shard -> shard.loader().hasCorruptData());
     return isCorrupt ? explained.asNonRetriable() : explained;
   }

@@ -345,7 +345,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private <T> CompletableFuture<T> serve(Supplier<CompletableFuture<T>> request) {
     return loop.submit(() -> {
       if (!started) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_NOT_READY, "the coordinator is recovering loaded collections");
       }
       return request.get();

@@ -57,7 +57,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
   public AlterAccess alter(RbacMeta current, DdlRequest.AlterRole request) {
     checkMutable(request.role(), "altered");
     if (!current.roles().containsKey(request.role())) {
-      throw DbException.verbatim(ErrorCode.UNEXPECTED, "role not exists").asInput();
+      throw DbException.withExactMessage(ErrorCode.UNEXPECTED, "role not exists").asInput();
     }
     return AlterAccess.ofRoles(ChangeSet.of(new RoleMeta(request.role(), request.description())));
   }
@@ -91,7 +91,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     String kind =
         RoleMeta.isBuiltIn(role) ? "default" : builtInRoles.contains(role) ? "builtin" : "";
     if (!kind.isEmpty()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PRIVILEGE_NOT_PERMITTED,
           "the role[%s] is a %s role, which can't be %s".formatted(role, kind, verb));
     }

@@ -65,7 +65,8 @@ public record UserRules(int maxUsers) {
   /// PRIVILEGE_NOT_PERMITTED for root.
   public @Nullable AlterAccess delete(RbacMeta current, DdlRequest.DeleteCredential request) {
     if (request.username().equals(UserMeta.ROOT)) {
-      throw DbException.of(ErrorCode.PRIVILEGE_NOT_PERMITTED, "root user cannot be deleted");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PRIVILEGE_NOT_PERMITTED, "root user cannot be deleted");
     }
     return current.users().containsKey(request.username())
         ? AlterAccess.of(ChangeSet.without(request.username()))

@@ -86,7 +86,8 @@ public final class AttemptTracker {
 
   /// Returns an error of the coordinator's own stores in a form that does not count against a task.
   public static DbException asOutage(DbException error) {
-    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, String.valueOf(error.getMessage()))
+    return DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE, String.valueOf(error.getMessage()))
         .causedBy(error);
   }
 

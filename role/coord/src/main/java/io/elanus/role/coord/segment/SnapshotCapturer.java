@@ -111,7 +111,7 @@ public final class SnapshotCapturer {
   private CompletableFuture<SnapshotMeta.Contents> pollAgain(
       CallContext context, CollectionMeta collection, HybridTs ts) {
     if (!context.deadline().isNone() && loop.nanoTime() - context.deadline().atNanos() >= 0) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DEADLINE_EXCEEDED, "the flush for the snapshot has not finished");
     }
     CompletableFuture<Void> delay = new CompletableFuture<>();
@@ -129,7 +129,7 @@ public final class SnapshotCapturer {
                         .anyMatch(segment -> CollectionSegments.mayDeleteFrom(delta, segment)))
             .toList();
     if (captured.size() + deltas.size() > MAX_OBJECTS) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.RESOURCE_INSUFFICIENT,
           "the collection has "
               + captured.size()

@@ -71,7 +71,7 @@ public final class DataLoop {
 
   private DbException rejection(RejectedExecutionException e) {
     return closed
-        ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is stopping")
+        ? DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is stopping")
             .causedBy(e)
         : DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e);
   }
@@ -176,7 +176,7 @@ public final class DataLoop {
             Runnable::run,
             () ->
                 result.completeExceptionally(
-                    DbException.described(
+                    DbException.withMessageSuffix(
                         ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout)));
     future.whenComplete((value, failure) -> {
       timer.cancel();

@@ -140,7 +140,8 @@ final class PersistedBound {
       }
     }
     DbException deposed =
-        DbException.described(ErrorCode.SERVICE_NOT_READY, "coordinator deposed").causedBy(cause);
+        DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator deposed")
+            .causedBy(cause);
     abandoned.values().forEach(future -> future.completeExceptionally(deposed));
     if (abandoned.isEmpty()) {
       log.atWarn()

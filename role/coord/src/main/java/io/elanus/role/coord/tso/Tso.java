@@ -207,7 +207,7 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Returns the error that makes callers retry with the next leader.
   private DbException notServing() {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.SERVICE_NOT_READY,
         store.isDeposed() || !leadership.isHeld()
             ? "coordinator deposed"

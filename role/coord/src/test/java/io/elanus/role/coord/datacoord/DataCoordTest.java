@@ -296,7 +296,7 @@ class DataCoordTest {
 
   @Test
   void failedBuildIsRetriedAndShownWithItsReason() {
-    fixture.dataNode.failure = DbException.described(ErrorCode.IO_FAILED, "disk on fire");
+    fixture.dataNode.failure = DbException.withMessageSuffix(ErrorCode.IO_FAILED, "disk on fire");
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, /* rows= */ 2000);
     assertThat(fixture.indexStatus().state()).isEqualTo(IN_PROGRESS);

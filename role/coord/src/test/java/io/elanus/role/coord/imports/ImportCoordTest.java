@@ -285,7 +285,8 @@ class ImportCoordTest {
     finishNextFileTask();
     HybridTs ts = fixture.dataNode.writes.getFirst().request().output().ts();
     finishNextFileTask();
-    fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "row 7 is odd");
+    fixture.dataNode.failure =
+        DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, "row 7 is odd");
     finishNextFileTask();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
@@ -354,7 +355,7 @@ class ImportCoordTest {
     fixture.flushDeltaLog(
         2, SHARD_0, /* entries= */ 3, /* minTs= */ 10_000_000_000L, /* maxTs= */ 10_000_000_005L);
     fixture.checkpoint(SHARD_0, /* tick= */ 10_000_000_010L);
-    fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "odd");
+    fixture.dataNode.failure = DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, "odd");
 
     finishNextFileTask();
 

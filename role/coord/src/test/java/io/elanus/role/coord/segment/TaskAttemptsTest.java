@@ -125,7 +125,8 @@ class TaskAttemptsTest {
 
   @Test
   void oversizedBuildFailsUntilRestartWithMoreMemory() {
-    fixture.dataNode.failure = DbException.described(ErrorCode.MEMORY_LIMIT_EXCEEDED, "too large");
+    fixture.dataNode.failure =
+        DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, "too large");
     fixture.createIndex(1, VECTOR_FIELD, "HNSW");
     fixture.flush(1, /* rows= */ 2000);
     fixture.threads.advance(Duration.ofHours(1));

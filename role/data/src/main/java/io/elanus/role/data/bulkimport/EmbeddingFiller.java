@@ -77,7 +77,7 @@ record EmbeddingFiller(
       DbException error = WireStatus.classify(e);
       throw error.isRetriable() || error.code() == ErrorCode.DEADLINE_EXCEEDED
           ? error
-          : DbException.of(
+          : DbException.withMessagePrefix(
                   ErrorCode.IMPORT_FAILED,
                   "file %s: rows %d to %d: %s"
                       .formatted(

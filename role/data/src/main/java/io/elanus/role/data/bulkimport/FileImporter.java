@@ -68,7 +68,7 @@ public final class FileImporter {
   public FileChecked check(CheckFile request, Workspace workspace) {
     long size = sizeBytes(request.files());
     if (size > limits.maxFileBytes()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED,
           "file "
               + request.files().name()
@@ -140,7 +140,7 @@ public final class FileImporter {
   private static void checkUnchanged(ImportFile request, FileChecked current) {
     FileChecked checked = request.checked();
     if (checked != null && !current.equals(checked)) { // A 0.1 coordinator may omit it.
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED,
           "file %s changed during its import: it had %d rows in %d bytes, now %d in %d"
               .formatted(

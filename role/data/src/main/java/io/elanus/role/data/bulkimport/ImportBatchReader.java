@@ -106,7 +106,7 @@ final class ImportBatchReader implements AutoCloseable {
   }
 
   private DbException invalidFile(String reason) {
-    return DbException.of(ErrorCode.IMPORT_FAILED, "file " + name + ": " + reason);
+    return DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, "file " + name + ": " + reason);
   }
 
   /// Returns the number of rows read so far.

@@ -77,7 +77,7 @@ final class ImportSegmentWriter implements AutoCloseable {
   private void requireIds(long more) {
     long available = request.output().segmentIds().count();
     if (paths.size() + more > available) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED,
           "file "
               + request.files().name()

@@ -29,22 +29,25 @@ public final class LocalImportFiles implements ImportFiles {
       Path root = rootDirectory.toRealPath();
       Path file = root.resolve(path).normalize();
       if (!file.startsWith(root) || !file.toRealPath().startsWith(root)) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.IMPORT_FAILED, "file " + path + " is outside the import directory");
       }
       if (!Files.isRegularFile(file)) {
-        throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " is not a regular file");
+        throw DbException.withMessagePrefix(
+            ErrorCode.IMPORT_FAILED, "file " + path + " is not a regular file");
       }
       return file;
     } catch (NoSuchFileException | InvalidPathException e) {
-      throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " does not exist").causedBy(e);
+      throw DbException.withMessagePrefix(
+              ErrorCode.IMPORT_FAILED, "file " + path + " does not exist")
+          .causedBy(e);
     } catch (IOException e) {
       throw readError(path, e);
     }
   }
 
   private static DbException readError(String path, IOException cause) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
             ErrorCode.IO_FAILED, "file " + path + " cannot be read: " + cause.getMessage())
         .causedBy(cause);
   }

@@ -23,14 +23,15 @@ public final class ObjectStoreImportFiles implements ImportFiles {
 
   private static String key(String path) {
     if (!path.startsWith(PREFIX)) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED,
           "import files must be under " + PREFIX + " in the object store, got " + path);
     }
     try {
       return ObjectKeys.validate(path);
     } catch (DbException e) {
-      throw DbException.of(ErrorCode.IMPORT_FAILED, String.valueOf(e.getMessage())).causedBy(e);
+      throw DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, String.valueOf(e.getMessage()))
+          .causedBy(e);
     }
   }
 
@@ -38,7 +39,8 @@ public final class ObjectStoreImportFiles implements ImportFiles {
   public long sizeBytes(String path) {
     OptionalLong size = store.size(key(path));
     if (size.isEmpty()) {
-      throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
+      throw DbException.withMessagePrefix(
+          ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
     }
     return size.getAsLong();
   }

@@ -26,7 +26,7 @@ record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
     workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
     DeltaLog log = DeltaLog.read(store, meta.path());
     if (log.ticks().length != meta.entries()) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "object "
               + meta.path()

@@ -126,7 +126,7 @@ final class RowGatherer {
     for (int position = 1; position < starts.length; position++) {
       end += starts[position];
       if (end > Integer.MAX_VALUE) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.SERVICE_INTERNAL, "a column of the compacted rows holds 2 GiB or more");
       }
       starts[position] = (int) end;

@@ -126,7 +126,7 @@ public final class IndexBuildTask {
     String name = IndexParamKeys.indexType(params);
     IndexType type = IndexType.ofName(name.toUpperCase(Locale.ROOT));
     if (type == null) {
-      throw DbException.described(ErrorCode.INDEX_NOT_SUPPORTED, name);
+      throw DbException.withMessageSuffix(ErrorCode.INDEX_NOT_SUPPORTED, name);
     }
     return type;
   }

@@ -118,7 +118,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
     Supplier<CompletableFuture<DdlResponse>> reject =
         () ->
             CompletableFuture.failedFuture(
-                DbException.of(
+                DbException.withMessagePrefix(
                     ErrorCode.NOT_AUTHENTICATED, "old password not correct for " + name));
     return replayOr(
         context,

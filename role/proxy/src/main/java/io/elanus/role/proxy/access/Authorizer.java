@@ -88,7 +88,7 @@ final class Authorizer {
             return CompletableFuture.completedFuture(new Lookup<>(privileges, found));
           }
           if (attempt == MAX_ATTEMPTS) {
-            throw DbException.described(
+            throw DbException.withMessageSuffix(
                     ErrorCode.SERVICE_UNAVAILABLE, "grants keep changing; retry the request")
                 .asRetriable();
           }

@@ -139,7 +139,7 @@ final class AuthorizingProxy implements ProxyApi {
             _ -> authorizer.lookUp(context, () -> delegate.describeDatabase(context, name)))
         .thenApply(lookup -> {
           if (!lookup.privileges().canSeeDatabase(name)) {
-            throw DbException.of(
+            throw DbException.withMessagePrefix(
                 ErrorCode.PRIVILEGE_NOT_PERMITTED,
                 "not allowed to access database, db name: " + name);
           }

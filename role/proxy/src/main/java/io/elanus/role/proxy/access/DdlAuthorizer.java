@@ -40,7 +40,7 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
             throw error;
           }
           if (attempt == MAX_ATTEMPTS) {
-            throw DbException.described(
+            throw DbException.withMessageSuffix(
                     ErrorCode.SERVICE_UNAVAILABLE,
                     "the names in the request keep being reassigned; retry the request")
                 .causedBy(error)

@@ -152,7 +152,7 @@ final class PasswordVerifier implements AutoCloseable {
       return CompletableFuture.completedFuture(true);
     }
     return CompletableFuture.failedFuture(
-        DbException.described(
+        DbException.withMessageSuffix(
             ErrorCode.RATE_LIMIT, "too many failed login attempts, try again later"));
   }
 

@@ -30,7 +30,7 @@ public enum ArrayOp {
     for (Map.Entry<String, String> entry : requested) {
       String field = entry.getKey();
       if (field.isEmpty()) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.PARAMETER_MISSING, "FieldPartialUpdateOp.field_name is required");
       }
       if (!seenFields.add(field)) {

@@ -65,10 +65,11 @@ public final class DynamicKeys {
         return object;
       }
     } catch (JacksonException e) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, "dynamic field value is not valid JSON")
+      throw DbException.withMessageSuffix(
+              ErrorCode.DATA_INTEGRITY, "dynamic field value is not valid JSON")
           .causedBy(e);
     }
-    throw DbException.described(
+    throw DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY, "dynamic field value is not a JSON object");
   }
 }

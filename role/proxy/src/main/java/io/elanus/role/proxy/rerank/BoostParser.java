@@ -72,7 +72,8 @@ public final class BoostParser {
     String filter = RequestParams.getString(params, "filter");
     String weight = params.get("weight");
     if (weight == null) {
-      throw DbException.of(ErrorCode.QUERY_PLAN, "must set weight params for weight scorer");
+      throw DbException.withMessagePrefix(
+          ErrorCode.QUERY_PLAN, "must set weight params for weight scorer");
     }
     String random = params.get("random_score");
     return new ReadRequest.Boost(
@@ -84,7 +85,7 @@ public final class BoostParser {
   private static float parseWeight(String text) {
     Double weight = RequestParams.tryParseDouble(text);
     if (weight == null || Float.isInfinite(weight.floatValue())) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.QUERY_PLAN, "parse function scorer weight params failed: " + text);
     }
     return weight.floatValue();
@@ -108,7 +109,7 @@ public final class BoostParser {
     }
     FieldSchema field = collection.schema().field(JsonText.unquote(name));
     if (field == null) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
               ErrorCode.FIELD_NOT_FOUND,
               "random seed field not found: field not found[field=" + name + "]")
           .asInput();

@@ -247,7 +247,7 @@ public final class RerankerParser {
   }
 
   private static DbException missing(String message) {
-    return DbException.of(ErrorCode.PARAMETER_MISSING, message);
+    return DbException.withMessagePrefix(ErrorCode.PARAMETER_MISSING, message);
   }
 
   private static boolean flag(Map<String, String> params, String key) {

@@ -177,7 +177,8 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
   private static BucketTree.Metric parseMetric(
       String name, BucketRequest.Metric requested, CollectionSchema schema) {
     if (name.isBlank()) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "metric alias cannot be empty");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "metric alias cannot be empty");
     }
     String source = requested.field().strip();
     Aggregation.Function function =

@@ -84,7 +84,7 @@ record GroupPlan(GroupKey key, int size) {
   }
 
   private static DbException fieldNotFound(String name) {
-    return DbException.verbatim(
+    return DbException.withExactMessage(
             ErrorCode.FIELD_NOT_FOUND,
             "groupBy field not found in schema: field not found[field=" + name + "]")
         .asInput();
@@ -154,7 +154,7 @@ record GroupPlan(GroupKey key, int size) {
           name.endsWith("_VECTOR")
               ? "VECTOR_" + name.substring(0, name.length() - "_VECTOR".length())
               : name;
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
               ErrorCode.SEGCORE, "unsupported data type " + displayName + " for group by operator")
           .asInput();
     }

@@ -117,7 +117,7 @@ final class HighlightPlan {
     }
     FieldSchema searched = SearchPlanner.annsField(collection, request.params());
     if (!(collection.functions().of(searched) instanceof Bm25Function function)) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_INTERNAL,
           "Search with highlight failed, input field of BM25 annsField not found");
     }

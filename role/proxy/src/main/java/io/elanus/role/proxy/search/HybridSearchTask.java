@@ -316,7 +316,8 @@ public final class HybridSearchTask {
     Map<String, String> params = request.rankParams();
     String limitText = params.get("limit");
     if (limitText == null) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "limit not found in rank_params");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "limit not found in rank_params");
     }
     Long limit = RequestParams.getLong(params, "limit");
     Long offset = RequestParams.getLong(params, "offset");

@@ -76,7 +76,7 @@ record SearchIterator(
   }
 
   private static DbException missing(String message) {
-    return DbException.of(ErrorCode.PARAMETER_MISSING, message);
+    return DbException.withMessagePrefix(ErrorCode.PARAMETER_MISSING, message);
   }
 
   /// Returns a random UUID. The masks set version 4 and the variant bits of RFC 9562.

@@ -60,11 +60,11 @@ record SearchPlan(
       return this;
     }
     if (isElementLevel()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.UNIMPLEMENTED, "boosts are not supported yet in element-level search");
     }
     if (grouping != null || options.iterating) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.QUERY_PLAN,
           "don't support use segment scorer with group_by or search_iterator");
     }

@@ -115,9 +115,9 @@ public final class SearchPlanner {
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
     checkHints(params, searchParams);
     if (searchParams.containsKey("element_scope")) {
-      throw DbException.of(ErrorCode.UNIMPLEMENTED, "element_scope is not supported yet");
+      throw DbException.withMessagePrefix(
+          ErrorCode.UNIMPLEMENTED, "element_scope is not supported yet");
     }
-    boolean ignoreGrowing = ignoresGrowing(params, searchParams);
     return new SearchPlan(
         field,
         queries,
@@ -125,7 +125,7 @@ public final class SearchPlanner {
         window,
         new SearchPlan.Options(
             partitions,
-            ignoreGrowing,
+            ignoresGrowing(params, searchParams),
             iterating,
             RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
             searchParams,
@@ -143,7 +143,7 @@ public final class SearchPlanner {
       throw DbException.invalid("Not allowed to do range-search when doing search-group-by");
     }
     if (field.type() == DataType.BINARY_VECTOR) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
               ErrorCode.SEGCORE,
               "not support search_group_by operation based on binary vector column")
           .asInput();
@@ -228,7 +228,7 @@ public final class SearchPlanner {
     Long topK = text == null ? null : RequestParams.tryParseLong(text);
     if (topK == null && hybridDepth <= 0) {
       throw text == null
-          ? DbException.of(ErrorCode.PARAMETER_MISSING, "topk is required")
+          ? DbException.withMessagePrefix(ErrorCode.PARAMETER_MISSING, "topk is required")
           : DbException.invalid("topk [" + text + "] is invalid");
     }
     if (topK == null) {

@@ -106,7 +106,7 @@ final class ShardSearcher {
     SearchIterator iterator = plan.iterator();
     Map<String, String> params = plan.options().params();
     if (metric == MetricType.MHJACCARD && plan.options().iterating()) {
-      throw DbException.verbatim(ErrorCode.UNEXPECTED, "minhash does not support iterator")
+      throw DbException.withExactMessage(ErrorCode.UNEXPECTED, "minhash does not support iterator")
           .asInput();
     }
     if (plan.options().iterating()) {
@@ -133,7 +133,7 @@ final class ShardSearcher {
   private static Map<String, String> indexParams(SearchPlan plan, CollectionRoute route) {
     IndexMeta index = route.index(plan.field().id());
     if (index == null) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
               ErrorCode.SEGCORE,
               "field index of the field: "
                   + plan.field().name()
@@ -161,7 +161,7 @@ final class ShardSearcher {
   private static void checkGroupingSupported(Map<String, String> index) {
     IndexType type = IndexType.ofName(IndexParamKeys.indexType(index));
     if (type != null && !IndexFamilies.of(type).supportsGroupBy(type)) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
               ErrorCode.SEGCORE, "Failed to group_by, current index:" + type + " doesn't support")
           .asInput();
     }

@@ -105,7 +105,7 @@ final class FieldValidator {
   void checkMaxLength(FieldSchema field, String collection) {
     String text = field.typeParams().get(TypeParamKeys.MAX_LENGTH);
     if (text == null) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING,
           "type param(max_length) should be specified for the field("
               + field.name()
@@ -133,7 +133,7 @@ final class FieldValidator {
   private static void checkMaxCapacity(FieldSchema field, String collection) {
     String text = field.typeParams().get(TypeParamKeys.MAX_CAPACITY);
     if (text == null) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING,
           "type param(max_capacity) should be specified for array field "
               + field.name()

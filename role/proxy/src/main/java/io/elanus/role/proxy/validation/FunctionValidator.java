@@ -46,7 +46,8 @@ public final class FunctionValidator {
 
   private static void checkDefinition(FunctionSchema function) {
     if (function.name().isEmpty()) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "function name cannot be empty");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "function name cannot be empty");
     }
     checkNames(function, function.inputs(), "input");
     checkNames(function, function.outputs(), "output");
@@ -76,14 +77,14 @@ public final class FunctionValidator {
 
   private static void checkNames(FunctionSchema function, List<String> fields, String side) {
     if (fields.isEmpty()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING,
           "function " + side + " field names cannot be empty, function: " + function.name());
     }
     Set<String> seen = new HashSet<>();
     for (String name : fields) {
       if (name.isEmpty()) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.PARAMETER_MISSING,
             "function "
                 + side

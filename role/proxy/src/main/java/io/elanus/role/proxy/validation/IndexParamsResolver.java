@@ -359,7 +359,7 @@ public final class IndexParamsResolver {
 
   private static void checkGrams(Map<String, String> params) {
     if (!params.containsKey("min_gram") || !params.containsKey("max_gram")) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING, "Ngram index must specify both min_gram and max_gram");
     }
     int min = gram(params, "min_gram");
@@ -392,7 +392,8 @@ public final class IndexParamsResolver {
   private static void checkJson(String type, Map<String, String> params) {
     String supplied = params.get(IndexParamKeys.JSON_CAST_TYPE);
     if (supplied == null) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "json index must specify cast type");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "json index must specify cast type");
     }
     String cast = supplied.strip().toUpperCase(Locale.ROOT);
     Set<String> casts =

@@ -121,7 +121,7 @@ final class KeyFieldValidator {
       }
       DataType type = field.type();
       if (type.isVector()) {
-        throw DbException.verbatim(
+        throw DbException.withExactMessage(
             ErrorCode.ILLEGAL_COLLECTION_SCHEMA,
             "vector clustering key not allowed[collection=" + schema.name() + "]");
       }

@@ -144,7 +144,8 @@ public final class NameValidator {
       message = "the first character of a privilege group name %s must be an underscore or letter";
     }
     if (message != null) {
-      throw DbException.of(ErrorCode.PRIVILEGE_GROUP_INVALID_NAME, message.formatted(name));
+      throw DbException.withMessagePrefix(
+          ErrorCode.PRIVILEGE_GROUP_INVALID_NAME, message.formatted(name));
     }
     if (!hasValidTail(name)) {
       throw DbException.invalid(
@@ -166,7 +167,7 @@ public final class NameValidator {
       message = "database name can only contain numbers, letters and underscores";
     }
     if (message != null) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
           ErrorCode.DATABASE_INVALID_NAME,
           message + ": " + ErrorCode.DATABASE_INVALID_NAME.text() + "[database=" + name + "]");
     }
@@ -175,7 +176,8 @@ public final class NameValidator {
   /// Checks a resource group name. An empty name throws PARAMETER_MISSING.
   public static void checkResourceGroup(String name) {
     if (name.isEmpty()) {
-      throw DbException.of(ErrorCode.PARAMETER_MISSING, "resource group name couldn't be empty");
+      throw DbException.withMessagePrefix(
+          ErrorCode.PARAMETER_MISSING, "resource group name couldn't be empty");
     }
     String prefix = "Invalid resource group name " + name + ". ";
     if (isTooLong(name)) {
@@ -256,7 +258,7 @@ public final class NameValidator {
   }
 
   private static DbException invalidFieldName(String name, String message) {
-    return DbException.verbatim(
+    return DbException.withExactMessage(
             ErrorCode.FIELD_INVALID_NAME,
             message + ": " + ErrorCode.FIELD_INVALID_NAME.text() + "[field=" + name + "]")
         .asInput();

@@ -122,7 +122,8 @@ public final class SchemaValidator {
 
   /// Returns the error for a schema without a primary key.
   public static DbException missingPrimaryKey() {
-    return DbException.of(ErrorCode.PARAMETER_MISSING, "primary key is not specified");
+    return DbException.withMessagePrefix(
+        ErrorCode.PARAMETER_MISSING, "primary key is not specified");
   }
 
   private static void checkDuplicates(CollectionSchema schema) {

@@ -27,7 +27,7 @@ public final class SnapshotRequestValidator {
       case DdlRequest.PinSnapshotData pin -> check(pin);
       case DdlRequest.UnpinSnapshotData unpin -> {
         if (unpin.pinId() == 0) {
-          throw DbException.of(
+          throw DbException.withMessagePrefix(
               ErrorCode.PARAMETER_MISSING, "pin_id is required for unpin snapshot data");
         }
       }
@@ -43,7 +43,7 @@ public final class SnapshotRequestValidator {
   private static void check(DdlRequest.PinSnapshotData pin) {
     NameValidator.checkIdentifier(pin.name(), NameValidator.SNAPSHOT);
     if (pin.collection().isEmpty()) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING, "collection_name is required for pin snapshot data");
     }
     if (pin.ttlSeconds() < 0) {
@@ -57,7 +57,8 @@ public final class SnapshotRequestValidator {
   /// Throws UNIMPLEMENTED for a non-empty `external_spec`, which would select another object store.
   public static void rejectExternalSpec(String spec) {
     if (!spec.isEmpty()) {
-      throw DbException.of(ErrorCode.UNIMPLEMENTED, "external_spec is not supported yet");
+      throw DbException.withMessagePrefix(
+          ErrorCode.UNIMPLEMENTED, "external_spec is not supported yet");
     }
   }
 }

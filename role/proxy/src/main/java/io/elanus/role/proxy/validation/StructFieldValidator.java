@@ -108,7 +108,7 @@ public final class StructFieldValidator {
     for (FieldSchema member : members) {
       String text = member.typeParams().get(TypeParamKeys.MAX_CAPACITY);
       if (text == null) {
-        throw DbException.of(
+        throw DbException.withMessagePrefix(
             ErrorCode.PARAMETER_MISSING,
             "type param(max_capacity) should be specified for field "
                 + struct.memberName(member)

@@ -95,7 +95,7 @@ public final class DeleteTask {
             return CompletableFuture.completedFuture(buildResponse(collection, deleted, timeTick));
           }
           if (pass == MAX_PASSES) {
-            throw DbException.described(
+            throw DbException.withMessageSuffix(
                 ErrorCode.INCONSISTENT_REQUERY,
                 "deleted " + deleted + " rows, but others kept changing and may remain; retry");
           }

@@ -102,7 +102,7 @@ public final class InsertTask {
   /// SDKs resend a rate-limited insert, which would duplicate the rows that other shards accepted.
   private static DbException toClientError(WalWriter.Write write, DbException error) {
     return error.code() == ErrorCode.RATE_LIMIT && write.mayBeApplied()
-        ? DbException.described(
+        ? DbException.withMessageSuffix(
                 ErrorCode.SERVICE_INTERNAL,
                 "some of the rows may have been inserted, read them before retrying: "
                     + error.getMessage())

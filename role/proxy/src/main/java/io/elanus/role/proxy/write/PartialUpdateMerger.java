@@ -200,7 +200,7 @@ final class PartialUpdateMerger {
       byte[] after = supplied.isNull(i) ? before : op.apply(element, before, supplied.bytesAt(i));
       int length = ArrayRows.length(element, after, 0, after.length);
       if (length > field.maxCapacity()) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
                 ErrorCode.UNEXPECTED,
                 "array length " + length + " exceeds max_capacity " + field.maxCapacity())
             .asInput();

@@ -117,7 +117,7 @@ final class PartialUpsert {
     if (clientWouldRetry
         && write.mayBeApplied()
         && request.options().arrayOps().containsValue(ArrayOp.APPEND)) {
-      return DbException.described(
+      return DbException.withMessageSuffix(
               ErrorCode.SERVICE_INTERNAL,
               "the array append may have been applied to some rows, read them before retrying: "
                   + error.getMessage())

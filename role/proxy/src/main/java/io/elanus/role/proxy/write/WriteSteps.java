@@ -38,7 +38,7 @@ public final class WriteSteps {
   void checkSize(List<NamedColumn> columns) {
     long max = deps.config().requests().maxInsertBytes();
     if (max >= 0 && sizeBytes(columns) > max) {
-      throw DbException.of(
+      throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_TOO_LARGE, "insert request size exceeds maxInsertSize");
     }
   }
@@ -93,7 +93,7 @@ public final class WriteSteps {
   private static void checkSchemaTimestamp(CachedCollection collection, long clientSchemaTs) {
     long current = collection.meta().updateTs().value();
     if (clientSchemaTs != 0 && clientSchemaTs != current) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
           ErrorCode.COLLECTION_SCHEMA_MISMATCH,
           ErrorCode.COLLECTION_SCHEMA_MISMATCH.text()
               + "[collection="

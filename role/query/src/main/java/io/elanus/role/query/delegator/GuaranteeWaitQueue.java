@@ -133,7 +133,7 @@ final class GuaranteeWaitQueue {
   }
 
   private static DbException notReached(Waiter waiter, HybridTs reached) {
-    return DbException.of(
+    return DbException.withMessagePrefix(
         ErrorCode.DEADLINE_EXCEEDED,
         "guarantee " + waiter.requiredTs() + " not reached, service time is " + reached);
   }

@@ -103,7 +103,7 @@ final class OutputFetcher {
   private static Segment.FieldReader readerOf(ColumnBatch batch, FieldSchema field) {
     Column column = batch.column(field.id());
     if (column == null) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_INTERNAL, "QueryNode response is missing field " + field.name());
     }
     return Segment.FieldReader.of(column);

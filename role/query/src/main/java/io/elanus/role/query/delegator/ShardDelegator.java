@@ -357,7 +357,7 @@ final class ShardDelegator implements WalTail.Listener {
       return true;
     }
     if (deletes.trimmedTo().isAfter(next.deltaTick())) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_INTERNAL,
           "the view's delta logs end at "
               + next.deltaTick()
@@ -466,7 +466,7 @@ final class ShardDelegator implements WalTail.Listener {
     long lagMs = requiredTs.physicalMs() - now.physicalMs();
     if (lagMs > deps.config().maxTimestampLag().toMillis()) {
       return CompletableFuture.failedFuture(
-          DbException.verbatim(
+          DbException.withExactMessage(
               ErrorCode.CHANNEL_NOT_AVAILABLE,
               ErrorCode.CHANNEL_NOT_AVAILABLE.text()
                   + "[channel="

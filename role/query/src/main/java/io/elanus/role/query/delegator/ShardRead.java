@@ -175,7 +175,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     try {
       cancellation().check();
       if (deadline.hasPassed(clock)) {
-        throw DbException.of(ErrorCode.DEADLINE_EXCEEDED, "read waited too long for a thread");
+        throw DbException.withMessagePrefix(
+            ErrorCode.DEADLINE_EXCEEDED, "read waited too long for a thread");
       }
       pinView();
     } catch (RuntimeException e) {
@@ -217,7 +218,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         throw shard.unavailable(); // WAL consumption has not reached the view yet.
       }
       if (snapshotTs != null) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.INCONSISTENT_REQUERY,
             "the read's timestamp "
                 + snapshotTs
@@ -235,7 +236,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     if (request.guarantee().iterating()
         && scope().partitions().isEmpty()
         && shard.partitionRemovedAt().isAfter(readTs)) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.INCONSISTENT_REQUERY,
           "a partition was released or dropped after the iterator started; start a new iterator");
     }

@@ -115,7 +115,7 @@ public final class SegmentLoader {
     if (cause.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED || cause.code() == ErrorCode.IO_FAILED) {
       return cause; // These errors do not indicate corrupt data.
     }
-    return DbException.verbatim(
+    return DbException.withExactMessage(
             ErrorCode.SEGMENT_LOAD_FAILED,
             "segment load failed[segment=" + request.segment().id() + "]: " + cause.getMessage())
         .causedBy(cause);

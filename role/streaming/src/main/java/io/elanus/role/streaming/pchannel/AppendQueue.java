@@ -30,7 +30,7 @@ final class AppendQueue {
     int queued = count.incrementAndGet();
     if (queued > maxCount) {
       release();
-      return DbException.of(
+      return DbException.withMessagePrefix(
           ErrorCode.TOO_MANY_REQUESTS,
           "append to " + append.vchannel() + ": " + (queued - 1) + " appends are waiting");
     }

@@ -36,7 +36,7 @@ final class AppendValidator {
       }
       long bytes = PendingAppend.sizeOf(message);
       if (bytes > MAX_MESSAGE_BYTES) {
-        throw DbException.described(
+        throw DbException.withMessageSuffix(
             ErrorCode.PARAMETER_TOO_LARGE,
             "message of " + bytes + " bytes, the limit is " + MAX_MESSAGE_BYTES);
       }
@@ -99,7 +99,7 @@ final class AppendValidator {
         ShardState found = require(shard, insert.collectionId(), message.vchannel());
         checkPartition(found, insert.partitionId());
         if (insert.schemaVersion() != found.schemaVersion()) {
-          throw DbException.described(
+          throw DbException.withMessageSuffix(
               ErrorCode.COLLECTION_SCHEMA_MISMATCH,
               "collection "
                   + found.collectionId()
@@ -133,19 +133,19 @@ final class AppendValidator {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate == null) {
       if (source != null && !(message.body() instanceof Message.AlterReplicateConfig)) {
-        throw DbException.verbatim(
+        throw DbException.withExactMessage(
             ErrorCode.UNEXPECTED,
             "cluster is not primary, cannot write: it replicates " + source.clusterId());
       }
       return;
     }
     if (source == null || !source.clusterId().equals(replicate.clusterId())) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED,
           message.vchannel() + " does not replicate cluster " + replicate.clusterId());
     }
     if (!replicate.timeTick().isAfter(source.tick())) {
-      throw DbException.verbatim(
+      throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED,
           "message of tick "
               + replicate.timeTick()

@@ -329,7 +329,10 @@ public final class PChannelSequencer {
   /// Completes an expired, duplicate or stale append. Returns false if it has to be written.
   private boolean completeWithoutWrite(PendingAppend append) {
     if (append.context().deadline().hasPassed(clock)) {
-      reject(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append timed out in the queue"));
+      reject(
+          append,
+          DbException.withMessagePrefix(
+              ErrorCode.DEADLINE_EXCEEDED, "append timed out in the queue"));
       return true;
     }
     AppendResponse first = confirmed.findResponse(append.first());
@@ -341,7 +344,7 @@ public final class PChannelSequencer {
     if (working.isSettled(append.first())) {
       reject(
           append,
-          DbException.of(
+          DbException.withMessagePrefix(
               ErrorCode.CANCELED,
               "append arrived after its writer settled it; an earlier attempt may have been"
                   + " applied"));
@@ -576,7 +579,7 @@ public final class PChannelSequencer {
   }
 
   private DbException notAvailable(Throwable reason) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
             ErrorCode.CHANNEL_NOT_AVAILABLE,
             log.pchannel() + " is not open here: " + reason.getMessage())
         .causedBy(reason)

@@ -118,7 +118,7 @@ final class TimestampGrants {
     DbException error =
         cause instanceof DbException e
             ? e
-            : DbException.described(
+            : DbException.withMessageSuffix(
                     ErrorCode.SERVICE_UNAVAILABLE, "timestamp allocation failed: " + cause)
                 .causedBy(cause);
     listener.onResponse(error, tick && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE);

@@ -116,7 +116,7 @@ final class TxnManager implements TxnService {
         Session session = find(request.vchannel(), request.txnId());
         long bytes = reservation.bytes();
         if (bytes + size > maxBytes || !reservation.tryGrow(size)) {
-          throw DbException.of(
+          throw DbException.withMessagePrefix(
               ErrorCode.TOO_MANY_REQUESTS,
               "open transactions of "
                   + request.vchannel().pchannel()
@@ -201,7 +201,7 @@ final class TxnManager implements TxnService {
       if (closed != null) {
         throw closed;
       }
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.CANCELED,
           "transaction "
               + id

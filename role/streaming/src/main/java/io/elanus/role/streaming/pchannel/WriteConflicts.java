@@ -125,7 +125,7 @@ final class WriteConflicts {
   }
 
   private static DbException conflict(PendingAppend append) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.INCONSISTENT_REQUERY,
         "rows of " + append.vchannel() + " were modified concurrently");
   }

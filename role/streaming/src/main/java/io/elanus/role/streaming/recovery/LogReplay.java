@@ -35,7 +35,7 @@ public final class LogReplay {
         }
       }
     } catch (InvariantViolation e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.DATA_INTEGRITY, "log of " + log.pchannel() + ": " + e.getMessage())
           .causedBy(e);
     }

@@ -138,7 +138,7 @@ public final class RecoveryStore {
     try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(stored))) {
       return gzip.readAllBytes();
     } catch (IOException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.DATA_INTEGRITY, "cannot decompress the channel state: " + e.getMessage())
           .causedBy(e);
     }
@@ -175,7 +175,7 @@ public final class RecoveryStore {
   }
 
   private DbException fenced(String reason) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + " at term " + term + ": " + reason);
   }
 }

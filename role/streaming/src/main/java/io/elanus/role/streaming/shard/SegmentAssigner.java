@@ -44,7 +44,7 @@ public final class SegmentAssigner {
     if (shard != null
         && memory.isMetadataFull()
         && countNewSegments(shard, messages.stream().map(WalMessage::body).toList()) > 0) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.RATE_LIMIT,
           "there is no memory for more segments; flush or release collections, or raise "
               + MemoryBudget.SETTING

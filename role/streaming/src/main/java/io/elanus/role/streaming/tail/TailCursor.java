@@ -306,7 +306,7 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   private static DbException truncated(MessageId from, RuntimeException cause) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
             ErrorCode.CHANNEL_NOT_AVAILABLE,
             "position " + from + " is no longer in the log: " + cause.getMessage())
         .causedBy(cause);

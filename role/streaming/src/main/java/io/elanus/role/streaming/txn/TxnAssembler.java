@@ -69,7 +69,7 @@ public final class TxnAssembler {
 
   private @Nullable WalUnit commit(Message.CommitTxn commit, HybridTs tick, MessageId id) {
     if (commit.bodies() != bodies.size()) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "commit at "
               + id

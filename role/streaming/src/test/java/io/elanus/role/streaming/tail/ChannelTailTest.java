@@ -121,7 +121,8 @@ final class ChannelTailTest {
     for (int i = 0; i < 1000; i++) {
       publish(A);
     }
-    wal.failNextRead(DbException.of(ErrorCode.IO_FAILED, "too many open files").asRetriable());
+    wal.failNextRead(
+        DbException.withMessagePrefix(ErrorCode.IO_FAILED, "too many open files").asRetriable());
 
     threads.pump();
     assertThat(slow.units).isEmpty();
@@ -203,7 +204,7 @@ final class ChannelTailTest {
       publish(A);
     }
     publish(B);
-    wal.failNextRead(DbException.of(ErrorCode.IO_FAILED, "must not be read"));
+    wal.failNextRead(DbException.withMessagePrefix(ErrorCode.IO_FAILED, "must not be read"));
     threads.pump();
 
     assertThat(quiet.units).hasSize(2);

@@ -86,7 +86,7 @@ public final class VectorRows {
   public static VectorRows of(Column column, MetricType metric, @Nullable MemorySegment norms) {
     boolean isDense = column.type().isVector() && !column.type().isVariableWidth();
     if (!isDense) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.UNIMPLEMENTED, "vector index over " + column.type().wireName());
     }
     Invariant.check(!column.hasNulls(), "vector column contains nulls");

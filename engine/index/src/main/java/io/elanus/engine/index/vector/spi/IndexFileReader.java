@@ -112,7 +112,7 @@ public final class IndexFileReader {
 
   /// Returns a DATA_INTEGRITY error that names this file.
   public DbException corrupt(String detail) {
-    return DbException.described(
+    return DbException.withMessageSuffix(
         ErrorCode.DATA_INTEGRITY, "object " + key + ": vector index: " + detail);
   }
 

@@ -20,6 +20,7 @@ public final class InvalidParamException extends Exception {
 
   /// Converts this exception to the UNEXPECTED error of a search, attributed to the client's input.
   public DbException toSearchError() {
-    return DbException.verbatim(ErrorCode.UNEXPECTED, String.valueOf(getMessage())).asInput();
+    return DbException.withExactMessage(ErrorCode.UNEXPECTED, String.valueOf(getMessage()))
+        .asInput();
   }
 }

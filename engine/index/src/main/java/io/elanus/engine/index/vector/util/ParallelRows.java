@@ -82,7 +82,7 @@ public final class ParallelRows {
         for (int row = from; row < Math.min(to, from + BATCH_ROWS); row++) {
           context.checkCancelled();
           if (Thread.currentThread().isInterrupted()) {
-            throw DbException.described(ErrorCode.CANCELED, "index build was interrupted");
+            throw DbException.withMessageSuffix(ErrorCode.CANCELED, "index build was interrupted");
           }
           worker.work(row);
         }

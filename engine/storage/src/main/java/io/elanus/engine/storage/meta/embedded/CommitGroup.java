@@ -144,7 +144,8 @@ final class CommitGroup {
   private void delete(String key) {
     KeyValue before = get(key);
     if (before == null) {
-      throw DbException.described(ErrorCode.SERVICE_INTERNAL, "delete of missing key " + key);
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_INTERNAL, "delete of missing key " + key);
     }
     leases.detach(before.lease(), key);
     changes.put(key, new Change(null));

@@ -73,7 +73,7 @@ final class EntryCodec {
 
   static KeyValue decodeEntry(String key, byte[] stored) {
     if (stored.length < HEADER_BYTES) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "metadata entry " + key + " has " + stored.length + " bytes");
     }
     ByteBuffer in = ByteBuffer.wrap(stored).order(ByteOrder.LITTLE_ENDIAN);
@@ -91,7 +91,7 @@ final class EntryCodec {
 
   static long number(byte[] stored) {
     if (stored.length != 8) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "metadata number has " + stored.length + " bytes");
     }
     return ByteBuffer.wrap(stored).order(ByteOrder.LITTLE_ENDIAN).getLong();

@@ -85,7 +85,8 @@ public final class MemoryMetaStore implements MetaStore {
   @GuardedBy("lock")
   private void checkOpen() {
     if (closed) {
-      throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
     }
   }
 
@@ -123,7 +124,8 @@ public final class MemoryMetaStore implements MetaStore {
     synchronized (lock) {
       if (closed) {
         return CompletableFuture.failedFuture(
-            DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
+            DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
       }
       completions = committer.commit(List.of(op));
     }

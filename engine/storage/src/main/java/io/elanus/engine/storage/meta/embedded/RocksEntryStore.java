@@ -96,7 +96,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
         code == ErrorCode.DATA_INTEGRITY
             ? "; restore the directory from a backup"
             : "; check for another process using it, its permissions and free disk space";
-    return DbException.described(
+    return DbException.withMessageSuffix(
             code, "cannot open metadata in " + directory + ": " + message + advice)
         .causedBy(cause);
   }
@@ -111,7 +111,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     byte[] stored = opened.get(EntryCodec.REVISION_KEY);
     long found = stored == null ? 0 : EntryCodec.number(stored);
     if (found < atLeast) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "metadata in "
               + directory
@@ -172,7 +172,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       throw FormatErrors.versionTooNew("metadata in " + directory, format, EntryCodec.FORMAT);
     }
     if (format != EntryCodec.FORMAT) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "metadata in "
               + directory
@@ -190,11 +190,12 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     closeLock.readLock().lock();
     try {
       if (closed) {
-        throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
+        throw DbException.withMessageSuffix(
+            ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
       }
       return call.run();
     } catch (RocksDBException e) {
-      throw DbException.described(
+      throw DbException.withMessageSuffix(
               ErrorCode.IO_FAILED, "metadata in " + directory + ": " + e.getMessage())
           .causedBy(e);
     } finally {

@@ -104,11 +104,12 @@ public final class RocksMetaStore implements MetaStore {
     synchronized (queueLock) {
       if (closed) {
         return CompletableFuture.failedFuture(
-            DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
+            DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
       }
       if (queue.size() >= bound) {
         return CompletableFuture.failedFuture(
-            DbException.of(ErrorCode.TOO_MANY_REQUESTS, "metadata transactions"));
+            DbException.withMessagePrefix(ErrorCode.TOO_MANY_REQUESTS, "metadata transactions"));
       }
       queue.add(op);
       if (scheduled) {
@@ -132,7 +133,7 @@ public final class RocksMetaStore implements MetaStore {
       scheduled = false;
     }
     DbException error =
-        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closing")
+        DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closing")
             .causedBy(cause);
     rejected.forEach(op -> op.future().completeExceptionally(error));
   }

@@ -88,7 +88,7 @@ final class TxnCommitter {
   /// response based on the old state could contradict the next recovery.
   private List<Runnable> failPermanently(List<Op> ops, RuntimeException cause) {
     DbException failure =
-        DbException.described(
+        DbException.withMessageSuffix(
                 ErrorCode.IO_FAILED,
                 "metadata store stopped after a failed write ("
                     + cause.getMessage()

@@ -43,7 +43,7 @@ class TxnCommitterTest {
     @Override
     public void write(SortedMap<String, CommitGroup.Change> changes, long revision) {
       if (failWrites) {
-        throw DbException.described(ErrorCode.IO_FAILED, "No space left on device");
+        throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "No space left on device");
       }
       writes++;
       changes.forEach((key, change) -> {
