@@ -78,7 +78,9 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> overr
     CommandLine line;
     try {
       // No partial matching: adding an option could make an abbreviation ambiguous.
-      line = new DefaultParser(false).parse(options(kind), args.toArray(new String[0]));
+      line =
+          new DefaultParser(/* allowPartialMatching= */ false)
+              .parse(options(kind), args.toArray(new String[0]));
     } catch (ParseException e) {
       throw new UsageException(String.valueOf(e.getMessage()), kind.command());
     }
@@ -121,8 +123,8 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> overr
               "elanus " + kind.command() + " [OPTIONS]",
               kind.description() + " Stops cleanly on SIGTERM or Ctrl-C.",
               options(kind),
-              "",
-              false);
+              /* footer= */ "",
+              /* autoUsage= */ false);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

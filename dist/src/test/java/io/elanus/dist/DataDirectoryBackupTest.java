@@ -20,6 +20,8 @@ class DataDirectoryBackupTest {
   private Path data = Path.of("unset");
   private Path backupDirectory = Path.of("unset");
 
+  /// Creates a data directory with three files to back up: `FORMAT`, a WAL file and a manifest.
+  /// `LOCK` and the server log are excluded from backups.
   @BeforeEach
   void makeData() throws Exception {
     data = temp.resolve("data");

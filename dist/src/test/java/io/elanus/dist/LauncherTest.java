@@ -21,6 +21,8 @@ class LauncherTest {
 
   @TempDir private Path home;
 
+  /// Creates the checkout. The fake `mvn` appends its arguments to the file `builds` and fails if a
+  /// source contains `broken`.
   @BeforeEach
   void createCheckout() throws IOException {
     write("bin/elanus", Files.readString(Path.of("../bin/elanus")));

@@ -129,6 +129,7 @@ class ModuleGraphTest {
     return IMPORTED.computeIfAbsent(classes, new ClassFileImporter()::importPath);
   }
 
+  /// Returns the module of a class, or an empty string for library and generated protobuf classes.
   private static String moduleOf(JavaClass target) {
     String best = "";
     for (Map.Entry<String, String> module : MODULES.entrySet()) {

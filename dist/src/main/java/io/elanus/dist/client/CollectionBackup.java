@@ -56,7 +56,8 @@ public final class CollectionBackup implements AutoCloseable {
   /// @param name `COLLECTION` or `DATABASE.COLLECTION`
   public CollectionBackup(String uri, String credentials, String name) {
     this.uri = uri;
-    String address = uri.substring(uri.indexOf("://") < 0 ? 0 : uri.indexOf("://") + 3);
+    String address =
+        uri.substring(uri.indexOf("://") < 0 ? 0 : uri.indexOf("://") + 3); // Strips the scheme.
     channel =
         Grpc.newChannelBuilder(
                 address,
@@ -204,6 +205,7 @@ public final class CollectionBackup implements AutoCloseable {
         lastProgress = info.getProgress();
         progress.accept("restore: " + lastProgress + " %");
       }
+      // A plain sleep: the build forbids Thread.sleep in production code.
       new CountDownLatch(1).await(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
   }

@@ -124,6 +124,8 @@ final class OtelTracer implements Tracer {
       return this;
     }
 
+    /// Returns the W3C header with version `00` and flags `01` (sampled); only sampled spans are
+    /// wrapped.
     @Override
     public String traceparent() {
       SpanContext context = span.getSpanContext();

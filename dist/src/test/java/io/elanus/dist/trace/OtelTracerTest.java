@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests trace context propagation, sampling, and the OTLP and stdout exporters.
 final class OtelTracerTest {
+  /// A W3C header: version, trace id, parent span id and flags, where `01` means sampled.
   private static final String CLIENT_TRACEPARENT =
       "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
 
@@ -63,6 +64,7 @@ final class OtelTracerTest {
         }
       };
 
+  /// Binds alternating keys and values. The keys omit the prefix `trace.`.
   private static TraceConfig config(String... pairs) {
     Map<String, String> settings = new TreeMap<>();
     for (int i = 0; i < pairs.length; i += 2) {
@@ -73,7 +75,7 @@ final class OtelTracerTest {
 
   @Test
   void propagatesClientTraceContext() {
-    OtelTracer tracer = OtelTracer.open(recordingExporter, 0, "elanus-test");
+    OtelTracer tracer = OtelTracer.open(recordingExporter, /* fraction= */ 0, "elanus-test");
     Span request = tracer.begin("Proxy-Search", CLIENT_TRACEPARENT);
     Span write = tracer.resume(request.traceparent()).child("wal.append").with("tick", 7);
     write.failed(new IllegalStateException("disk full")).end();
@@ -91,7 +93,7 @@ final class OtelTracerTest {
 
   @Test
   void returnsNoOpSpanWhenNotSampled() {
-    try (OtelTracer tracer = OtelTracer.open(recordingExporter, 0, "elanus-test")) {
+    try (OtelTracer tracer = OtelTracer.open(recordingExporter, /* fraction= */ 0, "elanus-test")) {
       assertThat(tracer.begin("Proxy-Search", null)).isSameAs(Span.NONE);
       String unsampled = CLIENT_TRACEPARENT.substring(0, CLIENT_TRACEPARENT.length() - 2) + "00";
       assertThat(tracer.begin("Proxy-Search", unsampled)).isSameAs(Span.NONE);

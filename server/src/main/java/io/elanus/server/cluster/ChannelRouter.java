@@ -49,6 +49,8 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
     owners = updated;
   }
 
+  /// Returns a client for the channel's current owner. Throws if it is unassigned or its owner has
+  /// left.
   private StreamingService owner(PChannel pchannel) {
     ChannelAssignment assignment = owners.get(pchannel);
     if (assignment == null) {

@@ -40,7 +40,11 @@ public final class LeaderElection implements Leadership, AutoCloseable {
   private final CompletableFuture<Void> elected = new CompletableFuture<>();
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private volatile @Nullable LeaseKeeper lease;
+
+  /// Whether the leader key exists. Starts as true, so that no attempt is made before the key has
+  /// been read.
   private boolean hasLeader = true;
+
   private boolean attemptInFlight;
   private int attempts;
   private volatile boolean closed;
@@ -69,6 +73,8 @@ public final class LeaderElection implements Leadership, AutoCloseable {
     return elected;
   }
 
+  /// Starts one attempt to become leader if there is none. Runs on every change of the leader key
+  /// and after each backoff.
   private void tryAcquire() {
     if (closed || hasLeader || attemptInFlight || elected.isDone()) {
       return;

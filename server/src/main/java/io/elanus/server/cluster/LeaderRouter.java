@@ -38,6 +38,9 @@ public final class LeaderRouter implements AutoCloseable {
   private final Loop loop;
   private final Membership members;
   private final PrefixWatcher watcher;
+
+  /// Incomplete while there is no leader, so that calls can wait on it. Replaced when the leader
+  /// changes.
   private volatile CompletableFuture<NodeId> leader = new CompletableFuture<>();
 
   public LeaderRouter(MetaStore meta, Threads threads, Loop loop, Membership members) {
@@ -131,6 +134,7 @@ public final class LeaderRouter implements AutoCloseable {
         });
   }
 
+  /// Returns whether the failure proves that the call was not executed.
   private static boolean isSafeToRetry(Throwable cause) {
     return cause instanceof DbException rejected
         && (rejected.code() == ErrorCode.SERVICE_NOT_READY

@@ -43,6 +43,7 @@ public final class Membership implements AutoCloseable {
     localSession = session;
   }
 
+  /// Rebuilds the members from all session entries and disconnects from those that have left.
   private void onChange(Map<String, KeyValue> entries) {
     Session session = localSession;
     if (session != null) {

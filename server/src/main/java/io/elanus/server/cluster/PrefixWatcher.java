@@ -40,10 +40,17 @@ final class PrefixWatcher implements AutoCloseable {
   private final Consumer<Map<String, KeyValue>> listener;
   private final TreeMap<String, KeyValue> entries = new TreeMap<>();
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
+
+  /// The future of a [#refresh] whose read has not started yet, or null.
   private final AtomicReference<@Nullable CompletableFuture<Void>> nextRefresh =
       new AtomicReference<>();
+
+  /// The active registration. Callbacks of earlier ones are ignored.
   private volatile Subscription current = new Subscription();
+
+  /// The store revision that `entries` reflect.
   private long seenRevision;
+
   private int attempts;
   private volatile boolean closed;
 
@@ -158,6 +165,8 @@ final class PrefixWatcher implements AutoCloseable {
     threads.timers().after(pause, LoopTimeouts.unlessClosed(loop), this::subscribe);
   }
 
+  /// Applies an event unless it is older than the entries. An equal revision is applied, because
+  /// all events of a transaction share one.
   private void apply(WatchEvent event) {
     if (event.revision() < seenRevision) {
       return;

@@ -130,6 +130,7 @@ public final class Session implements AutoCloseable {
     lease.close();
   }
 
+  /// Decodes an entry under [#PREFIX]. Returns empty for an eviction request or a corrupt entry.
   static Optional<Member> memberOf(KeyValue entry) {
     if (entry.key().endsWith(EVICTION_SUFFIX)) {
       return Optional.empty();

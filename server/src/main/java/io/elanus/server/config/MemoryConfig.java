@@ -63,6 +63,7 @@ public record MemoryConfig(
     return isOversized(Runtime.getRuntime().maxMemory(), totalBytes());
   }
 
+  /// Returns whether the heap may take more than 90% of the budget.
   private static boolean isOversized(long maxHeapBytes, long totalBytes) {
     return maxHeapBytes > totalBytes / 10 * 9;
   }

@@ -100,6 +100,8 @@ final class ExplainPage {
     html.append("<button>explain</button>\n</form>\n");
   }
 
+  /// Converts the form to a REST search if it has a vector or a primary key, and otherwise to a
+  /// query.
   private static HttpCall toRestCall(HttpCall call) {
     ObjectNode body = JSON.createObjectNode();
     body.put("explain", true);
@@ -162,6 +164,9 @@ final class ExplainPage {
     html.append("</table></div>\n");
   }
 
+  /// Appends a table row for `step` and, indented, for its children. A step is a trace span: `step`
+  /// is its name, `startUs` and `us` are its start and duration in microseconds, and `steps` are
+  /// its children.
   private static void appendStep(StringBuilder html, JsonNode step, int depth, long totalUs) {
     long us = number(step, "us");
     html.append("<tr><td style=\"padding-left:")

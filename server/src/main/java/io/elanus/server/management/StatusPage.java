@@ -43,7 +43,7 @@ final class StatusPage {
     appendBroadcasts(html, state.broadcasts());
     appendLockWaits(html, state.waiting());
     appendLocks(html, state.locks());
-    channels(html, state.channels());
+    appendChannels(html, state.channels());
     return HttpReply.html(Html.end(html));
   }
 
@@ -179,7 +179,7 @@ final class StatusPage {
     endTable(html);
   }
 
-  private static void channels(StringBuilder html, List<Channel> channels) {
+  private static void appendChannels(StringBuilder html, List<Channel> channels) {
     beginTable(html, "Channels");
     html.append("<tr><th>name</th><th>state</th><th>node</th><th>term</th><th>last tick</th>")
         .append("<th>shards</th><th>ServiceTime lag</th></tr>\n");

@@ -42,6 +42,8 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class ClusterNode implements AutoCloseable {
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
+
+  /// The time allowed for winning the election before a coordinator runs the [StandbyWarmup].
   private static final Duration WARMUP_DELAY = Duration.ofSeconds(3);
 
   /// Connects a process to its storage backends.
@@ -167,6 +169,7 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
+  /// Loads the credentials for internal RPC. Only a loopback port may go without authentication.
   private InternalAuth internalAuth(ClusterConfig cluster) throws StartupException {
     InternalAuthConfig config = settings.frontend().security().internal();
     if (!config.isEnabled() && !internalListenAddress(cluster).isLoopback()) {

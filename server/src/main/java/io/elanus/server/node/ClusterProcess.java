@@ -94,8 +94,13 @@ public final class ClusterProcess implements AutoCloseable {
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private volatile @Nullable Session session;
+
+  /// Whether the coordinator has won the election and finished recovery.
   private volatile boolean serving;
+
+  /// Set by [#leave], so that a session whose registration completes afterwards is closed at once.
   private volatile boolean leaving;
+
   private final @Nullable LeaderElection election;
   private final @Nullable Coordinator coordinator;
   private final @Nullable ProxyNode proxy;
@@ -152,6 +157,7 @@ public final class ClusterProcess implements AutoCloseable {
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
   }
 
+  /// Registers a resource to be closed by [#close].
   private <T extends AutoCloseable> T register(T resource) {
     resources.add(resource);
     return resource;
@@ -318,6 +324,8 @@ public final class ClusterProcess implements AutoCloseable {
         .thenAcceptAsync(this::onRegistered, loop);
   }
 
+  /// Forwards the loss of the new session to `lost`. A coordinator also joins the election and
+  /// starts once it has won.
   private void onRegistered(Session registered) {
     session = registered;
     if (leaving) {

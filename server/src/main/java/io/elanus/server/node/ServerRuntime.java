@@ -73,7 +73,10 @@ final class ServerRuntime implements AutoCloseable {
   private final MemoryBudget memory;
   private final ListenAddress clients;
   private final ListenAddress management;
+
+  /// The first unexpected failure of a component, or null.
   private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
+
   private volatile @Nullable Throwable walFailure;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final List<AutoCloseable> resources = new ArrayList<>();
@@ -175,6 +178,8 @@ final class ServerRuntime implements AutoCloseable {
     return new Admission(threads().clock(), rng, memory, largeRequestExecutor);
   }
 
+  /// Returns the process's random generator. Its seed mixes both clocks, so that processes are
+  /// unlikely to share it.
   Rng rng() {
     return rng;
   }

@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 public final class StandaloneNode implements AutoCloseable {
   private static final long STARTUP_TIMEOUT_SECONDS = 600;
 
+  /// The path of the data directory, or `memory`.
   private final String data;
+
   private final NodeSettings settings;
   private final ServerRuntime runtime;
   private long startupMs;
@@ -66,6 +68,7 @@ public final class StandaloneNode implements AutoCloseable {
     return node;
   }
 
+  /// Starts the server, in memory if `path` is null, and releases everything if that fails.
   private void startOrClose(@Nullable Path path, Runnable onLocked) throws StartupException {
     long startNanos = SystemClock.INSTANCE.nanoTime();
     try {

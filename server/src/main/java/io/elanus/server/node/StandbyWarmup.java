@@ -63,6 +63,8 @@ public final class StandbyWarmup {
     }
   }
 
+  /// Recovers the collections of the earlier rounds, as a new leader would, and creates more.
+  /// `number` is the round.
   private static void takeOver(Coordinator coordinator, int number) {
     coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady()).join();
     CallContext context = CallContext.background(THREAD_PREFIX);
@@ -71,6 +73,8 @@ public final class StandbyWarmup {
     }
   }
 
+  /// Returns a request for a minimal collection. The field ids are 0 because the coordinator
+  /// assigns them.
   private static DdlRequest createCollection(String name) {
     FieldSchema.Flags key = FieldSchema.Flags.PRIMARY_KEY;
     FieldSchema id = FieldSchema.of(0, "id", DataType.INT64).withFlags(key);

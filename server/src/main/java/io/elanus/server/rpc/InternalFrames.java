@@ -43,6 +43,7 @@ final class InternalFrames {
   private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;
   private static final int FLAG_RETRIABLE = 2;
+  private static final long NO_DEADLINE = -1;
 
   private InternalFrames() {}
 
@@ -50,7 +51,7 @@ final class InternalFrames {
 
   static byte[] writeRequest(CallContext context, Object body, Class<?> type, Clock clock) {
     long remaining =
-        context.deadline().isNone() ? -1 : context.deadline().remaining(clock).toNanos();
+        context.deadline().isNone() ? NO_DEADLINE : context.deadline().remaining(clock).toNanos();
     byte[] json = InternalJson.write(body, type);
     ByteWriter out =
         new ByteWriter(json.length + 64)
@@ -66,6 +67,8 @@ final class InternalFrames {
     return out.toArray();
   }
 
+  /// Writes the user and the name bindings: the database and collection ids for which the proxy
+  /// authorized each name.
   private static void writeCaller(ByteWriter out, Caller caller) {
     Map<Caller.Name, Long> bindings = new LinkedHashMap<>(caller.bindings());
     out.string(caller.user()).varint(bindings.size());

@@ -82,7 +82,11 @@ public final class InternalServer {
     private final ServerCall<byte[], byte[]> call;
     private final Cancellation cancellation = new Cancellation();
     private final Reservation memory = requests.open("the request");
+
+    /// Completes when gRPC has finished or cancelled the call. The memory stays reserved at least
+    /// until then.
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
+
     private byte @Nullable [] frame;
 
     CallListener(Endpoint<S, Q, R> endpoint, S service, ServerCall<byte[], byte[]> call) {
@@ -127,6 +131,8 @@ public final class InternalServer {
       closed.complete(Done.INSTANCE);
     }
 
+    /// Decodes the request and calls the service. For a read, also reserves the memory to encode
+    /// the result.
     private CompletableFuture<R> invoke(byte[] received) {
       long requestBytes = received.length;
       try {
@@ -158,7 +164,8 @@ public final class InternalServer {
       }
     }
 
-    /// Ends waits for memory early enough for the retriable error to reach the client.
+    /// Ends waits for memory early enough for the retriable error to reach the client. The margin
+    /// is a fifth of the remaining time, up to `MAX_MARGIN_NANOS`.
     private void stopWaitingBefore(Deadline deadline) {
       if (!deadline.isNone()) {
         long remainingNanos = deadline.remaining(clock).toNanos();

@@ -16,7 +16,9 @@ public final class EventLoops implements AutoCloseable {
   public EventLoops(String node, int threads) {
     group =
         new MultiThreadIoEventLoopGroup(
-            threads, new DefaultThreadFactory(node + "/net", true), NioIoHandler.newFactory());
+            threads,
+            new DefaultThreadFactory(node + "/net", /* daemon= */ true),
+            NioIoHandler.newFactory());
   }
 
   public EventLoopGroup group() {
@@ -25,6 +27,8 @@ public final class EventLoops implements AutoCloseable {
 
   @Override
   public void close() {
-    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    group
+        .shutdownGracefully(/* quietPeriod= */ 0, /* timeout= */ 1, TimeUnit.SECONDS)
+        .awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 }

@@ -55,7 +55,9 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// The message prefix: the length in the low 32 bits, and the compression flag above them.
   private long prefix;
 
+  /// The number of prefix bytes received so far.
   private int prefixBytes;
+
   private @Nullable InboundBody body;
   private boolean halfClosed;
   private boolean streamClosed;
@@ -81,6 +83,8 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
             stream::reset);
   }
 
+  /// Takes over the stream's data and starts the service's call. The returned listener gets no
+  /// message from grpc-java; the bytes arrive through [#onData].
   Listener<Q> start(Metadata headers, ServerCallHandler<Q, R> next) {
     stream.divertTo(this);
     scope.monitorTransfer(() -> 0);
@@ -144,6 +148,8 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     return prefix >>> Integer.SIZE != 0;
   }
 
+  /// Reads the prefix and then the body. Once the body is admitted or rejected, opens the flow
+  /// control window, unless the message fits well within the initial one.
   @Override
   public void onData(ByteBuf data) {
     for (; prefixBytes < PREFIX_BYTES && data.isReadable(); prefixBytes++) {
@@ -185,6 +191,8 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     dispatchIfAdmitted();
   }
 
+  /// Passes the request to the service once the client has half-closed and the body's memory is
+  /// reserved. Called after each of the two events.
   private void dispatchIfAdmitted() {
     if (!halfClosed || streamClosed || closed.get()) {
       return;
@@ -225,6 +233,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
             _ -> admit(Gzip.inflate(compressed, size)), admission.largeRequestExecutor());
   }
 
+  /// Reserves memory for the parsed message, then parses it and invokes the service.
   private CompletableFuture<Void> admit(byte[] message) {
     CompletableFuture<Void> granted =
         scope

@@ -32,7 +32,11 @@ final class GrpcStream {
   private final Http2Stream stream;
   private @Nullable Receiver receiver;
   private boolean windowOpen;
+
+  /// Request bytes received before [#openWindow], which have not been credited back to the client.
   private int unconsumedBytes;
+
+  /// The sum of the client's WINDOW_UPDATE increments for the response.
   private long grantedBytes;
 
   GrpcStream(
@@ -78,7 +82,7 @@ final class GrpcStream {
       flow.incrementWindowSize(stream, OPEN_WINDOW_BYTES);
       context.flush();
     } catch (Http2Exception e) {
-      handler.onError(context, false, e);
+      handler.onError(context, /* outbound= */ false, e);
     }
   }
 
@@ -107,7 +111,7 @@ final class GrpcStream {
       handler.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
       context.flush();
     } catch (Http2Exception e) {
-      handler.onError(context, false, e);
+      handler.onError(context, /* outbound= */ false, e);
     }
   }
 

@@ -37,7 +37,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   record Shared(HttpHandler handler, Admission admission, Duration timeout, int maxBodyBytes) {}
 
   private final Shared shared;
+
+  /// Parts of later requests that were decoded before the current exchange finished.
   private final ArrayDeque<HttpObject> pipelined = new ArrayDeque<>();
+
   private final Reservation pipelinedMemory;
   private @Nullable HttpExchange current;
 
@@ -95,6 +98,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /// Drops a finished exchange, feeds queued parts to the next one, and pauses or resumes reading
+  /// from the socket.
   private void advance(ChannelHandlerContext context) {
     if (current != null && current.isDone()) {
       current = null;

@@ -134,6 +134,7 @@ final class HttpExchange {
     }
   }
 
+  /// Cancels the request. A running handler keeps its memory until it responds.
   void disconnected() {
     scope.disconnected();
     if (state != State.HANDLING) {
@@ -146,6 +147,8 @@ final class HttpExchange {
     stateChanged.run();
   }
 
+  /// Runs the handler, or sends the rejection, once the body is complete and no longer waits for
+  /// memory.
   private void dispatchIfAdmitted() {
     if (state != State.RECEIVED || body.isWaiting()) {
       return;
@@ -223,6 +226,8 @@ final class HttpExchange {
     write(Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
   }
 
+  /// Writes one slice of `remainder`, or of the next chunk if it is exhausted, and continues when
+  /// the socket has accepted it.
   private void write(ByteBuf remainder, Iterator<byte[]> remainingChunks) {
     ByteBuf chunk;
     try {

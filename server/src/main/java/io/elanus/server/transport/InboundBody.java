@@ -36,8 +36,14 @@ final class InboundBody {
   private long reservedBytes;
   private boolean waiting;
   private boolean closed;
+
+  /// The bytes received before the body's memory was granted.
   private @Nullable ByteBuf staged;
+
+  /// The buffer of the whole body; null before its memory is granted and after it is taken or
+  /// discarded.
   private byte @Nullable [] bytes;
+
   private @Nullable DbException failure;
 
   /// Creates an empty body.
@@ -114,6 +120,8 @@ final class InboundBody {
     scope.heap().stopWaiting();
   }
 
+  /// Requests heap for the body and its parsed form, unless already requested. The expansion is
+  /// capped at the pool's guaranteed share, so that the estimate alone never rejects a body.
   private void reserve() {
     if (waiting || isDecided()) {
       return;

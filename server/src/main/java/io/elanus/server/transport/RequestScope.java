@@ -40,12 +40,15 @@ final class RequestScope {
   private final Reservation network;
 
   /// Waits for memory end this long before the deadline, so that the client still receives the
-  /// retriable error.
+  /// retriable error: a fifth of the timeout, but at most a second.
   private final long marginNanos;
 
   private ScheduledFuture<?> timer;
   private @Nullable LongSupplier transfer;
+
+  /// Whether `sampledPosition` holds the transfer's position at the previous stall check.
   private boolean sampled;
+
   private long sampledPosition;
   private int idleChecks;
 
@@ -140,6 +143,8 @@ final class RequestScope {
     }
   }
 
+  /// Samples the transfer's position and returns whether it has advanced too little since the
+  /// previous sample.
   private boolean isStalled() {
     if (transfer == null) {
       return false;

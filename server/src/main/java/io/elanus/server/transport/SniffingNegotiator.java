@@ -93,6 +93,8 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
       }
     }
 
+    /// Chooses the protocol by the first three bytes: the HTTP/2 preface starts with `PRI`. For
+    /// HTTP/1.1, the handlers that gRPC has installed are removed.
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
       ProtocolNegotiationEvent event = pendingEvent;

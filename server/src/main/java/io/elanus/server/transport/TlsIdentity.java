@@ -46,6 +46,8 @@ public final class TlsIdentity {
   private final String settingPrefix;
   private final TlsConfig config;
   private volatile Loaded current;
+
+  /// The last reload error, kept so that it is logged only once; empty after a success.
   private volatile String lastProblem = "";
 
   /// Loads the certificates and the private key.
@@ -125,6 +127,7 @@ public final class TlsIdentity {
     return builder.build();
   }
 
+  /// Tests whether the keys match by signing and verifying an empty message.
   private static boolean isKeyPair(PrivateKey privateKey, PublicKey publicKey) {
     String algorithm =
         switch (privateKey.getAlgorithm()) {

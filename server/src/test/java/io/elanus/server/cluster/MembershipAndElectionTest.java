@@ -36,6 +36,9 @@ final class MembershipAndElectionTest {
   private final FaultyMetaStore meta =
       new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
   private final Loop loop = threads.loop("cluster", 1_000);
+
+  /// An arbitrary request. [ProxyCacheService] stands in for any service, even the coordinator's,
+  /// because it has a single method.
   private static final InvalidateCache REQUEST =
       new InvalidateCache("default", List.of(), new CollectionId(1));
 
@@ -69,6 +72,7 @@ final class MembershipAndElectionTest {
         meta, threads, threads.loop("election", 1_000), new NodeId(node), TTL);
   }
 
+  /// Opens a session for a member with the address `host:<node>`.
   private Session register(long node, Role... roles) {
     Member member = new Member(new NodeId(node), List.of(roles), "host:" + node);
     return threads.await(Session.open(meta, threads, loop, member, TTL));

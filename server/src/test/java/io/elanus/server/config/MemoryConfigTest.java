@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 class MemoryConfigTest {
   private static final long GB = 1L << 30;
 
+  /// The arguments of `totalBytes` are the machine's memory and the maximum heap. A budget of 0
+  /// means the smaller of 90% of the former and twice the latter.
   @Test
   void derivesDefaultBudgetFromContainerAndHeap() {
     assertThat(new MemoryConfig(1024).totalBytes(64 * GB, 16 * GB)).isEqualTo(GB);
@@ -18,6 +20,8 @@ class MemoryConfigTest {
     assertThatThrownBy(() -> new MemoryConfig(10)).hasMessageContaining("at least 256");
   }
 
+  /// The arguments of `splitBudget` are the budget and the maximum heap. The smaller one bounds the
+  /// pool.
   @Test
   void limitsRequestPoolByBudgetAndHeap() {
     assertThat(MemoryConfig.splitBudget(GB, 16 * GB).pool(MemoryUse.REQUESTS).limitBytes())

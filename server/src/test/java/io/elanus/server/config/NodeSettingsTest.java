@@ -20,6 +20,7 @@ final class NodeSettingsTest {
     assertThat(settings.frontend().port().port()).isEqualTo(19530);
   }
 
+  /// Uses -2, because -1 is valid for some settings.
   @Test
   void rejectsEveryNumberBelowItsRange() {
     for (Setting setting : ConfigBinder.settings(NodeSettings.configTypes())) {

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Test;
 class ExplainPageTest {
   private final List<HttpCall> reads = new ArrayList<>();
 
+  /// Renders the page for the form values in `query`, with a REST handler that records the request
+  /// in `reads` and returns `response`.
   private String page(String response, Map<String, String> query) {
     ExplainPage page =
         new ExplainPage(call -> {

@@ -46,6 +46,8 @@ final class StatusPageTest {
         /* shards= */ 2);
   }
 
+  /// Renders a state in which `request-1` holds the lock `DB_NAME:d` while channel `v1` has not
+  /// acknowledged its broadcast. Two requests wait for that lock; none waits for `DB_NAME:e`.
   private static String page(List<Collection> collections) {
     Broadcast stuck =
         new Broadcast(
@@ -63,9 +65,13 @@ final class StatusPageTest {
                 /* callbackRetries= */ 2,
                 "full"));
     Waiting waiting = new Waiting("request-2", 80, List.of("CLUSTER:c"), "DB_NAME:d");
-    Lock free = new Lock("DB_NAME:e", true, List.of("request-4"), List.of());
+    Lock free = new Lock("DB_NAME:e", /* exclusive= */ true, List.of("request-4"), List.of());
     Lock lock =
-        new Lock("DB_NAME:d", true, List.of("request-1"), List.of("request-2", "request-3"));
+        new Lock(
+            "DB_NAME:d",
+            /* exclusive= */ true,
+            List.of("request-1"),
+            List.of("request-2", "request-3"));
     Shard shard = new Shard("dml_0_1v0", "123", 250);
     NodeState state =
         new NodeState(

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 record CatalogModel(
     Map<String, Integer> names, Map<String, Integer> aliases, Map<Integer, String> properties) {
-  /// The property that clients change.
+  /// The collection property that clients change. `properties` maps a collection's identity to its
+  /// value.
   static final String PROPERTY = "race";
 
   static final CatalogModel EMPTY = new CatalogModel(Map.of(), Map.of(), Map.of());
@@ -55,6 +56,7 @@ record CatalogModel(
     return byName == null ? aliases.get(name) : byName;
   }
 
+  /// Returns a copy of `map` with `key` set to `value`, or removed if `value` is null.
   private static <K, V> Map<K, V> with(Map<K, V> map, K key, @Nullable V value) {
     Map<K, V> copy = new TreeMap<>(map);
     if (value == null) {

@@ -62,6 +62,7 @@ class ClusterNodeIT {
 
   private static final JsonMapper JSON = new JsonMapper();
   private static final int ROWS = 1500;
+  private static final int DEFAULT_PCHANNELS = 16;
 
   /// The low row threshold makes the test's small segments eligible for indexing.
   private static final Map<String, String> SETTINGS =
@@ -197,6 +198,8 @@ class ClusterNodeIT {
     return ids;
   }
 
+  /// Returns a write request for the ids in `[from, to)`, each with the vector `(id, 0)` and the
+  /// given tag.
   private static String rows(int from, int to, int tag) {
     StringBuilder rows = new StringBuilder("{\"collectionName\":\"c\",\"data\":[");
     for (int id = from; id < to; id++) {
@@ -206,6 +209,7 @@ class ClusterNodeIT {
     return rows.append("]}").toString();
   }
 
+  /// Creates the collection `c` with two shards, an HNSW index and Strong consistency.
   private void create() throws Exception {
     ok(
         "collections/create",
@@ -358,7 +362,10 @@ class ClusterNodeIT {
     List<Channel> channels =
         new ClusterView(leader, SystemClock.INSTANCE).channels().get(10, TimeUnit.SECONDS);
 
-    assertThat(channels).hasSize(16).allMatch(Channel::open).allMatch(it -> it.term() > 0);
+    assertThat(channels)
+        .hasSize(DEFAULT_PCHANNELS)
+        .allMatch(Channel::open)
+        .allMatch(it -> it.term() > 0);
     assertThat(channels).extracting(Channel::lastTick).doesNotContainNull();
     assertThat(channels)
         .extracting(Channel::node)

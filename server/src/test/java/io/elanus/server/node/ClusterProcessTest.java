@@ -62,6 +62,7 @@ final class ClusterProcessTest {
   }
 
   /// After a pause, the lease can still appear valid although a newer term has been stored.
+  /// Allocating a million ids forces a metadata write, which discovers that term.
   @Test
   void fencedCoordinatorStopsWithoutReportingFault() {
     ClusterProcess process = process(meta, Role.COORDINATOR);
@@ -107,6 +108,8 @@ final class ClusterProcessTest {
             });
   }
 
+  /// The session's write is held back and then released from within `close()`, when it closes a
+  /// watch.
   @Test
   void removesSessionRegisteredDuringClose() {
     FaultyMetaStore slow = new FaultyMetaStore(meta);

@@ -125,6 +125,7 @@ class DdlRaceIT {
         history.stream().filter(invocation -> invocation.error() != null).count());
   }
 
+  /// Sends random requests until the monotonic time `until` and returns them with their outcomes.
   private static List<Invocation> race(TestServer server, Rng rng, long until) throws Exception {
     List<Invocation> history = new ArrayList<>();
     while (server.threads.clock().nanoTime() < until) {
@@ -213,6 +214,7 @@ class DdlRaceIT {
     return state;
   }
 
+  /// Asserts that the server has the model's collections, each with its property value and aliases.
   private static void compare(CatalogModel model, TestServer server) throws Exception {
     Map<String, List<String>> expected = new TreeMap<>();
     model

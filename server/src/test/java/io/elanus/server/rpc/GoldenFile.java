@@ -78,6 +78,8 @@ final class GoldenFile {
     Files.write(path, added, StandardOpenOption.APPEND);
   }
 
+  /// An encoded sample and the record types, components and enum constants that it exercises.
+  /// Samples are chosen greedily, by most new coverage.
   private record Candidate(String encoded, Set<Object> covers) {
     static final Comparator<Candidate> BEST_FIRST =
         Comparator.<Candidate>comparingInt(candidate -> -candidate.covers().size())

@@ -118,6 +118,8 @@ class GoldenRecordsTest {
 
   record Narrowed(float rows) {}
 
+  /// Tests the check itself. 16777217 is 2^24 + 1, the smallest positive integer that a float
+  /// cannot represent.
   @Test
   void detectsRenamedAndNarrowedComponentsButAllowsNewOnes() {
     String old = "{\"rows\":16777217}";

@@ -38,6 +38,8 @@ class InternalAuthTest {
     }
   }
 
+  /// Makes one call over loopback with the given credentials on each side and returns whether it
+  /// succeeded.
   private static boolean isServed(InternalAuth server, InternalAuth client) {
     try (LoopbackNetwork serving = new LoopbackNetwork("serving", server);
         LoopbackNetwork calling = new LoopbackNetwork("calling", client)) {
@@ -60,6 +62,8 @@ class InternalAuthTest {
         new InternalAuthConfig(secret, /* tlsEnabled= */ false, "", "", "", ""));
   }
 
+  /// Returns mutual TLS credentials. `name` is expected in the server's certificate; if empty, its
+  /// address is.
   private static InternalAuth tls(Certificates.Pair own, Certificates trusted, String name)
       throws IOException {
     return InternalAuth.load(

@@ -65,7 +65,9 @@ public final class LoopbackNetwork implements AutoCloseable {
 
   private PortServer listen(
       int maxReceiveBytes, HttpHandler rest, ServerServiceDefinition... services) {
-    PortConfig config = new PortConfig(HOST, 0, maxReceiveBytes, Duration.ofSeconds(10), 1);
+    PortConfig config =
+        new PortConfig(
+            HOST, /* port= */ 0, maxReceiveBytes, Duration.ofSeconds(10), /* netThreads= */ 1);
     try {
       PortServer server =
           new PortServer(
@@ -76,7 +78,7 @@ public final class LoopbackNetwork implements AutoCloseable {
               rest,
               new Admission(
                   SystemClock.INSTANCE, new Rng(1), MemoryBudget.unlimited(), Runnable::run),
-              null);
+              /* callTimeout= */ null);
       servers.add(server);
       return server;
     } catch (IOException e) {

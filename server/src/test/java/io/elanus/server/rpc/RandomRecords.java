@@ -162,6 +162,7 @@ final class RandomRecords {
     return new WalMessage((MessageHeader) generate(MessageHeader.class), (Message) generate(body));
   }
 
+  /// Returns up to three random elements or, for WAL messages, one of every type.
   private List<Object> list(Type elementType) {
     List<Object> out = new ArrayList<>();
     if (elementType == WalMessage.class) {
@@ -183,6 +184,7 @@ final class RandomRecords {
     return out;
   }
 
+  /// Returns three rows with the fields 100 (INT64), 101 (nullable VARCHAR) and 102 (FLOAT_VECTOR).
   private ColumnBatch rows() {
     ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, 0, 3);
     ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 3);

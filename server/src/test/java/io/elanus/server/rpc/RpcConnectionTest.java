@@ -311,6 +311,8 @@ class RpcConnectionTest {
         (node, context) -> node.stopImport(context, new DataNodeService.StopImport(HybridTs.ZERO)));
   }
 
+  /// Calls a service that never responds, cancels the call, and asserts that both sides observe the
+  /// cancellation.
   private <S> void assertCancelledRemotely(
       Class<S> service, BiFunction<S, CallContext, CompletableFuture<?>> call) {
     CompletableFuture<CallContext> arrived = new CompletableFuture<>();
@@ -337,6 +339,7 @@ class RpcConnectionTest {
     assertThat(stopped.orTimeout(30, TimeUnit.SECONDS).join().code()).isEqualTo(ErrorCode.CANCELED);
   }
 
+  /// Reserving the whole pool can succeed only after the call has released its memory.
   @Test
   void serverReleasesMemoryAfterCall() {
     assertServes();

@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the checks of the `Host`, `Origin` and `Sec-Fetch-Site` headers, and CORS responses.
 class BrowserGuardTest {
+  /// Sends a request through a guard that allows the origin `https://app.example` and the host
+  /// names in `hosts`.
   private static HttpReply send(
       String hosts, boolean isLoopback, String method, Map<String, String> headers) {
     AtomicBoolean reached = new AtomicBoolean();

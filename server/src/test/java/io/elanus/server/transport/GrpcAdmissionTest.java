@@ -47,7 +47,10 @@ import org.junit.jupiter.api.Timeout;
 class GrpcAdmissionTest {
   private static final int MB = 1 << 20;
 
+  /// Small enough that a 16 MB message can never fit the request pool, although it is below the
+  /// port's limit of 20,000,000 bytes.
   private final MemoryBudget budget = new MemoryBudget(20 * MB, 20 * MB);
+
   private final MemoryPool requests = budget.pool(MemoryUse.REQUESTS);
   private final EventLoops loops = new EventLoops("test", 1);
   private final BlockingQueue<StreamObserver<QueryResults>> held = new LinkedBlockingQueue<>();
@@ -181,6 +184,8 @@ class GrpcAdmissionTest {
     assertThat(stub.query(query(7)).get().getSessionTs()).isEqualTo(7);
   }
 
+  /// A call reserves about 4 KB by itself, so only the 7,000-byte header takes it above 10,000
+  /// bytes.
   @Test
   void reservesMemoryForHeaders() throws Exception {
     Metadata headers = new Metadata();

@@ -101,6 +101,8 @@ class HttpConnectionTest {
     connection.writeInbound(Unpooled.copiedBuffer(head, StandardCharsets.US_ASCII));
   }
 
+  /// Sends `bytes` of the body. The server reserves the whole body once 32 KiB have arrived, so
+  /// 64,000 bytes trigger that.
   private static void send(EmbeddedChannel connection, int bytes) {
     connection.writeInbound(Unpooled.wrappedBuffer(new byte[bytes]));
   }
@@ -145,6 +147,7 @@ class HttpConnectionTest {
     assertThat(port.budget.reservedBytes()).isZero();
   }
 
+  /// The wait ends one second before the 30-second deadline, with `RATE_LIMIT` (code 8).
   @Test
   void endsMemoryWaitWithRetriableErrorBeforeDeadline() {
     FakePort port = new FakePort();

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ArrayIT {
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
+  /// The element type of each ARRAY field, by field name.
   private static final Map<String, DataType> ELEMENTS =
       new TreeMap<>(
           Map.of(
@@ -102,7 +103,7 @@ class ArrayIT {
   }
 
   /// Returns a row whose field `s` holds the JSON value `strings`. The other fields are constant or
-  /// derived from `id`.
+  /// derived from `id`. 9007199254740993 is 2^53 + 1, which a conversion to double would change.
   private static JsonObject row(int id, String strings) {
     return JsonParser.parseString(
             """

@@ -86,6 +86,8 @@ class DifferentialIT {
     }
   }
 
+  /// One round's collection `c`, with the columns of a random `table`, and the model of its live
+  /// rows by primary key in `stored`.
   private static final class Fixture {
     final Rng rng;
     final RandomFilters filters;
@@ -168,7 +170,8 @@ class DifferentialIT {
       return field.name().substring(2, field.name().length() - 1);
     }
 
-    /// Writes all rows in batches, interleaved with random overwrites, deletes and flushes.
+    /// Writes all rows in batches, interleaved with random overwrites, deletes and flushes. New
+    /// keys have gaps and start below zero.
     void write() {
       int next = 0;
       while (next < table.rows().size()) {
@@ -315,6 +318,8 @@ class DifferentialIT {
       }
     }
 
+    /// Compares queries and searches under random filters with the model. `state` only labels
+    /// failures.
     void compare(String state) {
       NaiveEvaluator model = new NaiveEvaluator(table.schema());
       for (int i = 0; i < FILTERS; i++) {

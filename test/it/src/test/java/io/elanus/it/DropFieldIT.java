@@ -137,6 +137,7 @@ class DropFieldIT {
     assertThat(nearest(rest, "v", "[0,0]")).isEqualTo("1 2 3");
   }
 
+  /// Rows 1 to 3 predate the drop, so only row 4 has values for `tag` and `w`.
   private static void assertOnlyNewValues(RestClient rest) {
     assertThat(tags(rest, "id > 0")).isEqualTo("null null null new");
     assertThat(tags(rest, "tag is not null")).isEqualTo("new");

@@ -77,6 +77,8 @@ class FileResourceIT {
                 .formatted(text)));
   }
 
+  /// Asserts that the synonym `automobile` finds exactly the rows with the ids in `cars`, and that
+  /// `the` is a stop word.
   private static void check(RestClient rest, Integer... cars) {
     assertThat(matching(rest, "automobile")).containsExactly(cars);
     assertThat(matching(rest, "the")).isEmpty();

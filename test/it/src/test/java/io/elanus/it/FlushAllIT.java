@@ -31,6 +31,8 @@ class FlushAllIT {
   // Milvus's error code.
   private static final int PARAMETER_MISSING = 1101;
 
+  private static final int DEFAULT_PCHANNELS = 16;
+
   @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 
   @Test
@@ -53,7 +55,7 @@ class FlushAllIT {
       assertThat(flushed.getStatus().getCode()).isZero();
       assertThat(flushed.getFlushAllMsgsMap().keySet())
           .containsExactlyInAnyOrderElementsOf(flushed.getClusterInfo().getPchannelsList())
-          .hasSize(16);
+          .hasSize(DEFAULT_PCHANNELS);
       GetFlushAllStateRequest.Builder stateRequest = GetFlushAllStateRequest.newBuilder();
       flushed
           .getFlushAllMsgsMap()

@@ -32,7 +32,10 @@ class FullTextIT {
       List.of("w3 w7", "w0 w0 w20", "w49", "nowhere", "w5 w6 w8 w40 w41");
 
   @TempDir Path directory;
+
+  /// The text of every live row, by id.
   private final Map<Integer, String> documents = new TreeMap<>();
+
   private final Random random = new Random(5);
 
   private static void create(RestClient rest, int shards) {
@@ -77,6 +80,8 @@ class FullTextIT {
     rest.postOk(route, body);
   }
 
+  /// Returns the exact BM25 score of every matching document, by id. Documents end with a space, so
+  /// splitting one yields an extra empty part.
   private Map<Integer, Double> scores(String query) {
     double length = 0;
     for (String text : documents.values()) {

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests that a DDL request retried with the same idempotency key returns the original result, over
-/// gRPC and REST.
+/// gRPC and REST. The expected codes are 0 (success), 100 (collection not found) and 1100 (invalid
+/// parameter).
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class IdempotencyIT {
   private static String post(HttpClient http, Elanus db, String route, String key, String body)

@@ -71,6 +71,8 @@ class ImportIT {
     return response;
   }
 
+  /// Starts importing `rows.jsonl` with the idempotency key `key`, unless empty, and returns the
+  /// job id.
   private String createJob(Elanus db, String key, String collection) throws Exception {
     JsonObject response =
         post(
@@ -98,6 +100,8 @@ class ImportIT {
     new CompletableFuture<Void>().completeOnTimeout(null, 50, TimeUnit.MILLISECONDS).join();
   }
 
+  /// Writes `rows.jsonl`, in which row `i` has the id `i`, the vector `(i, i % 7)` and the dynamic
+  /// key `tag = i % 10`.
   private void write(int rows) throws IOException {
     try (BufferedWriter out = Files.newBufferedWriter(directory.resolve("rows.jsonl"))) {
       for (int i = 0; i < rows; i++) {

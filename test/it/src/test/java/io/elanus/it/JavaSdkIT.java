@@ -185,6 +185,8 @@ class JavaSdkIT {
     assertThat(second).containsEntry("e", "by default");
   }
 
+  /// The counts follow from [#everyType] for rows 0 to 39. For example, `d` is `1.25 * id`, so its
+  /// range matches rows 9 to 16.
   @Test
   void filtersByEveryTypeOfField() {
     createEveryType("filters", DataType.Int64, /* autoId= */ false);

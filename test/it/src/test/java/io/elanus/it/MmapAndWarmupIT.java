@@ -74,6 +74,7 @@ class MmapAndWarmupIT {
     }
   }
 
+  /// Inserts and flushes [#ROWS] rows with the vector `(id, 0)` and `ver = id % 3`.
   private static void fill(MilvusClientV2 client) {
     SdkCalls.createVersioned(client, NAME, /* dim= */ 2);
     List<JsonObject> rows = new ArrayList<>();
@@ -162,6 +163,7 @@ class MmapAndWarmupIT {
     }
   }
 
+  /// Only the vector column is copied to memory: two floats, or 8 bytes, per row, plus overhead.
   @Test
   void fieldPropertiesOverrideDefaults() throws Exception {
     try (StandaloneNode node = start(Map.of());

@@ -115,6 +115,8 @@ class OldDataDirectoryIT {
             "streaming.walBroadcaster.tombstone.maxLifetime", "400000h"));
   }
 
+  /// Repeats each request recorded in the fixture's `reads.jsonl` and compares the response with
+  /// the recorded one.
   private static void replayReads(Path fixture, Elanus db) throws Exception {
     List<String> reads = Files.readAllLines(fixture.resolve("reads.jsonl"));
     assertThat(reads).isNotEmpty();
@@ -180,6 +182,8 @@ class OldDataDirectoryIT {
     }
   }
 
+  /// Waits for a restore and checks that it has the rows that were live in the fixture's snapshot
+  /// of `history`.
   private static void assertRestored(RestClient rest, long jobId, String name) {
     rest.await(
         "jobs/snapshot/describe",

@@ -99,6 +99,9 @@ class RankingIT {
     }
   }
 
+  /// Generates and records a row. About seven in eight belong to group 0, so the other groups are
+  /// easy to miss. Each group has its own region of the vector space, and group 3 has a null
+  /// `text`.
   private static JsonObject row(Random random) {
     int group = random.nextInt(8) == 0 ? random.nextInt(12) : 0;
     float[] vector = new float[DIM];
@@ -126,6 +129,8 @@ class RankingIT {
     client.close();
   }
 
+  /// Returns the ids of a brute-force grouping search: the best `size` rows of each of `limit`
+  /// groups, after skipping `offset` groups.
   private static List<Long> expected(
       float[] query, Function<Row, Object> group, int offset, int limit, int size) {
     List<Row> rows = new ArrayList<>(ROWS);
@@ -204,6 +209,9 @@ class RankingIT {
         + "}]}";
   }
 
+  /// The expected score is the L2 distance mapped to (0, 1], times a Gaussian of `num` with origin
+  /// 50, offset 5, scale 10 and decay 0.3. The 40 candidates are the request's offset plus its
+  /// limit.
   @Test
   void appliesGaussianDecay() {
     float[] query = new float[DIM];

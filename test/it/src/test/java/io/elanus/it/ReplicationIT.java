@@ -25,12 +25,14 @@ import org.junit.jupiter.api.Timeout;
 /// Tests configuring a server as a replication secondary and force-promoting it.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class ReplicationIT {
+  /// Makes the server under test, whose default cluster id is `by-dev`, a secondary of `other`.
   private static final CrossClusterTopology LINK =
       CrossClusterTopology.newBuilder()
           .setSourceClusterId("other")
           .setTargetClusterId("by-dev")
           .build();
 
+  /// Describes a cluster with the default 16 PChannels.
   private static MilvusCluster cluster(String id) {
     MilvusCluster.Builder cluster =
         MilvusCluster.newBuilder()

@@ -110,6 +110,8 @@ class RequestVariantsIT {
     assertThat(rows).isEqualTo(JsonParser.parseString("[{'id':1,'v':[1,2],'f':" + expected + "}]"));
   }
 
+  /// Each case is a field definition and a column, both in protobuf text format, and the value that
+  /// REST must read back.
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -147,6 +149,8 @@ class RequestVariantsIT {
     }
   }
 
+  /// Each case is a field definition in protobuf text format, the inserted JSON value, and the
+  /// value read back.
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

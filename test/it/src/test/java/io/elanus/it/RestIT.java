@@ -118,6 +118,7 @@ class RestIT {
     assertThat(segment.get("rows.indexed").getAsInt()).isZero();
   }
 
+  /// Returns the child of an explain step that has the given name.
   private static JsonObject step(JsonObject within, String name) {
     for (JsonElement step : within.getAsJsonArray("steps")) {
       if (step.getAsJsonObject().get("step").getAsString().equals(name)) {

@@ -33,6 +33,8 @@ class TimestampAndGeometryIT {
     rest.close();
   }
 
+  /// Creates a collection in the time zone Asia/Shanghai (UTC+8), which applies to results and to
+  /// inputs without an offset.
   private static void create(String name) {
     rest.postOk(
         "collections/create",

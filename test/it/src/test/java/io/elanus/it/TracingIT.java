@@ -18,6 +18,7 @@ import org.slf4j.event.KeyValuePair;
 
 /// Tests the trace spans and the slow query log produced by Java SDK requests.
 class TracingIT {
+  /// A slow query threshold of 0 makes the proxy log every read.
   private static final Settings SETTINGS =
       Settings.of(
           Map.of(

@@ -20,12 +20,15 @@ final class ArrayHistory {
     DELETE
   }
 
+  /// A write with its times in virtual nanoseconds. `ackedAt` is `Long.MAX_VALUE` until it is
+  /// acknowledged.
   private record Write(Kind kind, long element, long invokedAt, long ackedAt) {
     boolean precedes(Write other) {
       return ackedAt < other.invokedAt;
     }
   }
 
+  /// All writes, by their unique element.
   private final Map<Long, Write> writes = new TreeMap<>();
 
   void recordInvocation(Kind kind, long element, long now) {

@@ -32,10 +32,16 @@ final class DdlHistory {
 
   private final String prefix;
   private final Violations violations;
+
+  /// Whether each name exists according to acknowledged DDL. Names in an unknown state are absent.
   private final TreeMap<String, Boolean> existence = new TreeMap<>();
+
   private final List<Ddl> acknowledged = new ArrayList<>();
   private final TreeSet<String> usedNames = new TreeSet<>();
+
+  /// The collection's name, or empty if it does not exist or its state is unknown.
   private String currentName = "";
+
   private int nameCount;
   private int keyCount;
 
@@ -44,6 +50,8 @@ final class DdlHistory {
     this.violations = violations;
   }
 
+  /// Replays an acknowledged request (1 in 6), checks a name (2 in 6), or creates, drops or renames
+  /// the collection.
   CompletableFuture<?> runRandomOperation(SimClient client, Rng rng) {
     int draw = rng.nextInt(6);
     if (draw == 0 && !acknowledged.isEmpty()) {
@@ -172,7 +180,9 @@ final class DdlHistory {
         .handle((_, failure) -> failure)
         .thenCompose(failure -> {
           if (failure == null) {
-            return client.upsert(name, 1, 1).thenCompose(_ -> drop(client, name));
+            return client
+                .upsert(name, /* key= */ 1, /* value= */ 1)
+                .thenCompose(_ -> drop(client, name));
           }
           DbException error = WireStatus.classify(failure);
           return error.code() == ErrorCode.COLLECTION_NOT_FOUND
@@ -190,6 +200,8 @@ final class DdlHistory {
         .thenCompose(_ -> checkExistence(client, name));
   }
 
+  /// Returns the request that creates a simulated collection. The coordinator assigns the field
+  /// ids.
   static DdlRequest createRequest(String collection) {
     FieldSchema.Flags key = FieldSchema.Flags.PRIMARY_KEY;
     FieldSchema.Flags sorted = FieldSchema.Flags.CLUSTERING_KEY;

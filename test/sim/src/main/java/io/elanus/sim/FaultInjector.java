@@ -66,6 +66,8 @@ final class FaultInjector {
     return (long) (-Math.log(1 - rng.nextDouble()) * meanMs * 1_000_000);
   }
 
+  /// Injects one fault and schedules the next: 40% crashes, 20% pauses, 10% clock jumps and 30%
+  /// deployment-specific faults.
   private void injectNext() {
     if (stopped) {
       return;
@@ -98,6 +100,7 @@ final class FaultInjector {
     scheduler.after(randomDelayNanos(2_500), machine::resume);
   }
 
+  /// Shifts a random host's wall clock by up to five seconds in either direction.
   private void jumpClock() {
     deployment.jumpClock(randomHost(), rng.nextInt(10_000) - 5_000L);
   }

@@ -43,13 +43,17 @@ final class KeyHistory {
     }
   }
 
+  /// The `ackedAt` of an unacknowledged write, and the end of an open [Span].
   private static final long NEVER = Long.MAX_VALUE;
 
   /// The index of the write that a Strong read observed, and the time at which the read completed.
   private record Observation(int write, long endedAt) {}
 
   private final long key;
+
+  /// The writes in order. Index 0 is a synthetic write for the key's initial absence.
   private final List<Write> writes = new ArrayList<>();
+
   private final List<Observation> observations = new ArrayList<>();
   private boolean hasPendingWrite;
 
@@ -108,6 +112,7 @@ final class KeyHistory {
         + values();
   }
 
+  /// Returns the index in `writes` of the oldest write whose value `read` may return.
   private int oldestAllowed(Read read) {
     int oldest = 0;
     for (int i = 0; i < writes.size(); i++) {

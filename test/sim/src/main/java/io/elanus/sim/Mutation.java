@@ -22,6 +22,8 @@ import java.util.List;
 
 /// A bug injected at an interface between components to show that the simulation detects violations
 /// of a specification rule. Each mutation must be detected within a bounded number of seeds.
+///
+/// The arguments of each constant are the rule that it violates and a seed that has detected it.
 enum Mutation {
   NONE("", 0),
   /// Appends are acknowledged, and the time tick advances past them, before they are written.

@@ -37,7 +37,10 @@ final class SharedRows {
 
   private final SimScheduler scheduler;
   private final Violations violations;
+
+  /// The history of each row, by primary key. The keys are chosen so that one hashes to each shard.
   private final TreeMap<Long, ArrayHistory> histories = new TreeMap<>();
+
   private long lastElement;
 
   SharedRows(SimScheduler scheduler, Violations violations) {
@@ -57,6 +60,9 @@ final class SharedRows {
     return CompletableFuture.allOf(first, second).thenCompose(_ -> check(client));
   }
 
+  /// Writes one row or all rows: 20% updates of other fields, 60% appends, 10% replacements and 10%
+  /// deletes. Half of the deletes add an always-true condition, so that they must read the rows
+  /// first.
   private CompletableFuture<?> write(SimClient client, Rng rng) {
     List<Long> all = List.copyOf(histories.keySet());
     List<Long> keys = rng.nextInt(2) == 0 ? all : List.of(all.get(rng.nextInt(all.size())));

@@ -60,7 +60,11 @@ final class SimClient {
   private long nextKey;
   private long nextValue = 1;
   private long writes;
+
+  /// The largest timestamp of this client's acknowledged writes, which is its Session guarantee.
+  /// Starts at 1, because 0 would mean Strong.
   private HybridTs lastWrite = new HybridTs(1);
+
   private long operations;
   private long failures;
 
@@ -140,6 +144,7 @@ final class SimClient {
         });
   }
 
+  /// Runs one operation. The thresholds on `draw` are cumulative percentages.
   private CompletableFuture<?> runRandomOperation() {
     int draw = rng.nextInt(100);
     if (draw < 5) {
@@ -204,6 +209,7 @@ final class SimClient {
     return outputs;
   }
 
+  /// Writes a random key: inserts it if it is absent, and otherwise deletes or upserts it.
   private CompletableFuture<?> write(boolean delete) {
     KeyHistory history = pickWritableKey();
     boolean isNew = history.lastValue() == KeyHistory.NONE;
@@ -220,6 +226,8 @@ final class SimClient {
     });
   }
 
+  /// Returns a key whose writes all have a known outcome, adding a new key if there are fewer than
+  /// [#KEYS].
   private KeyHistory pickWritableKey() {
     List<KeyHistory> certain = keys.values().stream().filter(KeyHistory::isCertain).toList();
     if (certain.size() < KEYS) {
@@ -269,7 +277,7 @@ final class SimClient {
   }
 
   private static NamedColumn integers(String name, long value) {
-    ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
+    ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
     column.addInteger(value);
     return new NamedColumn(name, /* dynamic= */ false, column.build());
   }

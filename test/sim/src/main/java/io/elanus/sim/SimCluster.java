@@ -30,12 +30,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the simulation thread.
 final class SimCluster implements Deployment {
+  /// The TTL of the session and leadership leases.
   static final Duration TTL = Duration.ofSeconds(2);
+
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
   /// The maximum staleness of Bounded reads.
   static final int GRACEFUL_MS = 300;
 
+  /// Tiny thresholds and short intervals, so that indexing, compaction and checkpoints happen often
+  /// in a short run.
   static final Map<String, String> SETTINGS =
       Map.ofEntries(
           Map.entry("common.gracefulTime", Integer.toString(GRACEFUL_MS)),
@@ -103,6 +107,7 @@ final class SimCluster implements Deployment {
     add(new Slot("proxy-b", Role.PROXY));
   }
 
+  /// Starts a host whose wall clock is off by up to 500 ms.
   private void add(Slot slot) {
     slot.clockOffsetMs = rng.nextInt(1_000) - 500L;
     slots.put(slot.name, slot);

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the simulation thread.
 final class SimMachine implements Threads {
+  /// The arbitrary wall-clock time at which a simulation starts.
   private static final long EPOCH_MS = 1_750_000_000_000L;
 
   private final SimScheduler scheduler;
@@ -135,6 +136,7 @@ final class SimMachine implements Threads {
     };
   }
 
+  /// Caps the delay so that adding it to the virtual clock cannot overflow.
   private static long nanos(Duration delay) {
     return Math.min(delay.toNanos(), Long.MAX_VALUE / 4);
   }
@@ -181,7 +183,10 @@ final class SimMachine implements Threads {
     private final boolean serial;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private boolean scheduled;
+
+    /// The number of overlapping stalls in effect. The queue runs only at 0.
     private int stalls;
+
     private boolean closed;
 
     TaskQueue(String queueName, int bound, int parallelism, boolean serial) {
@@ -256,6 +261,7 @@ final class SimMachine implements Threads {
       }
     }
 
+    /// Removes the oldest task of a serial queue, or a random task of any other.
     private Runnable take() {
       if (!serial) {
         for (int skip = rng.nextInt(tasks.size()); skip > 0; skip--) {

@@ -34,6 +34,8 @@ final class SimMetaStore implements MetaStore {
   private final SimMachine machine;
   private final Mutation mutation;
   private final Loop responses;
+
+  /// The time at which the latest request reaches the store. The next one arrives strictly later.
   private long lastArrivalNanos;
 
   SimMetaStore(
@@ -130,6 +132,8 @@ final class SimMetaStore implements MetaStore {
     return mutation == Mutation.ASSIGNMENT_EVENTS_ARE_LOST && prefix.startsWith("balance/");
   }
 
+  /// Schedules a watch event after the previous one. `lastDeliveryNanos` is a mutable cell with the
+  /// watch's latest delivery time.
   private void deliver(String prefix, long[] lastDeliveryNanos, Executor executor, Runnable task) {
     lastDeliveryNanos[0] =
         Math.max(lastDeliveryNanos[0] + 1, scheduler.nowNanos() + network.latencyNanos());

@@ -35,7 +35,10 @@ final class SimNetwork {
   private final Rng rng;
   private final Mutation mutation;
   private final Map<String, Host> hosts = new TreeMap<>();
+
+  /// The pairs of addresses that cannot communicate, as encoded by [#pair].
   private final TreeSet<String> partitions = new TreeSet<>();
+
   private final List<Call> inFlight = new ArrayList<>();
   private final TreeSet<String> stalled = new TreeSet<>();
   private boolean slow;
@@ -158,6 +161,8 @@ final class SimNetwork {
     return service.cast(client);
   }
 
+  /// One RPC in flight. By convention, `arguments[0]` is the call context and `arguments[1]` the
+  /// request.
   private final class Call {
     final SimMachine from;
     final String to;

@@ -89,6 +89,8 @@ final class SimScheduler {
     }
   }
 
+  /// Runs one task or, if none is ready, jumps to the next timer. Returns false if nothing is due
+  /// by `until`.
   private boolean step(long until) {
     steps++;
     fireDue();

@@ -47,7 +47,10 @@ final class SimStandalone implements Deployment {
   private final MetaStore meta;
   private final ObjectStore objects;
   private final FaultyDirectory disk = new FaultyDirectory();
+
+  /// Uses log files of 2 to 64 KB, so that the WAL rolls often.
   private final EmbeddedWalOptions walOptions;
+
   private final NodeSettings settings = NodeSettings.bind(Settings.of(SimCluster.SETTINGS));
   private @Nullable SimMachine machine;
   private boolean serving;
@@ -105,6 +108,8 @@ final class SimStandalone implements Deployment {
     roles.start().whenComplete((_, failure) -> onStarted(started, failure));
   }
 
+  /// Handles the end of startup. Injected disk faults may fail it with `IO_FAILED`; any other error
+  /// is a violation.
   private void onStarted(SimMachine process, @Nullable Throwable failure) {
     if (process.isDead()) {
       return;
@@ -129,6 +134,7 @@ final class SimStandalone implements Deployment {
         call -> process.isDead() ? new CompletableFuture<>() : call.invoke());
   }
 
+  /// Runs before each disk operation and counts down to a scheduled crash.
   private void beforeChange() {
     SimMachine process = machine;
     if (diskOperationsUntilCrash < 0 || process == null || --diskOperationsUntilCrash >= 0) {

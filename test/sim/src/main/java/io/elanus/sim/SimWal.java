@@ -75,7 +75,12 @@ final class SimWal implements WalBackend {
     private final Loop responses;
     private long lastWriteNanos;
     private long lastResponseNanos;
+
+    /// Whether an append of the dead process has been lost, after which all later ones are lost
+    /// too.
     private boolean lostConnection;
+
+    /// The last id returned by [#predictIds], or -1.
     private long predicted = -1;
 
     Log(WalLog handle) {
@@ -143,6 +148,8 @@ final class SimWal implements WalBackend {
       };
     }
 
+    /// Executes an append that has reached the WAL and schedules its response after all earlier
+    /// ones.
     private void write(List<ByteBuffer> records, CompletableFuture<List<MessageId>> response) {
       if (machine.isDead() && mutation == Mutation.WAL_ACKS_BEFORE_WRITE) {
         return;

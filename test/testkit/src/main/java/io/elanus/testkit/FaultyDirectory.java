@@ -46,6 +46,8 @@ public final class FaultyDirectory implements FileDirectory {
   /// An unsynced write, or a truncation to `position` if `bytes` is null.
   private record Change(long position, byte @Nullable [] bytes) {}
 
+  /// A file: the `content` that reads see, the `synced` content that survives a power failure, and
+  /// the `pending` changes between the two.
   private static final class Inode {
     byte[] content = new byte[0];
     byte[] synced = new byte[0];
@@ -62,6 +64,7 @@ public final class FaultyDirectory implements FileDirectory {
     }
   }
 
+  /// Returns `content` with a [Change] applied. May modify it in place.
   private static byte[] applied(byte[] content, long position, byte @Nullable [] bytes) {
     if (bytes == null) {
       return Arrays.copyOf(content, (int) Math.min(position, content.length));
@@ -333,7 +336,10 @@ public final class FaultyDirectory implements FileDirectory {
   private static final class Handle implements FileHandle {
     private final Disk disk;
     private final Inode node;
+
+    /// The disk's crash count when this handle was opened. A later crash invalidates the handle.
     private final long generation;
+
     private boolean closed;
 
     Handle(Disk disk, Inode node) {

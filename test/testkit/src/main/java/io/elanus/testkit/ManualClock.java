@@ -12,6 +12,8 @@ public final class ManualClock implements Clock {
 
   private long wallMs;
   private long nanos;
+
+  /// The elapsed fraction of a millisecond that `wallMs` does not include yet.
   private long nanosInMs;
 
   public ManualClock() {

@@ -10,6 +10,7 @@ import java.util.concurrent.Executor;
 ///
 /// Thread-safe: guarded by `this`. Tasks are submitted outside the lock.
 public final class ManualTimers implements Timers {
+  /// Orders timers by due time, then by creation `number`.
   private record Key(long atNanos, long number) implements Comparable<Key> {
     @Override
     public int compareTo(Key other) {

@@ -96,6 +96,7 @@ public final class RecordedTraces implements Tracer {
         : resume(traceparent).child(name);
   }
 
+  /// Returns the span named by a W3C traceparent, `version-traceId-spanId-flags`.
   @Override
   public Span resume(String traceparent) {
     if (traceparent.isEmpty()) {

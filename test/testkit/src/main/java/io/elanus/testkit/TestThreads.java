@@ -97,6 +97,7 @@ public final class TestThreads implements Threads {
       }
     }
 
+    /// Removes the first task or, with a seed and unless the queue is serial, a random one.
     private Runnable take() {
       Task task = queue.removeFirst();
       if (!serial && rng != null && !queue.isEmpty()) {
@@ -204,6 +205,8 @@ public final class TestThreads implements Threads {
     return true;
   }
 
+  /// Returns the queue with the oldest task or, with a seed, a random non-empty queue. Returns null
+  /// if all are empty.
   private synchronized @Nullable TaskQueue choose() {
     List<TaskQueue> ready = new ArrayList<>();
     TaskQueue oldest = null;

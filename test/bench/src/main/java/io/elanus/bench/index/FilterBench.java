@@ -116,7 +116,8 @@ public final class FilterBench {
     return title.append(' ').append(rng.nextInt(1000)).toString();
   }
 
-  /// Encodes a point as little-endian well-known binary (WKB).
+  /// Encodes a point as well-known binary (WKB): byte order 1 (little-endian), geometry type 1
+  /// (point), x and y.
   private static byte[] point(double x, double y) {
     return ByteBuffer.allocate(21)
         .order(ByteOrder.LITTLE_ENDIAN)
@@ -202,6 +203,8 @@ public final class FilterBench {
     return Objects.requireNonNull(SegmentFilter.compile(filter, schema));
   }
 
+  /// Returns the nanoseconds to evaluate `filter`. Any read timestamp after the rows' timestamp 1
+  /// would do.
   private static long timeSelect(SealedSegment segment, SegmentFilter filter) {
     long start = System.nanoTime();
     segment.select(new HybridTs(5), filter);

@@ -19,6 +19,8 @@ final class PageCacheEvictor {
   /// The value of both `MADV_DONTNEED` and `POSIX_FADV_DONTNEED`.
   private static final int DONT_NEED = 4;
 
+  private static final int O_RDONLY = 0;
+
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
   private static final MethodHandle OPEN = downcall("open", ValueLayout.ADDRESS, INT);
@@ -39,7 +41,7 @@ final class PageCacheEvictor {
   /// Registers a file for eviction. `memory` must map the whole file.
   void add(Path file, MemorySegment memory) {
     try (Arena arena = Arena.ofConfined()) {
-      int descriptor = (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), 0);
+      int descriptor = (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), O_RDONLY);
       files.add(new MappedFile(memory, descriptor));
     } catch (Throwable e) {
       throw new IllegalStateException("cannot open " + file, e);

@@ -271,6 +271,7 @@ public final class VectorIndexBench {
         .getProcessCpuTime();
   }
 
+  /// Returns, for each query, the rows of its exact top `k`, sorted by row for binary search.
   private long[][] groundTruth(@Nullable RowSet filter) {
     FlatIndex exact = FlatIndex.of(base, metric);
     TopK[] results = new TopK[queryCount];
@@ -323,6 +324,8 @@ public final class VectorIndexBench {
   /// Recall and queries per CPU second.
   record Point(double recall, double qps) {}
 
+  /// Runs all queries once. `param` is passed as both `ef` and `nprobe`, of which the index uses
+  /// one; the NaN bounds disable range search.
   private Point measure(VectorIndex index, int param, @Nullable RowSet filter, long[][] truth) {
     SearchParams params =
         new SearchParams(param, param, Float.NaN, Float.NaN).withRefineK(intOption("refine", 3));
@@ -359,6 +362,7 @@ public final class VectorIndexBench {
         point.qps);
   }
 
+  /// Prints the median ratio of this index's QPS to the peer's at three recall levels.
   private void compareWithPeer(VectorIndex index, int[] params, long[][] truth, String peer)
       throws IOException {
     double[] recalls = {0.90, 0.95, 0.99};

@@ -29,6 +29,7 @@ public final class ConsistencyBench {
       collection.insert(0, 1).join();
       Thread writer =
           Thread.ofPlatform().daemon().start(() -> writeUntilStopped(collection, stopped));
+      // Row 0 is Strong and row 1 is Eventually. Iterations with a negative index are warm-up.
       double[][] ms = new double[2][reads];
       for (int i = -WARM_UP_READS; i < reads; i++) {
         double strong = timeRead(collection, ConsistencyLevel.STRONG);
@@ -70,6 +71,7 @@ public final class ConsistencyBench {
     return ms;
   }
 
+  /// Prints the results. The target for Strong's extra latency is 2 ms, plus one append on Kafka.
   private static void report(
       BenchStorage.Kind kind, double[] strong, double[] eventually, double[] append) {
     double medianAppend = BenchReport.quantile(append, 0.5);

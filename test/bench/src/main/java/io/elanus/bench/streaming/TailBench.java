@@ -59,13 +59,14 @@ public final class TailBench {
         SystemThreads threads = new SystemThreads("tail", BenchCluster::logError);
         BenchStorage stores = BenchStorage.open(BenchStorage.Kind.EMBEDDED, directory, threads);
         StreamingNode node = newNode(cluster, stores, threads)) {
-      node.open(cluster.context(), new OpenChannel(CHANNEL, 1)).join();
+      node.open(cluster.context(), new OpenChannel(CHANNEL, /* term= */ 1)).join();
       CollectionMeta collection = createCollection(cluster);
       VChannel vchannel = VChannel.of(CHANNEL, collection.id(), 0);
       append(cluster, node, vchannel, new Message.CreateCollection(collection));
       ArrivalRecorder arrivals = new ArrivalRecorder(new LinkedBlockingQueue<>());
       node.subscribe(vchannel, MessageId.NONE, threads.loop("reader", 1 << 16), arrivals);
       double[] ms = new double[appends];
+      // Iterations with a negative index are warm-up.
       for (int i = -appends; i < appends; i++) {
         append(cluster, node, vchannel, insertMessage(collection, i));
         long appendedAt = System.nanoTime();
@@ -117,7 +118,7 @@ public final class TailBench {
   private static void append(
       BenchCluster cluster, StreamingNode node, VChannel vchannel, Message body) {
     AppendRequest request =
-        new AppendRequest(vchannel, List.of(WalMessage.of(vchannel, body)), false);
+        new AppendRequest(vchannel, List.of(WalMessage.of(vchannel, body)), /* atomic= */ false);
     node.append(cluster.context(), request).join();
   }
 

@@ -35,7 +35,10 @@ import java.util.concurrent.CompletableFuture;
 /// Usage: `TombstoneBench [tombstones]`; the default is 1,000,000.
 public final class TombstoneBench {
   private static final String PREFIX = "broadcast/";
+
+  /// The width of the zero-padded broadcast id that ends each metadata key.
   private static final int ID_DIGITS = 20;
+
   private static final String TEMPLATE_KEY = "key-000000000";
   private static final int LOOKUPS = 1_000_000;
   private static final int TOMBSTONES_PER_TXN = 1000;
@@ -85,6 +88,8 @@ public final class TombstoneBench {
     return cluster.meta().range(KeyRange.prefix(PREFIX)).join().entries();
   }
 
+  /// Stores `count` copies of the template, each with its own broadcast id and idempotency key,
+  /// with up to 16 transactions in flight.
   private static void writeCopies(MetaStore meta, List<KeyValue> template, int count) {
     List<CompletableFuture<?>> written = new ArrayList<>();
     Txn.Builder txn = Txn.builder();
@@ -110,6 +115,7 @@ public final class TombstoneBench {
     written.forEach(CompletableFuture::join);
   }
 
+  /// Returns an idempotency key of the same length as [#TEMPLATE_KEY].
   private static String key(int number) {
     String digits = Integer.toString(number);
     return "key-" + "0".repeat(9 - digits.length()) + digits;

@@ -18,7 +18,7 @@ public final class TsoBench {
     int seconds = args.length > 1 ? Integer.parseInt(args[1]) : 3;
     try (BenchCluster cluster = BenchCluster.start()) {
       TsoService tso = cluster.coordinator().tso();
-      measureCallRate(cluster, tso, threads, 1, seconds);
+      measureCallRate(cluster, tso, threads, 1, seconds); // Warm-up.
       double calls = measureCallRate(cluster, tso, threads, 1, seconds);
       double timestamps = measureCallRate(cluster, tso, threads, BATCH_SIZE, seconds) * BATCH_SIZE;
       BenchReport.printAtLeast(

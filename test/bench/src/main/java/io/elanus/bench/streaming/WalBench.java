@@ -62,12 +62,13 @@ public final class WalBench {
         EmbeddedWal wal = new EmbeddedWal(recorder, threads, EmbeddedWalOptions.DEFAULT);
         Options options = new Options().setCreateIfMissing(true);
         RocksDB rocks = RocksDB.open(options, directory.resolve("rocks").toString())) {
-      WalLog log = wal.open(CHANNEL, 1, WalOpenOptions.DEFAULT).get();
+      WalLog log = wal.open(CHANNEL, /* term= */ 1, WalOpenOptions.DEFAULT).get();
       double[] walRates = new double[rounds];
       double[] recordsPerSync = new double[rounds];
       double[] ratioToRaw = new double[rounds];
       double[] ratioToRocksDb = new double[rounds];
-      measureWal(log, ThreadKind.VIRTUAL, writers, 2);
+      measureWal(log, ThreadKind.VIRTUAL, writers, /* seconds= */ 2); // Warm-up.
+
       for (int round = 0; round < rounds; round++) {
         recorder.drainSizes();
         walRates[round] = measureWal(log, ThreadKind.VIRTUAL, writers, seconds);

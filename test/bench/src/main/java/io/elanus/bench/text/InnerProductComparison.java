@@ -38,6 +38,8 @@ final class InnerProductComparison {
   private final Column queries;
   private final VectorIndex index;
   private final Map<Integer, Postings> postings = new HashMap<>();
+
+  /// The score accumulators of the exhaustive search, indexed by row.
   private final float[] sums;
 
   /// Builds both variants from the term frequency vectors of the documents and the queries.
@@ -125,6 +127,7 @@ final class InnerProductComparison {
     return out;
   }
 
+  /// Returns the score at the root of the unfinished heap, which is its worst hit.
   private static float minScore(TopK heap) {
     return heap.scoreAt(0);
   }

@@ -205,6 +205,8 @@ class ClusterIT {
     }
   }
 
+  /// The clients' shared results. `acknowledged` maps each created collection to the `nanoTime` of
+  /// its response.
   private static final class DdlWorkload {
     final AtomicBoolean stopped = new AtomicBoolean();
     final AtomicInteger ackCount = new AtomicInteger();
@@ -238,6 +240,7 @@ class ClusterIT {
         client.get(120, TimeUnit.SECONDS);
       }
     }
+    // Ignores the first 100 ms, in which responses of the killed leader may still arrive.
     long firstAfter =
         workload.acknowledged.values().stream()
             .mapToLong(ackedAt -> ackedAt - killedAt.get())

@@ -120,6 +120,8 @@ class CrashIT {
     }
   }
 
+  /// Runs random operations on the writer's own key range until the server dies: 50% inserts, 20%
+  /// upserts, 20% deletes and 10% flushes.
   private void write(String uri, int writer, Random random, AtomicBoolean stop) {
     CrashModel model = models.get(writer);
     try (CloseableClient client = new CloseableClient(SdkCalls.connect(uri))) {
@@ -207,6 +209,7 @@ class CrashIT {
     model.recordAck();
   }
 
+  /// Creates and drops collections until the server dies.
   private void changeSchema(String uri, Random random, AtomicBoolean stop) {
     try (CloseableClient client = new CloseableClient(SdkCalls.connect(uri))) {
       while (!stop.get()) {

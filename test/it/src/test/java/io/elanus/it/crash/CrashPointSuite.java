@@ -394,6 +394,7 @@ abstract class CrashPointSuite {
     assertThat(crashed).isGreaterThan(steps.size() / 2);
   }
 
+  /// Runs the operation without a crash and returns the names of the storage steps that it passed.
   private List<String> stepsOf(Kind kind) throws Exception {
     String name = kind.label() + "_whole";
     String row = "{\"id\":1,\"v\":[1,2,3,4]}\n";

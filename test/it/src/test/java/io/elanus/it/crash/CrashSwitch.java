@@ -92,6 +92,8 @@ final class CrashSwitch {
     return List.copyOf(passed);
   }
 
+  /// Records a step, crashes if it is the chosen one, and returns whether the server is still
+  /// alive.
   private synchronized boolean pass(String name) {
     if (counting && !dead) {
       passed.add(name);
@@ -135,6 +137,7 @@ final class CrashSwitch {
     return response;
   }
 
+  /// Runs a call that is not a crash point. After the crash, it neither executes nor completes.
   private <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> read) {
     CompletableFuture<T> response = newPendingCall();
     if (isDead()) {

@@ -97,7 +97,7 @@ class FullDiskIT {
   }
 
   /// Asserts the number of acknowledged rows, and that the rejected batch is either complete or
-  /// absent.
+  /// absent. The id 1,000,000 is excluded: it is the row written after space was freed.
   private static void assertRowsPresent(MilvusClientV2 client, long acknowledged) {
     assertThat(SdkCalls.count(client, NAME, "id < " + acknowledged)).isEqualTo(acknowledged);
     assertThat(SdkCalls.count(client, NAME, "id >= " + acknowledged + " and id < 1000000"))

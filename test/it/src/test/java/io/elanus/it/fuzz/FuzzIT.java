@@ -92,6 +92,7 @@ class FuzzIT {
     }
   }
 
+  /// Sends all requests and waits for them: 3% over raw sockets, 57% over gRPC and 40% over REST.
   private static void sendAll(
       GrpcFuzzer grpc, RestFuzzer rest, SocketFuzzer raw, FuzzFindings findings)
       throws InterruptedException {

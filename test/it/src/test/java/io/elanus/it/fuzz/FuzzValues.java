@@ -75,6 +75,8 @@ final class FuzzValues {
           "max_length",
           "rrf",
           "weighted");
+
+  /// Filter fragments, both valid and malformed, from which [#expression] builds filters.
   private static final List<String> ATOMS =
       List.of(
           "id > 3",
@@ -106,6 +108,7 @@ final class FuzzValues {
           "id ** 2 ** 64 > 1",
           "random_sample(0.5)",
           "id == 'text'");
+
   private static final long[] NUMBERS = {
     0,
     1,
@@ -159,6 +162,7 @@ final class FuzzValues {
     return list.get(rng.nextInt(list.size()));
   }
 
+  /// Usually returns one of [#NUMBERS], favoring the first eight, which are small.
   long nextLong() {
     return oneIn(20) ? rng.nextLong() : NUMBERS[rng.nextInt(oneIn(2) ? 8 : NUMBERS.length)];
   }

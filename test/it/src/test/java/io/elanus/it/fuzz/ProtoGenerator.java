@@ -37,9 +37,12 @@ final class ProtoGenerator {
           + "fields_data {field_name: 'sparse' type: SparseFloatVector vectors {sparse_float_vector"
           + " {dim: 9 contents: '\\001\\000\\000\\000\\000\\000\\200\\077'"
           + " contents: '\\002\\000\\000\\000\\000\\000\\200\\077'}}}";
+
+  /// The query vector (1, 2, 3, 4), as escaped little-endian floats.
   private static final String VECTORS =
       "placeholders {tag: '$0' type: FloatVector"
           + " values: '\\000\\000\\200?\\000\\000\\000@\\000\\000@@\\000\\000\\200@'}";
+
   private static final String SEARCH =
       "collection_name: 'fuzz_a' dsl_type: BoolExprV1 nq: 1 output_fields: 'text'"
           + " placeholder_group: '"
@@ -111,6 +114,8 @@ final class ProtoGenerator {
     return builder.build();
   }
 
+  /// Sets a field to random values. A repeated field is occasionally long, but less so at greater
+  /// depth, which bounds the message size.
   private void set(Message.Builder builder, FieldDescriptor field, int depth) {
     if (!field.isRepeated()) {
       builder.setField(field, value(builder, field, depth));

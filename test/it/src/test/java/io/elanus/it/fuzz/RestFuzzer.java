@@ -169,6 +169,8 @@ final class RestFuzzer {
     }
   }
 
+  /// Returns a random JSON value. To bound its size, arrays get shorter with depth, and beyond
+  /// depth 5 only scalars (cases 0 to 3) are drawn.
   private static JsonElement value(FuzzValues values, String member, int depth) {
     if (member.endsWith("Name") && !values.oneIn(10)) {
       return new JsonPrimitive(values.stringFor(member));

@@ -191,6 +191,7 @@ class AuthenticationIT {
     assertThat(users(root)).isEqualTo("[root]");
   }
 
+  /// Changes the password of `ann` from `old` to `secret2`.
   private static Status update(MilvusServiceBlockingStub caller, String old) {
     return caller.updateCredential(
         UpdateCredentialRequest.newBuilder()

@@ -52,6 +52,8 @@ class AuthorizationIT {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+  /// Besides `mine`, creates two collections that `ann` must not access: `hidden`, with the alias
+  /// `hidden_alias`, and another `mine` in the database `other`.
   @BeforeAll
   static void createTenants() {
     ok(ROOT, "databases/create", "'dbName':'other'");
@@ -275,6 +277,8 @@ class AuthorizationIT {
     assertDenied(ANN, "databases/alter", "'dbName':'default','properties':{}");
   }
 
+  /// `nobody` exceeds the quota, which frees that user's `k0` for another request but leaves root's
+  /// `k0` valid.
   @Test
   void evictsIdempotencyKeysPerUser() {
     okWithKey(ROOT, "k0", "roles/create", "'roleName':'once'");

@@ -51,7 +51,10 @@ class OverloadSoakIT {
 
   private final Clock clock = SystemClock.INSTANCE;
   private final List<SoakWorkload> workloads = new ArrayList<>();
+
+  /// The number of responses by request kind and error code, where 0 is success.
   private final Map<SoakWorkload.Kind, Map<Integer, Integer>> codes = new TreeMap<>();
+
   private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private final List<Long> smallLatenciesMs = new ArrayList<>();
   private long peakRssMb;
@@ -94,6 +97,8 @@ class OverloadSoakIT {
         .containsKey(0);
   }
 
+  /// Runs all clients for `duration`, sampling the server's RSS every 100 ms and printing progress
+  /// every 30 seconds.
   private void overload(SoakServer server, SoakClient client, Duration duration) throws Exception {
     Deadline end = Deadline.after(clock, duration);
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -144,7 +149,10 @@ class OverloadSoakIT {
   }
 
   private void searchSmallCollection(SoakClient client, Deadline end) {
-    ByteString search = SoakData.search(SoakData.SMALL, 2, 1, 10).build().toByteString();
+    ByteString search =
+        SoakData.search(SoakData.SMALL, /* dim= */ 2, /* nq= */ 1, /* topK= */ 10)
+            .build()
+            .toByteString();
     while (isRunning(end)) {
       long startNanos = clock.nanoTime();
       try {

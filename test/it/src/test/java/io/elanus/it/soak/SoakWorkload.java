@@ -62,11 +62,17 @@ final class SoakWorkload {
   private final long id;
   private final SoakData data;
   private final Random random;
+
+  /// The name of a collection that only this client uses and keeps recreating.
   private final String scratch;
+
   private final List<Long> inserted = new ArrayList<>();
   private final List<Long> updated = new ArrayList<>();
   private final List<Long> deleted = new ArrayList<>();
   private long sequence;
+
+  /// The `version` of this client's last acknowledged batch in [SoakData#BULK], or 0 if there is
+  /// none.
   private long bulkVersion;
 
   SoakWorkload(int id, SoakData data, long seed) {
@@ -155,6 +161,8 @@ final class SoakWorkload {
         SoakData.rows(upTo(100), i -> "'id':%d,'t':'%s'".formatted(first + i, words(8000))));
   }
 
+  /// Inserts two rows, then updates the first and deletes the second. The client id in the high 32
+  /// bits keeps the keys distinct between clients.
   private void writeLedger(SoakClient client) throws Exception {
     long key = (id << 32) + 2 * sequence;
     client.rest(
