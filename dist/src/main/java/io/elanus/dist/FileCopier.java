@@ -52,7 +52,7 @@ final class FileCopier {
         return checksum;
       }
     }
-    parentDirectory(to); // Creates the directory durably.
+    openOrCreateParent(to); // Creates the directory durably.
     Path part = to.resolveSibling(to.getFileName() + PART);
     String checksum;
     try (OutputStream out = Files.newOutputStream(part)) {
@@ -70,10 +70,10 @@ final class FileCopier {
   /// Renames a file atomically and syncs its directory.
   static void moveDurably(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    parentDirectory(to).sync();
+    openOrCreateParent(to).sync();
   }
 
-  private static LocalDirectory parentDirectory(Path file) throws IOException {
+  private static LocalDirectory openOrCreateParent(Path file) throws IOException {
     return LocalDirectory.openOrCreate(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 

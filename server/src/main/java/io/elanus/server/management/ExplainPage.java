@@ -255,10 +255,10 @@ final class ExplainPage {
     StringBuilder attributes = new StringBuilder();
     step.properties()
         .forEach(attribute -> {
-          boolean isKnown =
+          boolean isStructural =
               attribute.getValue() instanceof ArrayNode
                   || List.of("step", "startUs", "us", "failure").contains(attribute.getKey());
-          if (!isKnown) {
+          if (!isStructural) {
             attributes
                 .append(attributes.isEmpty() ? "" : "; ")
                 .append(attribute.getKey())

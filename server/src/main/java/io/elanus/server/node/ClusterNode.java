@@ -157,7 +157,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private void checkAddresses(ClusterConfig cluster) throws StartupException {
     runtime.checkAddresses(roles.contains(Role.PROXY));
-    internalListenAddress(cluster).check();
+    internalListenAddress(cluster).checkBindable();
     String host = cluster.advertisedHost();
     if (host.equals("0.0.0.0") || host.equals("::")) {
       throw new StartupException(

@@ -25,7 +25,7 @@ record ListenAddress(String purpose, String host, int port, String portOption, S
   /// Binds and releases the port. Another process can still bind it before the server does.
   ///
   /// @throws StartupException if the address is invalid or unavailable
-  void check() throws StartupException {
+  void checkBindable() throws StartupException {
     InetAddress address = resolve();
     try (ServerSocket probe = new ServerSocket()) {
       // Matches the server's socket, which ignores connections in TIME_WAIT.

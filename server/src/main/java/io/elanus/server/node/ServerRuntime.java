@@ -112,7 +112,7 @@ final class ServerRuntime implements AutoCloseable {
   /// Validates the listen addresses and certificates before any storage is opened.
   void checkAddresses(boolean withClients) throws StartupException {
     if (withClients) {
-      clients.check();
+      clients.checkBindable();
       readCertificates();
     }
     if (management.port() < 0) {
@@ -125,7 +125,7 @@ final class ServerRuntime implements AutoCloseable {
               + "; choose another with --port or --management-port",
           null);
     }
-    management.check();
+    management.checkBindable();
   }
 
   private void readCertificates() throws StartupException {

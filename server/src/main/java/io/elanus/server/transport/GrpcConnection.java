@@ -42,7 +42,7 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
 
   /// Passes a new stream to the interceptor. With a direct executor, interceptors run on the same
   /// thread while the stream's headers are being read.
-  private static final ThreadLocal<@Nullable GrpcStream> OPENING = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable GrpcStream> OPENING_STREAM = new ThreadLocal<>();
 
   private final GrpcHttp2ConnectionHandler handler;
   private final Http2Connection connection;
@@ -84,7 +84,8 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
         if (!call.getMethodDescriptor().getType().clientSendsOneMessage()) {
           return next.startCall(call, headers);
         }
-        GrpcStream stream = requireNonNull(OPENING.get(), "the server needs a direct executor");
+        GrpcStream stream =
+            requireNonNull(OPENING_STREAM.get(), "the server needs a direct executor");
         return new GrpcExchange<>(call, stream, admission, defaultTimeout, maxMessageBytes)
             .start(headers, next);
       }
@@ -114,12 +115,12 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
       stream.reset(); // gRPC requests have no trailers.
       return;
     }
-    OPENING.set(stream);
+    OPENING_STREAM.set(stream);
     try {
       super.onHeadersRead(
           context, id, headers, dependency, weight, exclusive, padding, endOfStream);
     } finally {
-      OPENING.set(null);
+      OPENING_STREAM.set(null);
     }
   }
 

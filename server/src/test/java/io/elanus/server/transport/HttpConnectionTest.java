@@ -103,7 +103,7 @@ class HttpConnectionTest {
 
   /// Sends `bytes` of the body. The server reserves the whole body once 32 KiB have arrived, so
   /// 64,000 bytes trigger that.
-  private static void send(EmbeddedChannel connection, int bytes) {
+  private static void sendBody(EmbeddedChannel connection, int bytes) {
     connection.writeInbound(Unpooled.wrappedBuffer(new byte[bytes]));
   }
 
@@ -125,22 +125,22 @@ class HttpConnectionTest {
     EmbeddedChannel second = port.connect();
     EmbeddedChannel small = port.connect();
     sendHeaders(first, 900_000);
-    send(first, 800_000);
+    sendBody(first, 800_000);
 
     sendHeaders(second, 900_000);
-    send(second, 64_000);
+    sendBody(second, 64_000);
     assertThat(second.config().isAutoRead()).isFalse();
     sendHeaders(small, 10);
-    send(small, 10);
+    sendBody(small, 10);
     port.respondToLast();
     assertThat(readOutput(small)).contains(" 200 ", "fine");
 
-    send(first, 100_000);
+    sendBody(first, 100_000);
     port.respondToLast();
     assertThat(readOutput(first)).contains("fine");
     second.runPendingTasks();
     assertThat(second.config().isAutoRead()).isTrue();
-    send(second, 836_000);
+    sendBody(second, 836_000);
     assertThat(port.calls.getLast().body()).hasSize(900_000);
     port.respondToLast();
     assertThat(readOutput(second)).contains("fine");
@@ -154,10 +154,10 @@ class HttpConnectionTest {
     EmbeddedChannel connection = port.connect();
     port.budget.pool(MemoryUse.REQUESTS).open("others").grow(1_000_000);
     sendHeaders(connection, 900_000);
-    send(connection, 64_000);
+    sendBody(connection, 64_000);
 
     port.elapse(connection, 29);
-    send(connection, 836_000);
+    sendBody(connection, 836_000);
 
     assertThat(readOutput(connection)).contains("\"code\":8", "retry later");
     assertThat(port.calls).isEmpty();
@@ -168,7 +168,7 @@ class HttpConnectionTest {
     FakePort port = new FakePort();
     EmbeddedChannel stalled = port.connect();
     sendHeaders(stalled, 900_000);
-    send(stalled, 64_000);
+    sendBody(stalled, 64_000);
     port.elapse(stalled, 15);
     assertThat(stalled.isOpen()).isTrue();
 
@@ -188,7 +188,7 @@ class HttpConnectionTest {
     FakePort port = new FakePort();
     EmbeddedChannel closed = port.connect();
     sendHeaders(closed, 900_000);
-    send(closed, 800_000);
+    sendBody(closed, 800_000);
     closed.close();
     assertThat(port.budget.reservedBytes()).isZero();
 
@@ -197,9 +197,9 @@ class HttpConnectionTest {
         Unpooled.copiedBuffer(
             "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n200000\r\n",
             StandardCharsets.US_ASCII));
-    send(endless, 1_000_000);
+    sendBody(endless, 1_000_000);
     assertThat(port.budget.reservedBytes()).isGreaterThanOrEqualTo(1_000_000);
-    send(endless, 1_000_000);
+    sendBody(endless, 1_000_000);
     assertThat(readOutput(endless)).contains(" 413 ");
     assertThat(port.budget.reservedBytes()).isZero();
   }
@@ -209,7 +209,7 @@ class HttpConnectionTest {
     FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();
     sendHeaders(connection, 900_000);
-    send(connection, 900_000);
+    sendBody(connection, 900_000);
     connection.close();
     assertThat(port.calls.getLast().context().cancellation().isCancelled()).isTrue();
     assertThat(port.budget.reservedBytes()).isEqualTo(900_000);

@@ -49,9 +49,9 @@ class EmbeddedIT {
         SdkCalls.CloseableClient firstClient = SdkCalls.open(first.uri());
         SdkCalls.CloseableClient secondClient = SdkCalls.open(second.uri());
         SdkCalls.CloseableClient memoryClient = SdkCalls.open(memory.uri())) {
-      SdkCalls.createVersioned(firstClient.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(firstClient.client(), NAME, /* dim= */ 2);
       insert(firstClient.client(), 0, 10);
-      SdkCalls.createVersioned(memoryClient.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(memoryClient.client(), NAME, /* dim= */ 2);
       insert(memoryClient.client(), 0, 3);
 
       assertThat(SdkCalls.count(firstClient.client(), NAME, "")).isEqualTo(10);
@@ -64,7 +64,7 @@ class EmbeddedIT {
   void persistsDataAcrossRestarts() throws Exception {
     try (Elanus db = Elanus.start(directory);
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
-      SdkCalls.createVersioned(client.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), NAME, /* dim= */ 2);
       insert(client.client(), 0, 50);
     }
     try (Elanus db = Elanus.start(directory);
@@ -87,7 +87,7 @@ class EmbeddedIT {
     try (Elanus db = Elanus.start(directory);
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       port = URI.create(db.uri()).getPort();
-      SdkCalls.createVersioned(client.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), NAME, /* dim= */ 2);
       insert(client.client(), 0, 10);
       assertThat(SdkCalls.count(client.client(), NAME, "")).isEqualTo(10);
       assertThat(threadsStartedSince(before)).isNotEmpty();
@@ -125,7 +125,7 @@ class EmbeddedIT {
           .hasMessageContaining("in use by another server")
           .satisfies(e -> assertThat(e.getMessage()).doesNotContain("\n"));
       // The failed start must not affect the server that holds the lock.
-      SdkCalls.createVersioned(client.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), NAME, /* dim= */ 2);
       assertThat(hasCollection(client.client())).isTrue();
     }
   }
@@ -154,7 +154,7 @@ class EmbeddedIT {
   void runsAndSearchesWithoutAnyJvmFlag() throws Exception {
     try (ServerProcess server = ServerProcess.start(directory, List.of());
         SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
-      SdkCalls.createVersioned(client.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), NAME, /* dim= */ 2);
       insert(client.client(), 0, 100);
       assertThat(SdkCalls.nearest(client.client(), NAME, new float[] {42.2f, 0}, 3))
           .containsExactly(42L, 43L, 41L);

@@ -247,7 +247,7 @@ class JavaSdkIT {
 
   @Test
   void upsertReplacesAndDeleteRemoves() {
-    SdkCalls.createVersioned(client, "writes", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "writes", /* dim= */ 2);
     insert("writes", points(0, 100));
     client.upsert(
         UpsertReq.builder()
@@ -275,7 +275,7 @@ class JavaSdkIT {
 
   @Test
   void searchesByRangeOffsetAndSeveralVectors() {
-    SdkCalls.createVersioned(client, "searches", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "searches", /* dim= */ 2);
     insert("searches", points(0, 1500));
     flush("searches");
     insert("searches", points(1500, 1600));
@@ -310,7 +310,7 @@ class JavaSdkIT {
 
   @Test
   void iteratesOverQueriesAndSearches() {
-    SdkCalls.createVersioned(client, "iterators", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "iterators", /* dim= */ 2);
     insert("iterators", points(0, 300));
 
     var queries =
@@ -357,7 +357,7 @@ class JavaSdkIT {
       names = {"STRONG", "BOUNDED", "SESSION", "EVENTUALLY"})
   void readsAtEveryConsistencyLevel(ConsistencyLevel level) {
     String name = "level_" + level;
-    SdkCalls.createVersioned(client, name, /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, name, /* dim= */ 2);
     insert(name, points(0, 10));
     // After a Strong read has seen the rows, weaker reads on the same server must see them too.
     assertThat(SdkCalls.count(client, name, "")).isEqualTo(10);
@@ -371,7 +371,7 @@ class JavaSdkIT {
 
   @Test
   void partitionsIsolateRows() {
-    SdkCalls.createVersioned(client, "parts", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "parts", /* dim= */ 2);
     client.createPartition(
         CreatePartitionReq.builder().collectionName("parts").partitionName("p1").build());
     assertThat(client.listPartitions(ListPartitionsReq.builder().collectionName("parts").build()))
@@ -407,8 +407,8 @@ class JavaSdkIT {
 
   @Test
   void resolvesAliases() {
-    SdkCalls.createVersioned(client, "alias_a", /* dim= */ 2);
-    SdkCalls.createVersioned(client, "alias_b", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "alias_a", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "alias_b", /* dim= */ 2);
     insert("alias_b", points(0, 3));
     client.createAlias(CreateAliasReq.builder().collectionName("alias_a").alias("current").build());
     assertThat(SdkCalls.count(client, "current", "")).isZero();
@@ -432,7 +432,7 @@ class JavaSdkIT {
 
   @Test
   void releasedCollectionIsReadableAfterReload() {
-    SdkCalls.createVersioned(client, "loads", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "loads", /* dim= */ 2);
     insert("loads", points(0, 10));
     assertThat(isLoaded("loads")).isTrue();
     client.releaseCollection(ReleaseCollectionReq.builder().collectionName("loads").build());
@@ -496,7 +496,7 @@ class JavaSdkIT {
 
   @Test
   void returnsMilvusErrorCodes() {
-    SdkCalls.createVersioned(client, "mistakes", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, "mistakes", /* dim= */ 2);
     assertFails(() -> describe("nowhere"), COLLECTION_NOT_FOUND, "nowhere");
     assertFails(() -> insert("nowhere", points(0, 1)), COLLECTION_NOT_FOUND, "nowhere");
     assertFails(() -> query("mistakes", "idd == 1", List.of("id")), PARAMETER_INVALID, "idd");
@@ -614,7 +614,8 @@ class JavaSdkIT {
     return rows;
   }
 
-  /// Returns rows for [SdkCalls#createVersioned] with IDs in `[from, to)` and the vector `(id, 0)`.
+  /// Returns rows for [SdkCalls#createAndLoadCollection] with IDs in `[from, to)` and the vector
+  /// `(id, 0)`.
   private static List<JsonObject> points(int from, int to) {
     List<JsonObject> rows = new ArrayList<>();
     for (int i = from; i < to; i++) {

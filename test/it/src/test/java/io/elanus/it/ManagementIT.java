@@ -128,7 +128,7 @@ class ManagementIT {
   @Test
   void statusPageShowsRowsLoadsAndIndexes() throws Exception {
     try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
-      SdkCalls.createVersioned(client.client(), "seen", /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), "seen", /* dim= */ 2);
 
       String json = get("/api/v1/_cluster/info").body();
       assertThat(json)
@@ -144,7 +144,7 @@ class ManagementIT {
   @Test
   void explainPageProfilesReadsAndEscapesInput() throws Exception {
     try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
-      SdkCalls.createVersioned(client.client(), "explained", /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), "explained", /* dim= */ 2);
 
       assertThat(get("/explain").body()).contains("<form").doesNotContain(">total<");
       assertThat(get("/explain?collection=explained&filter=id+%3E+1&consistency=Strong").body())

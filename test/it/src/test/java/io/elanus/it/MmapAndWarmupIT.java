@@ -76,7 +76,7 @@ class MmapAndWarmupIT {
 
   /// Inserts and flushes [#ROWS] rows with the vector `(id, 0)` and `ver = id % 3`.
   private static void fill(MilvusClientV2 client) {
-    SdkCalls.createVersioned(client, NAME, /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(client, NAME, /* dim= */ 2);
     List<JsonObject> rows = new ArrayList<>();
     for (int id = 0; id < ROWS; id++) {
       rows.add(SdkCalls.row(id, id % 3, new float[] {id, 0}));

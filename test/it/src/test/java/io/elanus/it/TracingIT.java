@@ -39,7 +39,7 @@ class TracingIT {
     RecordedTraces traces = new RecordedTraces();
     try (StandaloneNode node = StandaloneNode.startInMemory(SETTINGS, traces);
         SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
-      SdkCalls.createVersioned(client.client(), "traced", /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), "traced", /* dim= */ 2);
       client
           .client()
           .upsert(

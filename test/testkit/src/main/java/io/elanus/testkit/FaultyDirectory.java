@@ -348,7 +348,7 @@ public final class FaultyDirectory implements FileDirectory {
       this.generation = disk.generation;
     }
 
-    private void check() throws IOException {
+    private void ensureOpen() throws IOException {
       if (closed || generation != disk.generation) {
         throw new IOException("handle is closed or predates a crash");
       }
@@ -357,7 +357,7 @@ public final class FaultyDirectory implements FileDirectory {
     @Override
     public long size() throws IOException {
       synchronized (disk) {
-        check();
+        ensureOpen();
         return node.content.length;
       }
     }
@@ -365,7 +365,7 @@ public final class FaultyDirectory implements FileDirectory {
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
       synchronized (disk) {
-        check();
+        ensureOpen();
         if (position >= node.content.length) {
           return -1;
         }
@@ -378,7 +378,7 @@ public final class FaultyDirectory implements FileDirectory {
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
       synchronized (disk) {
-        check();
+        ensureOpen();
         disk.beforeChange.run();
         long growth = Math.max(0, position + source.remaining() - node.content.length);
         int fits = (int) Math.max(0, source.remaining() - Math.max(0, growth - disk.freeBytes));
@@ -397,7 +397,7 @@ public final class FaultyDirectory implements FileDirectory {
     @Override
     public void force() throws IOException {
       synchronized (disk) {
-        check();
+        ensureOpen();
         disk.beforeChange.run();
         if (disk.failForces > 0) {
           disk.failForces--;
@@ -411,7 +411,7 @@ public final class FaultyDirectory implements FileDirectory {
     @Override
     public void truncate(long size) throws IOException {
       synchronized (disk) {
-        check();
+        ensureOpen();
         disk.beforeChange.run();
         if (disk.failTruncates > 0) {
           disk.failTruncates--;

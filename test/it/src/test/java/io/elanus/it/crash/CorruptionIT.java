@@ -260,7 +260,7 @@ class CorruptionIT {
   private void fill(boolean flushed) throws Exception {
     try (Elanus db = Elanus.start(directory);
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
-      SdkCalls.createVersioned(client.client(), NAME, /* dim= */ 2);
+      SdkCalls.createAndLoadCollection(client.client(), NAME, /* dim= */ 2);
       List<JsonObject> rows = new ArrayList<>();
       for (int id = 0; id < ROWS; id++) {
         rows.add(SdkCalls.row(id, 0, new float[] {id, 0}));

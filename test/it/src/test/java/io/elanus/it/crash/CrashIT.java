@@ -83,7 +83,7 @@ class CrashIT {
           ServerProcess.start(directory, List.of("--enable-native-access=ALL-UNNAMED"))) {
         MilvusClientV2 client = SdkCalls.connect(server.uri());
         if (round == 0) {
-          SdkCalls.createVersioned(client, COLLECTION, DIM);
+          SdkCalls.createAndLoadCollection(client, COLLECTION, DIM);
         } else {
           check(client, round);
         }
@@ -216,7 +216,7 @@ class CrashIT {
         if (ddl.existing.size() < 3 || random.nextBoolean()) {
           String name = "crash_ddl_" + ddl.next++;
           ddl.uncertain = name;
-          SdkCalls.createVersioned(client.client(), name, DIM);
+          SdkCalls.createAndLoadCollection(client.client(), name, DIM);
           ddl.existing.add(name);
         } else {
           String name = ddl.existing.first();

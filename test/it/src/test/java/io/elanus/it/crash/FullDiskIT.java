@@ -48,7 +48,7 @@ class FullDiskIT {
       long acknowledged;
       try (ServerProcess server = start(small, disk);
           SdkCalls.CloseableClient client = SdkCalls.open(server.uri())) {
-        SdkCalls.createVersioned(client.client(), NAME, DIM);
+        SdkCalls.createAndLoadCollection(client.client(), NAME, DIM);
         acknowledged = insertUntilFull(client.client());
         assertRowsPresent(client.client(), acknowledged);
         server.kill();

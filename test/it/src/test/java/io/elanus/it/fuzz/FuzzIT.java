@@ -102,7 +102,7 @@ class FuzzIT {
       FuzzValues values = new FuzzValues(seeds.split(String.valueOf(i)));
       int kind = values.nextInt(100);
       if (kind < 3) {
-        raw.open(values);
+        raw.sendPayload(values);
         continue;
       }
       permits.acquire();

@@ -24,7 +24,7 @@ final class SocketFuzzer {
   }
 
   /// Opens a connection, sends one payload and disconnects.
-  void open(FuzzValues values) {
+  void sendPayload(FuzzValues values) {
     try (Socket socket = new Socket(host, port)) {
       socket.setSoTimeout(READ_TIMEOUT_MS);
       OutputStream out = socket.getOutputStream();

@@ -45,8 +45,8 @@ class RolesIT {
 
   @Test
   void grantsAndRevocationsTakeEffectImmediately() {
-    SdkCalls.createVersioned(root, "books", /* dim= */ 2);
-    SdkCalls.createVersioned(root, "films", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(root, "books", /* dim= */ 2);
+    SdkCalls.createAndLoadCollection(root, "films", /* dim= */ 2);
     root.createUser(CreateUserReq.builder().userName("ann").password("secret").build());
     root.createRole(CreateRoleReq.builder().roleName("reader").build());
     root.grantRole(GrantRoleReq.builder().userName("ann").roleName("reader").build());

@@ -52,7 +52,7 @@ public final class SdkCalls {
 
   /// Creates and loads a collection with an INT64 primary key `id`, an INT64 field `ver`, and a
   /// FLOAT_VECTOR field `v` with an HNSW index and the L2 metric.
-  public static void createVersioned(MilvusClientV2 client, String name, int dim) {
+  public static void createAndLoadCollection(MilvusClientV2 client, String name, int dim) {
     CreateCollectionReq.CollectionSchema schema =
         CreateCollectionReq.CollectionSchema.builder().build();
     schema.addField(
@@ -78,7 +78,7 @@ public final class SdkCalls {
     client.loadCollection(LoadCollectionReq.builder().collectionName(name).build());
   }
 
-  /// Returns a row for the schema of [#createVersioned].
+  /// Returns a row for the schema of [#createAndLoadCollection].
   public static JsonObject row(long id, long version, float[] vector) {
     JsonObject row = new JsonObject();
     row.addProperty("id", id);
