@@ -67,6 +67,7 @@ record EmbeddingProvider(
     return service;
   }
 
+  /// Returns a request with `texts` in the array member `list`. An empty `model` is omitted.
   private static ObjectNode body(String model, String list, List<String> texts) {
     ObjectNode body = ModelHttpClient.JSON.createObjectNode();
     if (!model.isEmpty()) {
@@ -83,6 +84,7 @@ record EmbeddingProvider(
         .toList();
   }
 
+  /// Encodes the OpenAI format. As for all providers, a `dim` of 0 is unset and is not sent.
   private static RequestEncoder openAiRequest(EmbeddingParams params) {
     return (texts, _) -> {
       ObjectNode body = body(params.model(), "input", texts).put("encoding_format", "float");
@@ -183,7 +185,7 @@ record EmbeddingProvider(
     return new EmbeddingProvider(
         params.endpoint("/embed"),
         params.bearerOfEndpoint("MILVUS_TEI_API_KEY"),
-        params.batchSize(32),
+        params.batchSize(/* defaultValue= */ 32),
         (texts, isQuery) -> {
           String prompt = params.prompt(isQuery);
           ObjectNode body =

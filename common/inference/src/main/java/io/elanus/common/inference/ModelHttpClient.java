@@ -96,6 +96,8 @@ final class ModelHttpClient implements AutoCloseable {
     return send(request.build(), deadline, /* attempt= */ 1);
   }
 
+  /// Makes attempt number `attempt`, counted from 1, and schedules the next one if it fails
+  /// transiently.
   private CompletableFuture<JsonNode> send(HttpRequest request, Deadline deadline, int attempt) {
     if (deadline.hasPassed(threads.clock())) {
       return CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED));

@@ -87,7 +87,7 @@ class ModelParams {
     return text.equals("true");
   }
 
-  /// Returns the maximum number of texts per call.
+  /// Returns the maximum number of texts per call: `max_client_batch_size`, capped at 100,000.
   final int batchSize(int defaultValue) {
     long batchSize = getLong("max_client_batch_size", defaultValue);
     if (batchSize < 1) {
@@ -161,6 +161,7 @@ class ModelParams {
     return key;
   }
 
+  /// Returns the `Authorization` header with the key from [#apiKey], which must exist.
   final Map<String, String> bearer(String variable) {
     return Map.of("Authorization", "Bearer " + requiredKey(variable));
   }

@@ -28,6 +28,8 @@ record RemoteEmbedder(ModelHttpClient http, EmbeddingProvider provider) implemen
     return embedBatches(new ArrayList<>(texts.size()), texts, areQueries, deadline);
   }
 
+  /// Appends the vectors of the first batch of `remaining` to `out`, and then continues with the
+  /// rest.
   private CompletableFuture<List<float[]>> embedBatches(
       List<float[]> out, List<String> remaining, boolean areQueries, Deadline deadline) {
     if (remaining.isEmpty()) {

@@ -71,6 +71,7 @@ record RerankProvider(
     };
   }
 
+  /// Returns a request with `documents` in the array member `list`.
   private static ObjectNode body(String query, String list, List<String> documents) {
     ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("query", query);
     documents.forEach(body.putArray(list)::add);
@@ -83,7 +84,7 @@ record RerankProvider(
     return new RerankProvider(
         params.endpoint("/rerank"),
         params.bearerOfEndpoint("MILVUS_TEI_API_KEY"),
-        params.batchSize(32),
+        params.batchSize(/* defaultValue= */ 32),
         (query, documents) -> {
           ObjectNode body = body(query, "texts", documents).put("truncate", truncate);
           return direction.isEmpty() ? body : body.put("truncation_direction", direction);
@@ -95,12 +96,13 @@ record RerankProvider(
     return new RerankProvider(
         params.endpoint("/rerank"),
         params.bearerOfEndpoint("MILVUS_VLLM_API_KEY"),
-        params.batchSize(32),
+        params.batchSize(/* defaultValue= */ 32),
         (query, documents) ->
             withNumbers(body(query, "documents", documents), params, "truncate_prompt_tokens"),
         ResponseDecoder.RESULTS);
   }
 
+  /// Copies those of the integer parameters `names` that are set into `body`.
   private static ObjectNode withNumbers(ObjectNode body, ModelParams params, String... names) {
     for (String name : names) {
       if (!params.get(name, "").isEmpty()) {
@@ -122,7 +124,7 @@ record RerankProvider(
     return new RerankProvider(
         params.url(address),
         params.bearer(variable),
-        params.batchSize(128),
+        params.batchSize(/* defaultValue= */ 128),
         (query, documents) ->
             withNumbers(
                 body(query, "documents", documents).put("model", model), params, numericParams),
@@ -134,7 +136,7 @@ record RerankProvider(
     return new RerankProvider(
         params.url("https://dashscope.aliyuncs.com/api/v1/services/rerank/text-rerank/text-rerank"),
         params.bearer("MILVUS_DASHSCOPE_API_KEY"),
-        params.batchSize(128),
+        params.batchSize(/* defaultValue= */ 128),
         (query, documents) -> {
           ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("model", model);
           body.set("input", body(query, "documents", documents));

@@ -19,8 +19,13 @@ final class StubModelServer implements AutoCloseable {
   final List<RecordedRequest> requests = Collections.synchronizedList(new ArrayList<>());
   final String address;
   volatile int status = 200;
+
+  /// The `Location` header of responses; omitted if empty.
   volatile String location = "";
+
+  /// Maps a request body to the response body.
   volatile UnaryOperator<String> handler = body -> "[]";
+
   private final HttpServer server;
 
   StubModelServer() throws IOException {

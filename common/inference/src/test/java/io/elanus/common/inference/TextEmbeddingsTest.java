@@ -77,7 +77,8 @@ class TextEmbeddingsTest {
     try (TextEmbeddings embeddings = embeddings()) {
       List<byte[]> vectors =
           embeddings.embed(function, VECTOR, List.of(text), isQuery, Deadline.NONE).join();
-      ColumnBuilder out = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+      ColumnBuilder out =
+          new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, /* expectedRows= */ 1);
       vectors.forEach(out::addBytes);
       return out.build().floatVectorAt(0);
     }
@@ -114,7 +115,7 @@ class TextEmbeddingsTest {
             List.of(),
             List.of(
                 function("openai", Map.of("model_name", "m", "credential", "mine", "dim", "2"))));
-    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 2);
+    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 2);
     texts.addString("a");
     texts.addString("b");
 
@@ -160,6 +161,7 @@ class TextEmbeddingsTest {
     assertThat(stub.requests.get(1).body()).contains("\"input_type\":\"document\"");
   }
 
+  /// A request may take five provider calls, so batches of 2 limit it to 10 texts.
   @Test
   void splitsRequestIntoProviderBatches() {
     stub.handler = body -> body.contains("\"b\"") ? "[[1,2],[3,4]]" : "[[5,6]]";
@@ -205,7 +207,7 @@ class TextEmbeddingsTest {
             List.of(TEXT, VECTOR),
             List.of(),
             List.of(function));
-    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 12);
+    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 12);
     for (int i = 0; i < 12; i++) {
       texts.addString("a");
     }
@@ -392,6 +394,8 @@ class TextEmbeddingsTest {
                 + "\"taskType\":\"RETRIEVAL_DOCUMENT\",\"outputDimensionality\":2}]}");
   }
 
+  /// The model maps `a` to (3, 0) and `b` to (0, 4). With its prompt the query is `b a`, which
+  /// normalizes to (0.6, 0.8).
   @Test
   void runsLocalOnnxModel(@TempDir Path directory) throws IOException {
     FunctionSchema function =

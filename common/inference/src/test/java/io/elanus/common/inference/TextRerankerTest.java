@@ -162,6 +162,8 @@ class TextRerankerTest {
         .hasMessageContaining("call rerank service failed, 2 docs but got 1 scores");
   }
 
+  /// The model multiplies the counts of `a` in the query and in the document. The score is the
+  /// sigmoid of that product: 0.5 for 0, and 0.73 for 1.
   @Test
   void runsLocalOnnxModel(@TempDir Path directory) throws IOException {
     TinyModels.copy("reranker", directory);

@@ -61,8 +61,9 @@ final class ArrayValues {
     return out.build();
   }
 
+  /// Converts INT32 elements to INT8 or INT16, rejecting those that overflow.
   private static Column narrow(DataType expected, Column column) {
-    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, 0, column.rows());
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, column.rows());
     ArrayRows.Writer writer = new ArrayRows.Writer(expected);
     for (int row = 0; row < column.rows(); row++) {
       if (column.isNull(row)) {

@@ -39,6 +39,7 @@ public final class ColumnValidator {
           VectorValues.check(column);
       case DOUBLE -> checkFiniteDoubles(column);
       case VARCHAR -> {
+        // Auto ids are exempt from max_length.
         if (!field.isAutoId()) {
           checkStringLengths(field, column);
         }

@@ -88,8 +88,8 @@ public enum ExactJson {
   private JsonNode real(String digits) {
     return switch (this) {
       case VERBATIM -> NODES.rawValueNode(new RawValue(digits));
-      case FLOAT -> NODES.numberNode(NumberInput.parseFloat(digits, true));
-      case DOUBLE -> NODES.numberNode(NumberInput.parseDouble(digits, true));
+      case FLOAT -> NODES.numberNode(NumberInput.parseFloat(digits, /* useFastParser= */ true));
+      case DOUBLE -> NODES.numberNode(NumberInput.parseDouble(digits, /* useFastParser= */ true));
     };
   }
 }

@@ -157,6 +157,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     boolean mayBeNull = field.isNullable() || field.defaultValue() != null;
     for (JsonNode row : rows) {
       @Nullable JsonNode value = row.get(field.name());
+      // In a JSON field that cannot be null, `null` is an ordinary document.
       if (value == null || (value.isNull() && (mayBeNull || field.type() != DataType.JSON))) {
         if (!mayBeNull) {
           throw mismatch(field, value);
@@ -310,12 +311,14 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
   /// Returns whether `value` is in the range of the type `integer`, that is, whether sign-extending
   /// its low bits leaves it unchanged.
   private static boolean fits(DataType integer, JsonNode value) {
-    int unusedBits = 64 - 8 * integer.widthBytes(0);
+    int unusedBits = 64 - 8 * integer.widthBytes(/* dim= */ 0);
     return value.isIntegralNumber()
         && value.canConvertToLong()
         && value.longValue() << unusedBits >> unusedBits == value.longValue();
   }
 
+  /// Collects each row's keys that are not in `fieldNames` into the dynamic field, and appends its
+  /// column to `columns`. Adds nothing if no row has such a key.
   private static void addDynamic(
       CollectionSchema schema,
       List<JsonNode> rows,
@@ -323,7 +326,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
       List<NamedColumn> columns,
       Mode mode) {
     boolean hasDynamicKeys = false;
-    ColumnBuilder out = new ColumnBuilder(DataType.JSON, 0, rows.size());
+    ColumnBuilder out = new ColumnBuilder(DataType.JSON, /* dim= */ 0, rows.size());
     for (JsonNode row : rows) {
       ObjectNode dynamic = JsonNodeFactory.instance.objectNode();
       for (Map.Entry<String, JsonNode> member : row.properties()) {
@@ -345,7 +348,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     if (!schema.dynamicFieldEnabled()) {
       throw invalidData("has pass more fields without dynamic schema, please check it");
     }
-    columns.add(new NamedColumn(CollectionSchema.DYNAMIC_FIELD, true, out.build()));
+    columns.add(new NamedColumn(CollectionSchema.DYNAMIC_FIELD, /* dynamic= */ true, out.build()));
   }
 
   private static void addOnce(ObjectNode dynamic, String key, JsonNode value) {

@@ -33,7 +33,7 @@ final class NullNormalizer {
         || rows(column).noneMatch(row -> isBlank(field, column, row))) {
       return column;
     }
-    ColumnBuilder out = new ColumnBuilder(DataType.JSON, 0, column.rows());
+    ColumnBuilder out = new ColumnBuilder(DataType.JSON, /* dim= */ 0, column.rows());
     for (int row = 0; row < column.rows(); row++) {
       if (!isBlank(field, column, row)) {
         out.addFrom(column, row);
@@ -52,6 +52,8 @@ final class NullNormalizer {
     return IntStream.range(0, column.rows());
   }
 
+  /// Returns whether a value is the literal `null` in the dynamic field, or zero bytes in another
+  /// JSON field.
   private static boolean isBlank(FieldSchema field, Column json, int row) {
     if (json.isNull(row)) {
       return false;
@@ -63,7 +65,7 @@ final class NullNormalizer {
   }
 
   private static Column nulls(FieldSchema field, int rows) {
-    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), 1);
+    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), /* expectedRows= */ 1);
     for (int row = 0; row < rows; row++) {
       out.addNull();
     }

@@ -35,7 +35,11 @@ public final class RowAssembler {
 
   private final CollectionSchema schema;
   private final int rows;
+
+  /// The columns received so far, by field name.
   private final Map<String, Column> supplied = new HashMap<>();
+
+  /// Set by [#allowStoredDynamicKeys]. Only the length of the dynamic field is then checked.
   private boolean storedDynamicKeys;
 
   /// Resolves the columns against the schema, rejecting unknown and duplicate fields and function
@@ -53,7 +57,7 @@ public final class RowAssembler {
   }
 
   RowAssembler(CollectionSchema schema, ZoneId zone, List<NamedColumn> columns, int rows) {
-    this(schema, new Rules(zone, false), columns, rows);
+    this(schema, new Rules(zone, /* allowOutputs= */ false), columns, rows);
   }
 
   /// The time zone of timestamps without an offset, and whether [#ALLOW_FUNCTION_OUTPUTS] is set.
@@ -220,6 +224,8 @@ public final class RowAssembler {
     return batch;
   }
 
+  /// Replaces the nulls of a supplied column where the field has a default, and validates the
+  /// values.
   private Column completeColumn(FieldSchema field, Column input) {
     Column column = input;
     if (column.hasNulls() && field.defaultValue() != null) {
@@ -239,7 +245,8 @@ public final class RowAssembler {
   }
 
   private Column withEmptyObjects(FieldSchema field, Column column) {
-    ColumnBuilder builder = new ColumnBuilder(DataType.JSON, 0, rows, dataBytes(field, column));
+    ColumnBuilder builder =
+        new ColumnBuilder(DataType.JSON, /* dim= */ 0, rows, dataBytes(field, column));
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
         builder.addBytes(EMPTY_OBJECT);
@@ -250,6 +257,8 @@ public final class RowAssembler {
     return builder.build();
   }
 
+  /// Converts a column to the field's type. Only float32 to half-precision vectors and integers of
+  /// up to 32 bits are converted; other mismatches are rejected.
   private static Column coerce(FieldSchema field, Column column) {
     DataType expected = field.type();
     DataType actual = column.type();
@@ -284,7 +293,7 @@ public final class RowAssembler {
   }
 
   private static Column narrow(DataType expected, Column column) {
-    ColumnBuilder builder = new ColumnBuilder(expected, 0, column.rows());
+    ColumnBuilder builder = new ColumnBuilder(expected, /* dim= */ 0, column.rows());
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
         builder.addNull();
@@ -300,6 +309,7 @@ public final class RowAssembler {
   /// Returns the size of a field's column once defaults and nulls are filled in, without allocating
   /// it. Call [#checkRowCounts] first.
   public long completeBytes(FieldSchema field) {
+    // The values, a 4-byte offset per row if their width varies, and a validity bit per row.
     return dataBytes(field, supplied.get(field.name()))
         + (field.type().isVariableWidth() ? 4L * rows : 0)
         + rows / 8;
@@ -316,6 +326,8 @@ public final class RowAssembler {
     return rows;
   }
 
+  /// Returns the size of the values once defaults are filled in. `column` is null if none was
+  /// supplied.
   private long dataBytes(FieldSchema field, @Nullable Column column) {
     if (column == null) {
       return rows * defaultBytes(field);
@@ -332,7 +344,8 @@ public final class RowAssembler {
     if (field.isDynamic()) {
       return EMPTY_OBJECT.length;
     }
-    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), 1, 0);
+    ColumnBuilder builder =
+        new ColumnBuilder(field.type(), field.dim(), /* expectedRows= */ 1, /* dataBytes= */ 0);
     addDefault(builder, field);
     return builder.build().data().byteSize();
   }

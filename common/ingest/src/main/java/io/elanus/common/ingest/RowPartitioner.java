@@ -26,6 +26,8 @@ public final class RowPartitioner {
   private final List<VChannel> channels;
   private final FieldSchema primaryKey;
   private final @Nullable FieldSchema partitionKey;
+
+  /// The partitions that the partition key's hash selects from; empty if there is no partition key.
   private final List<PartitionId> hashedPartitions;
 
   /// The rows for one partition of one shard, in their original order.
@@ -128,7 +130,7 @@ public final class RowPartitioner {
   /// Returns the primary key column with the auto ids `[first, first + count)`, as decimal strings
   /// for a VARCHAR key.
   public static Column autoIdColumn(FieldSchema key, long first, int count) {
-    ColumnBuilder column = new ColumnBuilder(key.type(), 0, count);
+    ColumnBuilder column = new ColumnBuilder(key.type(), /* dim= */ 0, count);
     for (int i = 0; i < count; i++) {
       if (key.type() == DataType.VARCHAR) {
         column.addString(Long.toString(first + i));

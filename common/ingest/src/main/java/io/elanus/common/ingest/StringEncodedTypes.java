@@ -52,7 +52,7 @@ public final class StringEncodedTypes {
   ///
   /// @param zone applies to timestamps without a UTC offset
   static Column parseColumn(FieldSchema field, Column strings, ZoneId zone) {
-    ColumnBuilder out = new ColumnBuilder(field.type(), 0, strings.rows());
+    ColumnBuilder out = new ColumnBuilder(field.type(), /* dim= */ 0, strings.rows());
     for (int i = 0; i < strings.rows(); i++) {
       if (strings.isNull(i)) {
         out.addNull();
@@ -109,7 +109,7 @@ public final class StringEncodedTypes {
 
   /// Formats a stored column as a VARCHAR column for clients, with timestamps in `zone`.
   public static Column formatColumn(Column stored, ZoneId zone) {
-    ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, stored.rows());
+    ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, stored.rows());
     for (int i = 0; i < stored.rows(); i++) {
       if (stored.isNull(i)) {
         out.addNull();
@@ -132,6 +132,7 @@ public final class StringEncodedTypes {
         new StringWriter() {
           @Override
           public void write(String part) {
+            // Allows for the writer's buffer, which grows by doubling, and for the final string.
             WorkScope.reserve(3L * part.length());
             super.write(part);
           }
@@ -160,7 +161,8 @@ public final class StringEncodedTypes {
       // A malformed default has a different error message than a malformed row.
       return new FieldSchema.DefaultValue.Integral(parseTimestamp(text, zone));
     }
-    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    ColumnBuilder strings =
+        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
     strings.addString(text);
     return new FieldSchema.DefaultValue.Integral(
         parseColumn(field, strings.build(), zone).integerAt(0));
@@ -168,7 +170,7 @@ public final class StringEncodedTypes {
 
   /// Formats the stored default of an integer-backed type for clients, with timestamps in `zone`.
   public static String formatDefault(DataType type, long value, ZoneId zone) {
-    ColumnBuilder stored = new ColumnBuilder(type, 0, 1);
+    ColumnBuilder stored = new ColumnBuilder(type, /* dim= */ 0, /* expectedRows= */ 1);
     stored.addInteger(value);
     return formatColumn(stored.build(), zone).stringAt(0);
   }

@@ -81,7 +81,7 @@ public final class VectorJson {
       }
       numbers[i] = (float) JsonText.toDouble(array.get(i));
     }
-    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), 1);
+    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), /* expectedRows= */ 1);
     out.addFloatVector(numbers, 0);
     return out.build().sliceAt(0).toArray(ValueLayout.JAVA_BYTE);
   }
@@ -112,6 +112,7 @@ public final class VectorJson {
     return valid ? bytesOf(entries) : null;
   }
 
+  /// Parses an index. Returns -1, which [#put] rejects, if it is not an integer.
   private static long indexOf(String digits) {
     try {
       return Long.parseLong(digits);
@@ -128,6 +129,7 @@ public final class VectorJson {
         && entries.put(index, (float) JsonText.toDouble(value)) == null;
   }
 
+  /// Encodes each sparse entry in 8 bytes: a uint32 index and a float32 value.
   private static byte[] bytesOf(Map<Long, Float> entries) {
     ByteBuffer bytes = ByteBuffer.allocate(8 * entries.size()).order(ByteOrder.LITTLE_ENDIAN);
     entries.forEach((index, value) -> bytes.putInt(index.intValue()).putFloat(value));

@@ -35,8 +35,9 @@ class ArrayValuesTest {
             element,
             FieldSchema.Flags.NULLABLE,
             Map.of("max_capacity", "3", "max_length", "4"),
-            null);
-    return new CollectionSchema("c", "", false, 0, List.of(KEY, array));
+            /* defaultValue= */ null);
+    return new CollectionSchema(
+        "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(KEY, array));
   }
 
   private static Column fromJson(DataType element, String... values) {
@@ -132,18 +133,18 @@ class ArrayValuesTest {
     for (long value : values) {
       writer.addInteger(value);
     }
-    ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, 0, 2);
+    ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, /* expectedRows= */ 2);
     arrays.addBytes(writer.finish());
     arrays.addNull();
-    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 2);
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, /* dim= */ 0, /* expectedRows= */ 2);
     keys.addInteger(1);
     keys.addInteger(2);
     List<NamedColumn> columns =
         List.of(
-            new NamedColumn("id", false, keys.build()),
-            new NamedColumn("a", false, DataType.ARRAY, arrays.build(), element));
+            new NamedColumn("id", /* dynamic= */ false, keys.build()),
+            new NamedColumn("a", /* dynamic= */ false, DataType.ARRAY, arrays.build(), element));
     return Objects.requireNonNull(
-        new RowAssembler(schema(field), ZoneOffset.UTC, columns, 2)
+        new RowAssembler(schema(field), ZoneOffset.UTC, columns, /* rows= */ 2)
             .build()
             .column(new FieldId(101)));
   }

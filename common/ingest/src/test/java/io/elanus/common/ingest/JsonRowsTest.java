@@ -21,8 +21,8 @@ class JsonRowsTest {
       new CollectionSchema(
           "c",
           "",
-          false,
-          0,
+          /* dynamicFieldEnabled= */ false,
+          /* version= */ 0,
           List.of(
               FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
               new FieldSchema(
@@ -33,7 +33,7 @@ class JsonRowsTest {
                   DataType.INT64,
                   NULLABLE,
                   Map.of("max_capacity", "9"),
-                  null)),
+                  /* defaultValue= */ null)),
           List.of(new StructSchema(new FieldId(101), "s", "", Map.of())));
 
   private static JsonRows read(String rows, JsonRows.Mode mode) {

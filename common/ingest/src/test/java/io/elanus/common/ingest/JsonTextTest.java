@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the validation of JSON values and dynamic fields.
 class JsonTextTest {
-  private static final CollectionSchema SCHEMA = new CollectionSchema("c", "", true, 0, List.of());
+  private static final CollectionSchema SCHEMA =
+      new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, /* version= */ 0, List.of());
   private static final String LONG_INTEGER = "9".repeat(320);
 
   private static byte[] bytes(String json) {

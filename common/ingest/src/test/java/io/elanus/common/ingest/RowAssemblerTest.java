@@ -30,8 +30,8 @@ class RowAssemblerTest {
       new CollectionSchema(
           "c",
           "",
-          true,
-          0,
+          /* dynamicFieldEnabled= */ true,
+          /* version= */ 0,
           List.of(
               FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY),
               FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2")),
@@ -41,7 +41,7 @@ class RowAssemblerTest {
                   "t",
                   "",
                   DataType.VARCHAR,
-                  null,
+                  /* elementType= */ null,
                   NULLABLE,
                   Map.of("max_length", "4"),
                   new FieldSchema.DefaultValue.Text("dflt")),
@@ -49,23 +49,25 @@ class RowAssemblerTest {
               FieldSchema.of(105, "$meta", DataType.JSON).withFlags(DYNAMIC)));
 
   private static NamedColumn ids(long... ids) {
-    ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, ids.length);
+    ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, ids.length);
     for (long id : ids) {
       column.addInteger(id);
     }
-    return new NamedColumn("id", false, column.build());
+    return new NamedColumn("id", /* dynamic= */ false, column.build());
   }
 
+  /// Returns the column `v`, with one vector per pair of values.
   private static NamedColumn vectors(float... values) {
-    ColumnBuilder column = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, values.length / 2);
+    ColumnBuilder column =
+        new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, values.length / 2);
     for (int i = 0; i < values.length; i += 2) {
       column.addFloatVector(values, i);
     }
-    return new NamedColumn("v", false, column.build());
+    return new NamedColumn("v", /* dynamic= */ false, column.build());
   }
 
   private static NamedColumn integers(@Nullable Integer... values) {
-    ColumnBuilder column = new ColumnBuilder(DataType.INT32, 0, values.length);
+    ColumnBuilder column = new ColumnBuilder(DataType.INT32, /* dim= */ 0, values.length);
     for (Integer value : values) {
       if (value == null) {
         column.addNull();
@@ -73,12 +75,12 @@ class RowAssemblerTest {
         column.addInteger(value);
       }
     }
-    return new NamedColumn("small", false, column.build());
+    return new NamedColumn("small", /* dynamic= */ false, column.build());
   }
 
   private static NamedColumn strings(String name, boolean json, @Nullable String... values) {
     ColumnBuilder column =
-        new ColumnBuilder(json ? DataType.JSON : DataType.VARCHAR, 0, values.length);
+        new ColumnBuilder(json ? DataType.JSON : DataType.VARCHAR, /* dim= */ 0, values.length);
     for (String value : values) {
       if (value == null) {
         column.addNull();
@@ -89,12 +91,14 @@ class RowAssemblerTest {
     return new NamedColumn(name, name.equals("$meta"), column.build());
   }
 
+  /// Assembles `rows` rows of generated ids and zero vectors, plus `extraColumns`.
   private static ColumnBatch build(int rows, NamedColumn... extraColumns) {
     List<NamedColumn> columns = new ArrayList<>(List.of(ids(range(rows)), vectors(rows)));
     columns.addAll(List.of(extraColumns));
     return new RowAssembler(SCHEMA, ZoneOffset.UTC, columns, rows).build();
   }
 
+  /// Returns the column `v` with `rows` zero vectors.
   private static NamedColumn vectors(int rows) {
     return vectors(new float[2 * rows]);
   }
@@ -134,7 +138,7 @@ class RowAssemblerTest {
 
   @Test
   void turnsExplicitNullsIntoTheDefault() {
-    ColumnBatch batch = build(2, strings("t", false, "ab", null));
+    ColumnBatch batch = build(2, strings("t", /* json= */ false, "ab", null));
 
     assertThat(column(batch, 103).stringAt(0)).isEqualTo("ab");
     assertThat(column(batch, 103).stringAt(1)).isEqualTo("dflt");
@@ -145,7 +149,7 @@ class RowAssemblerTest {
     NamedColumn vectors = vectors(1);
 
     ColumnBatch batch =
-        new RowAssembler(SCHEMA, ZoneOffset.UTC, List.of(ids(1), vectors), 1).build();
+        new RowAssembler(SCHEMA, ZoneOffset.UTC, List.of(ids(1), vectors), /* rows= */ 1).build();
 
     assertThat(column(batch, 101)).isSameAs(vectors.column());
   }
@@ -158,15 +162,15 @@ class RowAssemblerTest {
 
   @Test
   void rejectsMissingUnknownAndDuplicateColumns() {
-    assertRejected("fieldSchema(v) has no corresponding fieldData pass in", 1, ids(1));
+    assertRejected("fieldSchema(v) has no corresponding fieldData pass in", /* rows= */ 1, ids(1));
     assertRejected(
         "fieldName x not exist in collection schema",
-        1,
+        /* rows= */ 1,
         ids(1),
         vectors(1),
-        strings("x", false, "a"));
-    assertRejected("duplicated field id found", 1, ids(1), ids(2), vectors(1));
-    assertRejected("num_rows should be greater than 0", 0, ids(), vectors(0));
+        strings("x", /* json= */ false, "a"));
+    assertRejected("duplicated field id found", /* rows= */ 1, ids(1), ids(2), vectors(1));
+    assertRejected("num_rows should be greater than 0", /* rows= */ 0, ids(), vectors(0));
   }
 
   @Test
@@ -185,9 +189,17 @@ class RowAssemblerTest {
     FunctionSchema function =
         new FunctionSchema(100, "f", "", type, List.of("t"), List.of("v"), Map.of());
     CollectionSchema schema =
-        new CollectionSchema("c", "", false, 0, List.of(output), List.of(), List.of(function));
+        new CollectionSchema(
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 0,
+            List.of(output),
+            List.of(),
+            List.of(function));
 
-    assertThatThrownBy(() -> new RowAssembler(schema, ZoneOffset.UTC, List.of(vectors(1)), 1))
+    assertThatThrownBy(
+            () -> new RowAssembler(schema, ZoneOffset.UTC, List.of(vectors(1)), /* rows= */ 1))
         .hasMessageContaining(message);
   }
 
@@ -196,108 +208,117 @@ class RowAssemblerTest {
     assertRejected(
         "'id' is illegal, array type mismatch: invalid"
             + " parameter[expected=need long int array][actual=got nil]",
-        2,
+        /* rows= */ 2,
         ids(),
         vectors(2));
     assertRejected(
         "the num_rows (1) of field (id) is not equal to passed num_rows (2): invalid"
             + " parameter[expected=2][actual=1]",
-        2,
+        /* rows= */ 2,
         ids(1),
         vectors(2));
   }
 
   @Test
   void rejectsDimensionMismatch() {
-    ColumnBuilder wide = new ColumnBuilder(DataType.FLOAT_VECTOR, 3, 1);
+    ColumnBuilder wide =
+        new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 3, /* expectedRows= */ 1);
     wide.addFloatVector(new float[3], 0);
 
     assertRejected(
         "the length(3) of float data should divide the dim(2)",
-        1,
+        /* rows= */ 1,
         ids(1),
-        new NamedColumn("v", false, wide.build()));
+        new NamedColumn("v", /* dynamic= */ false, wide.build()));
 
-    wide = new ColumnBuilder(DataType.FLOAT_VECTOR, 4, 1);
+    wide = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 4, /* expectedRows= */ 1);
     wide.addFloatVector(new float[4], 0);
     assertRejected(
         "the dim (4) of field data(v) is not equal to schema dim (2)",
-        1,
+        /* rows= */ 1,
         ids(1),
-        new NamedColumn("v", false, wide.build()));
+        new NamedColumn("v", /* dynamic= */ false, wide.build()));
   }
 
   @Test
   void rejectsInvalidValues() {
     assertRejected(
         "the 1th element (128) out of range: [-128, 127]",
-        2,
+        /* rows= */ 2,
         ids(1, 2),
         vectors(2),
         integers(0, 128));
     assertRejected(
         "length of varchar field t exceeds max length, row number: 1, length: 6, max length: 4",
-        2,
+        /* rows= */ 2,
         ids(1, 2),
         vectors(2),
-        strings("t", false, "ok", "äöü"));
-    assertRejected("value 'NaN' is not a number or infinity", 1, ids(1), vectors(1, Float.NaN));
+        strings("t", /* json= */ false, "ok", "äöü"));
     assertRejected(
-        "value '-Inf' is not a number or infinity", 1, ids(1), vectors(1, Float.NEGATIVE_INFINITY));
+        "value 'NaN' is not a number or infinity", /* rows= */ 1, ids(1), vectors(1, Float.NaN));
+    assertRejected(
+        "value '-Inf' is not a number or infinity",
+        /* rows= */ 1,
+        ids(1),
+        vectors(1, Float.NEGATIVE_INFINITY));
     assertRejected(
         "varchar field 't' is illegal, array type mismatch: invalid parameter[expected=need string"
             + " array]",
-        1,
+        /* rows= */ 1,
         ids(1),
         vectors(1),
-        new NamedColumn("t", false, ids(1).column()));
+        new NamedColumn("t", /* dynamic= */ false, ids(1).column()));
   }
 
   @Test
   void rejectsMalformedAndOversizedJson() {
     assertRejected(
-        "json field 'j' is illegal", 1, ids(1), vectors(1), strings("j", true, "{\"a\":"));
+        "json field 'j' is illegal",
+        /* rows= */ 1,
+        ids(1),
+        vectors(1),
+        strings("j", /* json= */ true, "{\"a\":"));
     String large = "\"" + "x".repeat(65536) + "\"";
     assertThat(large.getBytes(StandardCharsets.UTF_8).length).isGreaterThan(65536);
     assertRejected(
         "of json field (j) exceeds max length (65536)",
-        1,
+        /* rows= */ 1,
         ids(1),
         vectors(1),
-        strings("j", true, large));
+        strings("j", /* json= */ true, large));
   }
 
   @Test
   void rejectsInvalidDynamicField() {
     assertRejected(
         "invalid dynamic field data, only json map is supported",
-        1,
+        /* rows= */ 1,
         ids(1),
         vectors(1),
-        strings("$meta", true, "[1]"));
+        strings("$meta", /* json= */ true, "[1]"));
     assertRejected(
         "cannot set json key to: $meta",
-        1,
+        /* rows= */ 1,
         ids(1),
         vectors(1),
-        strings("$meta", true, "{\"$meta\":1}"));
+        strings("$meta", /* json= */ true, "{\"$meta\":1}"));
     assertRejected(
         "dynamic field name cannot include the static field name: small",
-        1,
+        /* rows= */ 1,
         ids(1),
         vectors(1),
-        strings("$meta", true, "{\"a\":{\"small\":1},\"small\":2}"));
+        strings("$meta", /* json= */ true, "{\"a\":{\"small\":1},\"small\":2}"));
   }
 
   @Test
   void rejectsNullInNonNullableField() {
-    ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 1);
+    ColumnBuilder ids = new ColumnBuilder(DataType.INT64, /* dim= */ 0, /* expectedRows= */ 1);
     ids.addNull();
 
     assertRejected(
         "the length of valid_data of field(id) is wrong",
-        1,
-        new NamedColumn("id", false, ids.build()),
+        /* rows= */ 1,
+        new NamedColumn("id", /* dynamic= */ false, ids.build()),
         vectors(1));
   }
 }

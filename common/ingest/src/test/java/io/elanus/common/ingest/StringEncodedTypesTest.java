@@ -33,7 +33,8 @@ final class StringEncodedTypesTest {
         "GEOMETRYCOLLECTION (POINT (1 1), LINESTRING (0 0, 1 1))"
       })
   void roundTripsWkt(String text) {
-    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 2);
+    ColumnBuilder strings =
+        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 2);
     strings.addString(text);
     strings.addNull();
 
@@ -58,7 +59,8 @@ final class StringEncodedTypesTest {
         "POLYGON ((0 0, 1 0, 1 1, 0 1))"
       })
   void rejectsMalformedWkt(String text) {
-    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    ColumnBuilder strings =
+        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
     strings.addString(text);
 
     assertThatExceptionOfType(DbException.class)
@@ -70,7 +72,8 @@ final class StringEncodedTypesTest {
   @Test
   void rejectsNonexistentDate() {
     FieldSchema time = FieldSchema.of(102, "at", DataType.TIMESTAMPTZ);
-    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    ColumnBuilder strings =
+        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
     strings.addString("2025-04-31T00:00:00Z");
 
     assertThatExceptionOfType(DbException.class)
@@ -83,7 +86,8 @@ final class StringEncodedTypesTest {
   /// Geometry parsers are recursive, so such a row could overflow the stack in every later read.
   @Test
   void rejectsDeeplyNestedGeometry() {
-    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    ColumnBuilder strings =
+        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
     strings.addString("GEOMETRYCOLLECTION (".repeat(1000) + "POINT (1 1)" + ")".repeat(1000));
 
     assertThatExceptionOfType(DbException.class)
@@ -102,7 +106,8 @@ final class StringEncodedTypesTest {
         .as("every string-encoded type needs a sample")
         .hasSameElementsAs(samples.keySet());
     samples.forEach((type, text) -> {
-      ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+      ColumnBuilder strings =
+          new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
       strings.addString(text);
       Column stored =
           StringEncodedTypes.parseColumn(

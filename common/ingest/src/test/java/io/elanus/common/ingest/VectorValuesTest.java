@@ -26,11 +26,12 @@ class VectorValuesTest {
   private static CollectionSchema schema(FieldSchema vector) {
     FieldSchema key =
         FieldSchema.of(100, "id", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
-    return new CollectionSchema("c", "", false, 0, List.of(key, vector));
+    return new CollectionSchema(
+        "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 0, List.of(key, vector));
   }
 
   private static RowAssembler assembler(FieldSchema vector, List<NamedColumn> columns) {
-    return new RowAssembler(schema(vector), ZoneOffset.UTC, columns, 1);
+    return new RowAssembler(schema(vector), ZoneOffset.UTC, columns, /* rows= */ 1);
   }
 
   private static Column read(FieldSchema vector, String json) {
@@ -59,7 +60,8 @@ class VectorValuesTest {
         bytes.putFloat((Float) entry);
       }
     }
-    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 1);
+    ColumnBuilder out =
+        new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, /* dim= */ 0, /* expectedRows= */ 1);
     out.addBytes(bytes.array());
     return out.build();
   }
@@ -72,9 +74,11 @@ class VectorValuesTest {
   void readsEveryFormOfJsonVectors() {
     FieldSchema half = field(DataType.FLOAT16_VECTOR, 2);
     assertThat(read(half, "[0.1, -2]").floatVectorAt(0)).containsExactly(0.099975586f, -2f);
+    // The little-endian bytes of the float16 values 1 (0x3C00) and -2 (0xC000), then in base64.
     assertThat(read(half, "[0, 60, 0, 192]").floatVectorAt(0)).containsExactly(1f, -2f);
     assertThat(read(half, "'ADwAwA=='").floatVectorAt(0)).containsExactly(1f, -2f);
     FieldSchema bfloat = field(DataType.BFLOAT16_VECTOR, 2);
+    // Near 1, bfloat16 has steps of 1/128, so 1 + 3/512 rounds up.
     assertThat(read(bfloat, "[1.005859375, 3e38]").floatVectorAt(0)[0]).isEqualTo(1.0078125f);
     FieldSchema bytes = field(DataType.INT8_VECTOR, 3);
     assertThat(read(bytes, "[-128, 0, 127]").floatVectorAt(0)).containsExactly(-128f, 0f, 127f);
@@ -108,18 +112,21 @@ class VectorValuesTest {
       assertRejected(field(DataType.SPARSE_FLOAT_VECTOR, 0), json, "expected=SparseFloatVector");
     }
     assertRejected(field(DataType.SPARSE_FLOAT_VECTOR, 0), "{'1':-1}", "negative value");
+    // 65520 is the smallest number that rounds to infinity in float16.
     assertRejected(field(DataType.FLOAT16_VECTOR, 2), "[65520,1]", "nan or infinity");
   }
 
   @Test
   void convertsFloat32ToHalfPrecisionOnly() {
-    ColumnBuilder floats = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    ColumnBuilder floats =
+        new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, /* expectedRows= */ 1);
     floats.addFloatVector(new float[] {0.1f, 65504}, 0);
-    ColumnBuilder key = new ColumnBuilder(DataType.INT64, 0, 1);
+    ColumnBuilder key = new ColumnBuilder(DataType.INT64, /* dim= */ 0, /* expectedRows= */ 1);
     key.addInteger(1);
     List<NamedColumn> columns =
         List.of(
-            new NamedColumn("id", false, key.build()), new NamedColumn("v", false, floats.build()));
+            new NamedColumn("id", /* dynamic= */ false, key.build()),
+            new NamedColumn("v", /* dynamic= */ false, floats.build()));
 
     FieldSchema half = field(DataType.FLOAT16_VECTOR, 2);
     Column stored = assembler(half, columns).build().column(half.id());

@@ -47,7 +47,14 @@ public final class TestTable {
   public TestTable array(String name, DataType element) {
     fields.add(
         new FieldSchema(
-            nextId(), name, "", DataType.ARRAY, element, FieldSchema.Flags.NONE, Map.of(), null));
+            nextId(),
+            name,
+            "",
+            DataType.ARRAY,
+            element,
+            FieldSchema.Flags.NONE,
+            Map.of(),
+            /* defaultValue= */ null));
     return this;
   }
 
@@ -72,10 +79,18 @@ public final class TestTable {
       String name, DataType type, FieldSchema.@Nullable DefaultValue value) {
     fields.add(
         new FieldSchema(
-            nextId(), name, "", type, null, FieldSchema.Flags.NULLABLE, Map.of(), value));
+            nextId(),
+            name,
+            "",
+            type,
+            /* elementType= */ null,
+            FieldSchema.Flags.NULLABLE,
+            Map.of(),
+            value));
     return this;
   }
 
+  /// Adds a row with values in field order. Trailing fields without a value get no column.
   public TestTable row(@Nullable Object... values) {
     rows.add(values);
     return this;
@@ -91,7 +106,7 @@ public final class TestTable {
             .distinct()
             .map(name -> new StructSchema(new FieldId(1000), name, "", Map.of()))
             .toList();
-    return new CollectionSchema("t", "", dynamic, 0, fields, structs);
+    return new CollectionSchema("t", "", dynamic, /* version= */ 0, fields, structs);
   }
 
   public List<@Nullable Object[]> rows() {
@@ -103,7 +118,7 @@ public final class TestTable {
     int width = rows.isEmpty() ? 0 : rows.get(0).length;
     for (int f = 0; f < width; f++) {
       FieldSchema field = fields.get(f);
-      ColumnBuilder builder = new ColumnBuilder(field.type(), 0, rows.size());
+      ColumnBuilder builder = new ColumnBuilder(field.type(), /* dim= */ 0, rows.size());
       for (@Nullable Object[] row : rows) {
         put(builder, field, row[f]);
       }

@@ -51,7 +51,10 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private final Clock clock;
   private final ObjectStore store;
   private final MemoryBudget memory;
+
+  /// Cancelled by [#close], which in turn cancels every running task.
   private final Cancellation stopping = new Cancellation();
+
   private final WorkPool builds;
   private final WorkPool buildHelpers;
   private final int buildThreads;
@@ -156,6 +159,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     return response;
   }
 
+  /// Runs a task on the current thread. Its memory is released before `response` completes.
   private <T> void execute(
       CallContext context, Function<Workspace, T> task, CompletableFuture<T> response) {
     long startNanos = clock.nanoTime();

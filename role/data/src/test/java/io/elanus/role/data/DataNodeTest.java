@@ -42,6 +42,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests index builds, compactions and restores on an in-memory object store.
+///
+/// [SegmentFixture] writes the inputs to partition 7 of collection 1, whose fields are a key (100),
+/// a vector (101) and a nullable note (102). A `Row` is a key, a note and an insert timestamp, and
+/// `deletes` takes a log id, keys and their time ticks. The output is always segment 99.
 class DataNodeTest {
   private static final ImportEmbedder NO_MODELS =
       (_, rows, _) -> CompletableFuture.completedFuture(rows);
@@ -99,6 +103,7 @@ class DataNodeTest {
     return compactAll(inputs, deltas, readTs).getFirst();
   }
 
+  /// Returns rows whose keys count up from `fromKey` and whose timestamps count up from `ts`.
   private List<Row> rows(long fromKey, int count, long ts) {
     List<Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -380,6 +385,7 @@ class DataNodeTest {
     threads.await(first);
   }
 
+  /// Restores a segment as of `readTs`. The copied rows get the timestamp 5000.
   private List<SegmentMeta> restore(SegmentMeta from, List<DeltaLogMeta> deltas, long readTs) {
     return restore(SegmentFixture.collection(), from, deltas, readTs);
   }

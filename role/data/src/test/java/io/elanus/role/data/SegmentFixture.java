@@ -64,7 +64,11 @@ final class SegmentFixture {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", COLLECTION),
         new CollectionSchema(
-            "c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, vector, note)),
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 1,
+            List.of(key, vector, note)),
         List.of(CHANNEL),
         List.of(new PartitionMeta(PARTITION, "_default", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
@@ -81,15 +85,16 @@ final class SegmentFixture {
     return vector;
   }
 
+  /// Returns a row with a random note, which is null one time in four.
   Row row(long key, long ts) {
     return new Row(key, rng.nextInt(4) == 0 ? null : "note " + rng.nextInt(1000), ts);
   }
 
   SegmentMeta write(long id, List<Row> rows) {
     int n = rows.size();
-    ColumnBuilder key = new ColumnBuilder(DataType.INT64, 0, n);
+    ColumnBuilder key = new ColumnBuilder(DataType.INT64, /* dim= */ 0, n);
     ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, n);
-    ColumnBuilder note = new ColumnBuilder(DataType.VARCHAR, 0, n);
+    ColumnBuilder note = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, n);
     for (Row row : rows) {
       key.addInteger(row.key);
       vector.addFloatVector(vectorOf(row.key), 0);

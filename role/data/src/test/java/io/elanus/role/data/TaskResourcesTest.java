@@ -43,9 +43,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests the memory accounting and cancellation of index builds and compactions.
+/// Tests the memory accounting and cancellation of index builds and compactions. The input is a
+/// [SegmentFixture] segment of 300 rows, inserted at timestamp 100, with key 7 deleted at 200.
 class TaskResourcesTest {
   private static final String OUTPUT = "out/1";
+
+  /// The index types to build, followed by the two kinds of compaction.
   private static final List<String> TASKS =
       List.of(
           "HNSW",
@@ -71,6 +74,7 @@ class TaskResourcesTest {
   private Cancellation cancellation = new Cancellation();
   private Runnable beforePut = () -> {};
 
+  /// Returns a view of the store that runs `beforePut` before each write.
   private ObjectStore observedStore() {
     return (ObjectStore)
         Proxy.newProxyInstance(
@@ -190,6 +194,7 @@ class TaskResourcesTest {
         .hasMessageContaining("no direct memory");
   }
 
+  /// Counts the rows that the built index returns as the nearest neighbor of their own vector.
   private int countSelfMatches() {
     SealedSegment opened = SealedSegment.open(store, segment.path());
     try {

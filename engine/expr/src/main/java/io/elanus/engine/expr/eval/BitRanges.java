@@ -29,6 +29,7 @@ final class BitRanges {
   /// `other`.
   static void and(long[] bits, int offset, long[] other, int count) {
     for (int i = 0; i < count; i += 64) {
+      // Unless `offset` is aligned, a word of `other` overlaps the words w and w + 1 of `bits`.
       int to = offset + Math.min(count, i + 64);
       int w = (offset + i) >> 6;
       int shift = (offset + i) & 63;

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class CompiledFilter {
   private final FilterNode root;
   private final List<FieldSchema> fields;
+
+  /// The fraction that `random_sample` keeps, or 1 if the filter does not sample.
   private final double sampleFactor;
 
   CompiledFilter(FilterNode root, List<FieldSchema> fields, double sampleFactor) {
@@ -71,6 +73,8 @@ public final class CompiledFilter {
     run(source, 0, source.rows(), bits, bits);
   }
 
+  /// Evaluates the rows of `[fromRow, toRow)` that are set in `candidates`, or all of them if it is
+  /// null.
   private void run(
       ColumnSource source, int fromRow, int toRow, long @Nullable [] candidates, long[] outBits) {
     if (fromRow == toRow) {

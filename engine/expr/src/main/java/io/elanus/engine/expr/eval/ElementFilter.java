@@ -22,6 +22,8 @@ public final class ElementFilter {
     this.arrayFields = List.copyOf(arrayFields);
   }
 
+  /// Returns the [ChunkCursor] slot of one member's array. Any member will do, because all have the
+  /// same nulls.
   int slot() {
     return slots[0];
   }

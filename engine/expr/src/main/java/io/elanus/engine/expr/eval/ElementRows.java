@@ -51,6 +51,7 @@ final class ElementRows implements ColumnSource {
     int[] rowStarts = new int[chunk.rows() + 1];
     for (int row = 0; row < chunk.rows(); row++) {
       int bytes = arrays.length(row);
+      // Only a string array stores its length. For other types it follows from the size in bytes.
       int offset = type == DataType.VARCHAR && bytes > 0 ? arrays.locate(row) : 0;
       rowStarts[row + 1] =
           rowStarts[row] + ArrayRows.length(type, arrays.window(), offset, offset + bytes);
@@ -59,10 +60,12 @@ final class ElementRows implements ColumnSource {
   }
 
   private Column fixedWidthColumn(int slot, DataType type) {
-    int bytes = rows() * type.widthBytes(0);
-    return Column.fixed(type, 0, rows(), chunk.dataOf(slot, bytes), null);
+    int bytes = rows() * type.widthBytes(/* dim= */ 0);
+    return Column.fixed(
+        type, /* dim= */ 0, rows(), chunk.dataOf(slot, bytes), /* validity= */ null);
   }
 
+  /// Copies the strings of all arrays into one column, with a 4-byte offset per element.
   private Column stringColumn(int slot) {
     VariableWidthReader arrays = chunk.reader(slot);
     WorkScope.reserve(4L * rows());
@@ -88,7 +91,13 @@ final class ElementRows implements ColumnSource {
       }
       size += length;
     }
-    return Column.variable(DataType.VARCHAR, 0, rows(), MemorySegment.ofArray(text), ends, null);
+    return Column.variable(
+        DataType.VARCHAR,
+        /* dim= */ 0,
+        rows(),
+        MemorySegment.ofArray(text),
+        ends,
+        /* validity= */ null);
   }
 
   @Override

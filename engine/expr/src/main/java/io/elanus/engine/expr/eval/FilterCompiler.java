@@ -140,6 +140,7 @@ public final class FilterCompiler {
 
   /// Returns the ARRAY field that stores a struct member for all elements of a row.
   private static FieldSchema arrayFieldOf(String struct, FieldSchema element) {
+    // Turns `$[member]` into `struct[member]`.
     String name = struct + element.name().substring(1);
     return new FieldSchema(
         element.id(),
@@ -149,7 +150,7 @@ public final class FilterCompiler {
         element.type(),
         FieldSchema.Flags.NONE,
         element.typeParams(),
-        null);
+        /* defaultValue= */ null);
   }
 
   private static FieldRef arrayOf(Expr inner) {

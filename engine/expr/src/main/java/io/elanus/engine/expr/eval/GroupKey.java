@@ -72,7 +72,7 @@ public record GroupKey(
     }
     List<Column> parts = new ArrayList<>(List.of(first));
     others.forEach(other -> parts.add(columns.apply(other)));
-    ColumnBuilder values = new ColumnBuilder(DataType.VARCHAR, 0, first.rows());
+    ColumnBuilder values = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, first.rows());
     StringBuilder text = new StringBuilder();
     for (int row = 0; row < first.rows(); row++) {
       text.setLength(0);
@@ -97,7 +97,7 @@ public record GroupKey(
     if (field.type() != DataType.JSON) {
       return column;
     }
-    ColumnBuilder values = new ColumnBuilder(type(), 0, column.rows());
+    ColumnBuilder values = new ColumnBuilder(type(), /* dim= */ 0, column.rows());
     JsonScalarExtractor scalar = new JsonScalarExtractor(jsonType, values);
     for (int row = 0; row < column.rows(); row++) {
       if (column.isNull(row)) {
@@ -129,7 +129,8 @@ public record GroupKey(
     return values.type() == DataType.BOOL ? (Object) values.boolAt(row) : values.integerAt(row);
   }
 
-  /// Estimates the heap bytes needed to box all rows of `values` with [#valueAt].
+  /// Estimates the heap bytes needed to box all rows of `values` with [#valueAt]: 24 for a `Long`,
+  /// and 48 for a `String` plus 2 per character.
   public static long boxedBytes(Column values) {
     return values.offsets() == null
         ? 24L * values.rows()

@@ -15,10 +15,15 @@ final class RowSampler {
       PseudoRandomGeneratorProvider.splitMix64_V1().create();
   private final long rows;
   private final long sampleSize;
+
+  /// The last random number, which seeds the next draw.
   private long state;
+
   private long visited;
   private long stratum;
   private long stratumEnd;
+
+  /// The ordinal, among the matching rows, of the row drawn from the current stratum.
   private long selected;
 
   private RowSampler(long rows, double factor) {
@@ -45,12 +50,14 @@ final class RowSampler {
     }
   }
 
+  /// Advances to the next matching row and returns whether it is in the sample.
   private boolean selectNext() {
     long ordinal = visited++;
     if (ordinal == stratumEnd) {
       stratum++;
       stratumEnd = stratum * rows / sampleSize;
       state = random.reset(state).nextLong();
+      // The top 53 bits give a uniform double in [0, 1).
       selected = ordinal + (long) ((state >>> 11) * 0x1p-53 * (stratumEnd - ordinal));
     }
     return ordinal == selected;

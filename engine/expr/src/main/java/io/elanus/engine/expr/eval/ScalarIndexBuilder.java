@@ -78,6 +78,7 @@ public final class ScalarIndexBuilder {
       case GEOMETRY -> SpatialGrid.buildIndex(column, workspace);
       case ARRAY -> {
         KeySource elements = sink -> emitElements(field.arrayElement(), column, sink);
+        // A detail of 1 marks the keys as array elements, of which a row can have several.
         yield new ScalarIndex(
             Kind.VALUES,
             List.of(),
@@ -104,6 +105,8 @@ public final class ScalarIndexBuilder {
             .toList();
   }
 
+  /// Maps `json_cast_type` to the type flags of [JsonIndexKeys]. Multiplying by `ELEMENT` shifts a
+  /// flag to its array variant.
   private static int typesOf(String cast) {
     return switch (cast.strip().toUpperCase(Locale.ROOT)) {
       case "BOOL" -> JsonIndexKeys.BOOL;

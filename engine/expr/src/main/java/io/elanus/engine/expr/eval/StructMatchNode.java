@@ -37,6 +37,7 @@ final class StructMatchNode extends FieldNode {
     }
   }
 
+  /// A heuristic: the cost of an array predicate, plus that of testing four elements.
   @Override
   public int cost() {
     return 8 + 4 * filter.cost();

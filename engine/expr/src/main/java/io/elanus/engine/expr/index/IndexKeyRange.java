@@ -11,22 +11,24 @@ public record IndexKeyRange(
 
   /// Returns the range that contains only `key`.
   public static IndexKeyRange of(byte[] key) {
-    return new IndexKeyRange(key, true, key, true);
+    return new IndexKeyRange(key, /* lowIncluded= */ true, key, /* highIncluded= */ true);
   }
 
   /// Returns the range with both bounds inclusive.
   public static IndexKeyRange between(byte[] low, byte[] high) {
-    return new IndexKeyRange(low, true, high, true);
+    return new IndexKeyRange(low, /* lowIncluded= */ true, high, /* highIncluded= */ true);
   }
 
   /// Returns the range of all keys that have `prefix`.
   public static IndexKeyRange startingWith(byte[] prefix) {
-    return new IndexKeyRange(prefix, true, prefixEnd(prefix), false);
+    return new IndexKeyRange(
+        prefix, /* lowIncluded= */ true, prefixEnd(prefix), /* highIncluded= */ false);
   }
 
   /// Returns the smallest key greater than all keys with `prefix`, or null if there is none.
   private static byte @Nullable [] prefixEnd(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
+      // Increments the last byte that is not 0xFF, and drops those after it.
       if (prefix[i] != -1) {
         byte[] next = Arrays.copyOf(prefix, i + 1);
         next[i]++;

@@ -50,6 +50,7 @@ public final class NGrams {
     List<byte[]> grams = new ArrayList<>();
     KeySink sink = (_, bytes, from, to) -> grams.add(Arrays.copyOfRange(bytes, from, to));
     add(0, literal, 0, literal.length, gramLength, sink);
+    // The index of the last gram of full length, or 0 if the literal is shorter than a gram.
     int last = Math.max(0, grams.size() - gramLength);
     List<byte[]> covering = new ArrayList<>();
     for (int i = 0; i < last; i += gramLength) {

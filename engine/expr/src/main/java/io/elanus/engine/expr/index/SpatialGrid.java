@@ -20,12 +20,16 @@ import org.locationtech.jts.geom.Envelope;
 /// Immutable.
 public final class SpatialGrid {
   private static final int MAX_LEVEL = 12;
+
+  /// One byte for the level, and two each for the cell's row and column.
   private static final int KEY_BYTES = 5;
 
   /// The minimum average number of rows per cell, which determines the finest level.
   private static final int ROWS_PER_CELL = 16;
 
+  /// The column's minimum x, maximum x, minimum y and maximum y.
   private final List<Double> extent;
+
   private final int maxLevel;
 
   private SpatialGrid(List<Double> extent, int maxLevel) {
@@ -35,6 +39,7 @@ public final class SpatialGrid {
 
   /// Indexes a GEOMETRY column. The index is valid while `workspace` is open.
   public static ScalarIndex buildIndex(Column column, Workspace workspace) {
+    // The bounding box of each row, as four doubles.
     MemorySegment bounds = workspace.allocate(32L * column.rows());
     Envelope columnBounds = new Envelope();
     for (int row = 0; row < column.rows(); row++) {
@@ -49,6 +54,7 @@ public final class SpatialGrid {
       bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 2, box.getMinY());
       bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 3, box.getMaxY());
     }
+    // Level n has 4^n cells. Choose the finest that still averages ROWS_PER_CELL rows.
     int maxLevel = 0;
     while (maxLevel < MAX_LEVEL && ((column.rows() / ROWS_PER_CELL) >> (2 * (maxLevel + 1))) > 0) {
       maxLevel++;
@@ -68,6 +74,7 @@ public final class SpatialGrid {
         ValueIndexBuilder.build(column.rows(), sink -> cells.add(bounds, sink), workspace));
   }
 
+  /// Emits the cells of every row. `bounds` holds 32 bytes per row, in the order of `extent`.
   private void add(MemorySegment bounds, KeySink sink) {
     for (int row = 0; row < bounds.byteSize() / 32; row++) {
       double minX = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row);

@@ -81,6 +81,7 @@ public final class ValueIndex {
     return truncated;
   }
 
+  /// Returns the byte offset in `keys` of the key with the given ordinal.
   private long startOf(int key) {
     return widthBytes > 0 ? (long) key * widthBytes : key == 0 ? 0 : intAt(ends, key - 1);
   }
@@ -93,7 +94,8 @@ public final class ValueIndex {
     return section.get(INT, 4 * index);
   }
 
-  /// Returns the ordinal of the first key in `range`.
+  /// Returns the ordinal of the first key in `range`. If keys are truncated, bounds count as
+  /// inclusive, because a key that equals a bound may stand for a longer value.
   public int startOf(IndexKeyRange range) {
     return range.low() == null
         ? 0
@@ -169,6 +171,7 @@ public final class ValueIndex {
     addPostings(key, to, bits);
   }
 
+  /// Adds the rows of the key at index `dense` of `denseKeys`.
   private void addBitmap(int dense, long[] bits) {
     int words = (rows + 63) >> 6;
     long offset = 8L * words * dense;

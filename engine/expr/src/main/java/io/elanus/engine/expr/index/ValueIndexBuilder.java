@@ -20,6 +20,9 @@ import java.util.Arrays;
 /// Builds a [ValueIndex] in two passes. The first collects the distinct keys and counts their
 /// postings, and the second fills in the postings. All large buffers are off-heap.
 ///
+/// A key's *id* is its number in insertion order, and indexes the arrays of this class. Its
+/// *ordinal* is its number in sort order.
+///
 /// Not thread-safe.
 public final class ValueIndexBuilder {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
@@ -32,9 +35,16 @@ public final class ValueIndexBuilder {
   private final Workspace temporary;
   private final byte[] keyCopy = new byte[SortableKeys.MAX_BYTES];
   private final byte[] otherKeyCopy = new byte[SortableKeys.MAX_BYTES];
+
+  /// The distinct keys, concatenated. Key `id` ends at `ends[id]`.
   private MemorySegment bytes;
+
   private IntArray ends;
+
+  /// The [#prefix] of each key.
   private LongArray prefixes;
+
+  /// The number of postings of each key.
   private IntArray counts;
 
   /// The last row that had each key, so that a row gets at most one posting per key.
@@ -84,8 +94,10 @@ public final class ValueIndexBuilder {
 
   private ValueIndex build(KeySource source) {
     source.read(this::count);
+    // Maps ordinals to ids.
     IntArray order = IntArray.sortedIndexes(temporary, keyCount, this::compare);
     MemorySegment starts = workspace.allocate(4L * (keyCount + 1));
+    // By id, the index at which the key's next posting is written.
     IntArray next = IntArray.allocate(temporary, keyCount);
     int start = 0;
     for (int ordinal = 0; ordinal < keyCount; ordinal++) {
@@ -121,6 +133,7 @@ public final class ValueIndexBuilder {
     return withBitmaps(order, width, sortedKeys, sortedEnds, starts, postings);
   }
 
+  /// Completes the index with a bitmap for each frequent key.
   private ValueIndex withBitmaps(
       IntArray order,
       int width,

@@ -66,7 +66,10 @@ final class JsonEquality {
     private final Map<Object, Integer> scalars = new HashMap<>();
     private final List<Value.ListOf> lists = new ArrayList<>();
     private final List<Integer> listIndexes = new ArrayList<>();
+
+    /// The nesting depth of the deepest list constant. A deeper array cannot match.
     private final int maxDepth;
+
     private int size;
 
     ConstantSet(List<Value> values) {
@@ -112,6 +115,7 @@ final class JsonEquality {
           };
     }
 
+    /// Returns a `Long` if `real` is an integer in the int64 range, and otherwise a `Double`.
     private static Object realKey(double real) {
       if (real == Math.rint(real) && real >= -0x1p63 && real < 0x1p63) {
         return (long) real;

@@ -96,6 +96,8 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     }
   }
 
+  /// Emits the current value if it is a scalar of an indexed type. `typeMultiplier` is [#ELEMENT]
+  /// inside an array, and otherwise 1.
   private void addScalar(JsonParser parser, JsonToken token, int typeMultiplier, int length) {
     if (JsonPredicates.isBool(token) && (types & BOOL * typeMultiplier) != 0) {
       put(
@@ -202,8 +204,9 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
   /// range.
   static @Nullable TypedRange rangeFor(CompareOp op, Value constant) {
     return switch (constant) {
-      case Value.Bool(boolean truth) -> range(BOOL, op, new byte[] {(byte) (truth ? 1 : 0)}, true);
-      case Value.Text(String text) -> range(TEXT, op, textKey(text), true);
+      case Value.Bool(boolean truth) ->
+          range(BOOL, op, new byte[] {(byte) (truth ? 1 : 0)}, /* isExact= */ true);
+      case Value.Text(String text) -> range(TEXT, op, textKey(text), /* isExact= */ true);
       case Value.Int(long integer) ->
           range(
               NUMBER,
@@ -219,11 +222,13 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
   }
 
   private static @Nullable TypedRange range(int type, CompareOp op, byte[] key, boolean isExact) {
+    // holds(0) is true if the operator accepts equal values. An inexact bound is always included,
+    // because neighboring integers may round to the same key.
     boolean included = op.holds(0) || !isExact;
     IndexKeyRange range =
         switch (op) {
-          case LT, LE -> new IndexKeyRange(null, true, key, included);
-          case GT, GE -> new IndexKeyRange(key, included, null, true);
+          case LT, LE -> new IndexKeyRange(null, /* lowIncluded= */ true, key, included);
+          case GT, GE -> new IndexKeyRange(key, included, null, /* highIncluded= */ true);
           case EQ -> IndexKeyRange.of(key);
           case NE -> null;
         };
@@ -247,7 +252,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     return new TypedRange(
         TEXT,
         prefix.length == 0
-            ? new IndexKeyRange(null, true, null, true)
+            ? new IndexKeyRange(null, /* lowIncluded= */ true, null, /* highIncluded= */ true)
             : IndexKeyRange.startingWith(prefix),
         isExact);
   }

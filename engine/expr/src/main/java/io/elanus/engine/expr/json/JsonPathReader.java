@@ -74,6 +74,7 @@ public final class JsonPathReader {
     }
   }
 
+  /// Advances to the value at `path` and returns its first token, or null if it does not exist.
   private static @Nullable JsonToken find(JsonParser parser, List<String> path) {
     JsonToken token = parser.nextToken();
     for (int step = 0; step < path.size(); step++) {
@@ -120,7 +121,8 @@ public final class JsonPathReader {
     }
   }
 
-  /// Parses a path step as an array index. Returns -1 if it is not one.
+  /// Parses a path step as an array index: at most nine digits, so that it fits an int, without
+  /// leading zeros. Returns -1 if it is not one.
   private static int index(String key) {
     int length = key.length();
     if (length == 0 || length > 9 || (length > 1 && key.charAt(0) == '0')) {

@@ -109,7 +109,7 @@ public final class JsonPredicates {
     private final Compare upper;
 
     public Range(Value low, boolean lowIncluded, Value high, boolean highIncluded) {
-      super(false);
+      super(/* defaultResult= */ false);
       lower = new Compare(lowIncluded ? CompareOp.GE : CompareOp.GT, low);
       upper = new Compare(highIncluded ? CompareOp.LE : CompareOp.LT, high);
     }
@@ -148,7 +148,7 @@ public final class JsonPredicates {
     private final JsonEquality.ConstantSet set;
 
     public In(List<Value> values) {
-      super(false);
+      super(/* defaultResult= */ false);
       this.values = values;
       set = new JsonEquality.ConstantSet(values);
     }
@@ -169,7 +169,7 @@ public final class JsonPredicates {
     public final TextPattern pattern;
 
     public Matches(TextPattern pattern) {
-      super(false);
+      super(/* defaultResult= */ false);
       this.pattern = pattern;
     }
 
@@ -194,7 +194,7 @@ public final class JsonPredicates {
   /// Evaluates `exists`: true if the value is, or contains, a non-null scalar.
   public static final class Exists extends WithDefault {
     public Exists() {
-      super(false);
+      super(/* defaultResult= */ false);
     }
 
     @Override
@@ -229,7 +229,7 @@ public final class JsonPredicates {
     private final JsonEquality.ConstantSet expected;
 
     public Contains(ContainsMode mode, List<Value> values) {
-      super(false);
+      super(/* defaultResult= */ false);
       this.mode = mode;
       this.values = values;
       this.expected = new JsonEquality.ConstantSet(values);

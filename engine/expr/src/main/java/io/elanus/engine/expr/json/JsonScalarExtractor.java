@@ -29,7 +29,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
   /// Returns the UTF-8 bytes of the string at `path`, or null if there is no string.
   public static byte @Nullable [] stringAt(byte[] json, List<String> path) {
     try (var _ = WorkScope.temporary()) {
-      ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+      ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 1);
       return new JsonScalarExtractor(DataType.VARCHAR, out).extract(json, path)
           ? out.build().bytesAt(0)
           : null;
@@ -48,6 +48,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
     return false;
   }
 
+  /// Appends the current value if it has the requested type, and returns whether it did.
   @Override
   public boolean test(JsonParser parser, JsonToken token) {
     if (token == JsonToken.VALUE_NULL) {
@@ -93,7 +94,8 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
 
   /// Appends an integer, or returns false if it overflows the target type.
   private boolean addInteger(long value) {
-    int unusedBits = type == null ? 0 : 64 - 8 * type.widthBytes(0);
+    // The value fits if sign-extending its low bits leaves it unchanged.
+    int unusedBits = type == null ? 0 : 64 - 8 * type.widthBytes(/* dim= */ 0);
     if (value << unusedBits >> unusedBits != value) {
       return false;
     }

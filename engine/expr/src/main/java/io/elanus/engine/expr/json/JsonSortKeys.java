@@ -12,14 +12,16 @@ import tools.jackson.core.JsonToken;
 ///
 /// The static method is thread-safe.
 public final class JsonSortKeys {
+  /// The type rank: 0 for false, 1 for true, 2 for a number and 3 for a string.
   private final ColumnBuilder kinds;
+
   private final ColumnBuilder numbers;
   private final ColumnBuilder strings;
 
   private JsonSortKeys(int rows) {
-    kinds = new ColumnBuilder(DataType.INT8, 0, rows);
-    numbers = new ColumnBuilder(DataType.DOUBLE, 0, rows);
-    strings = new ColumnBuilder(DataType.VARCHAR, 0, rows);
+    kinds = new ColumnBuilder(DataType.INT8, /* dim= */ 0, rows);
+    numbers = new ColumnBuilder(DataType.DOUBLE, /* dim= */ 0, rows);
+    strings = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, rows);
   }
 
   /// Returns three columns to compare in order: type rank, numeric value and string value. Each has
@@ -34,6 +36,8 @@ public final class JsonSortKeys {
     return List.of(keys.kinds.build(), keys.numbers.build(), keys.strings.build());
   }
 
+  /// Appends one row to the three columns. It is a predicate only to reuse the path lookup; its
+  /// result is ignored.
   private final class KeyAppender implements JsonPathReader.ValuePredicate {
     @Override
     public boolean whenMissing() {

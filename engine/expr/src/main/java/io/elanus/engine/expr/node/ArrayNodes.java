@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class ArrayNodes {
   private ArrayNodes() {}
 
-  /// Creates the node for the predicate wrapped by an [Expr.ArrayPredicate].
+  /// Creates the node for the predicate wrapped by an [Expr.ArrayPredicate]. `slot` is the index of
+  /// the array field among the fields that the filter reads.
   public static FilterNode of(int slot, Expr expr) {
     return switch (expr) {
       case Expr.ArrayLength e ->

@@ -19,6 +19,7 @@ final class BytesSet {
   private final int maxBytes;
 
   BytesSet(List<byte[]> values) {
+    // A power of two that keeps the table less than half full.
     int size = Integer.highestOneBit(Math.max(1, values.size())) * 4;
     table = new byte[size][];
     mask = size - 1;

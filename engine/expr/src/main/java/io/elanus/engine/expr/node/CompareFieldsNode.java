@@ -15,6 +15,7 @@ public final class CompareFieldsNode extends FilterNode {
   private final int right;
   private final CompareOp op;
 
+  /// Creates the node. `left` and `right` are the slots of the columns in the [ChunkCursor].
   public CompareFieldsNode(int left, CompareOp op, int right) {
     this.left = left;
     this.right = right;
@@ -26,6 +27,7 @@ public final class CompareFieldsNode extends FilterNode {
     int words = chunk.words();
     long[] valid = chunk.borrow();
     Arrays.fill(valid, 0, words, -1L);
+    // To save a buffer, trueOrUnknown temporarily holds each column's validity bitmap.
     for (int slot : new int[] {left, right}) {
       if (chunk.validity(slot, trueOrUnknown)) {
         for (int w = 0; w < words; w++) {

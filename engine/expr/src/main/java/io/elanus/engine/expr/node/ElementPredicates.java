@@ -87,6 +87,8 @@ final class ElementPredicates {
     return compatible;
   }
 
+  /// Encodes constants for lookups, dropping those that no element can equal, such as NaN or 1.5
+  /// for integers.
   private static LongSet numberSet(DataType element, List<Value> values) {
     long[] keys = new long[values.size()];
     int n = 0;
@@ -146,6 +148,7 @@ final class ElementPredicates {
     return element == DataType.VARCHAR || element == DataType.STRING;
   }
 
+  /// Rounds a constant to the precision of the elements.
   private static double narrowed(DataType element, Value value) {
     return element == DataType.FLOAT ? (float) value.asDouble() : value.asDouble();
   }

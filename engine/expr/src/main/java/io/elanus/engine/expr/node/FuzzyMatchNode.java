@@ -82,6 +82,7 @@ public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
     return row[b.length];
   }
 
+  /// Analyzing every row makes this the most expensive predicate; a numeric comparison costs 1.
   @Override
   public int cost() {
     return 100;

@@ -53,6 +53,7 @@ public final class JsonPathNode extends FilterNode {
       this.predicate = predicate;
     }
 
+    /// Plans the matching rows on an n-gram index or a JSON index. Returns null if neither applies.
     @Nullable AccessPath planMatches(IndexPlanner planner) {
       if (predicate instanceof JsonPredicates.Matches matches
           && matches.pattern instanceof LikePattern like) {

@@ -139,7 +139,9 @@ public final class LogicNodes {
 
     @Override
     public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
-      return truth ? intersection(operands, planner, true) : union(operands, planner, false);
+      return truth
+          ? intersection(operands, planner, /* truth= */ true)
+          : union(operands, planner, /* truth= */ false);
     }
 
     @Override
@@ -187,7 +189,9 @@ public final class LogicNodes {
 
     @Override
     public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
-      return truth ? union(operands, planner, true) : intersection(operands, planner, false);
+      return truth
+          ? union(operands, planner, /* truth= */ true)
+          : intersection(operands, planner, /* truth= */ false);
     }
 
     @Override

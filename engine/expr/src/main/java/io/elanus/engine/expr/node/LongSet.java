@@ -22,6 +22,7 @@ final class LongSet {
     min = empty ? 0 : sorted[0];
     max = empty ? 0 : sorted[sorted.length - 1];
     long span = max - min;
+    // Use a bitmap if it needs at most 512 bytes or one word per value. A negative span overflowed.
     boolean dense = span >= 0 && span < Math.max(4096L, 64L * sorted.length);
     if (dense) {
       long[] bits = new long[(int) (span >>> 6) + 1];
@@ -35,6 +36,7 @@ final class LongSet {
       return;
     }
     bitmap = null;
+    // The table size is the smallest power of two above twice the number of values.
     int bits = 33 - Integer.numberOfLeadingZeros(sorted.length);
     shift = 64 - bits;
     table = new long[1 << bits];

@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /// Creates the nodes for predicates on boolean, numeric and string columns. Constants must already
-/// be cast to the column's type.
+/// be cast to the column's type. A `slot` is the index of a field among those that the filter
+/// reads.
 ///
 /// Thread-safe.
 public final class ScalarNodes {
@@ -59,15 +60,15 @@ public final class ScalarNodes {
         (op == CompareOp.LT && value == Long.MIN_VALUE)
             || (op == CompareOp.GT && value == Long.MAX_VALUE);
     if (isEmpty) {
-      return longInterval(slot, 1, 0, false);
+      return longInterval(slot, 1, 0, /* inverted= */ false);
     }
     return switch (op) {
-      case LT -> longInterval(slot, Long.MIN_VALUE, value - 1, false);
-      case LE -> longInterval(slot, Long.MIN_VALUE, value, false);
-      case GT -> longInterval(slot, value + 1, Long.MAX_VALUE, false);
-      case GE -> longInterval(slot, value, Long.MAX_VALUE, false);
-      case EQ -> longInterval(slot, value, value, false);
-      case NE -> longInterval(slot, value, value, true);
+      case LT -> longInterval(slot, Long.MIN_VALUE, value - 1, /* inverted= */ false);
+      case LE -> longInterval(slot, Long.MIN_VALUE, value, /* inverted= */ false);
+      case GT -> longInterval(slot, value + 1, Long.MAX_VALUE, /* inverted= */ false);
+      case GE -> longInterval(slot, value, Long.MAX_VALUE, /* inverted= */ false);
+      case EQ -> longInterval(slot, value, value, /* inverted= */ false);
+      case NE -> longInterval(slot, value, value, /* inverted= */ true);
     };
   }
 
@@ -80,39 +81,54 @@ public final class ScalarNodes {
   private static FilterNode compareDouble(int slot, CompareOp op, double value) {
     double infinity = Double.POSITIVE_INFINITY;
     if ((op == CompareOp.LT && value == -infinity) || (op == CompareOp.GT && value == infinity)) {
-      return new NumberNodes.RealInterval(slot, infinity, -infinity, false);
+      return new NumberNodes.RealInterval(slot, infinity, -infinity, /* inverted= */ false);
     }
     return switch (op) {
-      case LT -> new NumberNodes.RealInterval(slot, -infinity, Math.nextDown(value), false);
-      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, false);
-      case GT -> new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, false);
-      case GE -> new NumberNodes.RealInterval(slot, value, infinity, false);
-      case EQ -> new NumberNodes.RealInterval(slot, value, value, false);
-      case NE -> new NumberNodes.RealInterval(slot, value, value, true);
+      case LT ->
+          new NumberNodes.RealInterval(
+              slot, -infinity, Math.nextDown(value), /* inverted= */ false);
+      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, /* inverted= */ false);
+      case GT ->
+          new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, /* inverted= */ false);
+      case GE -> new NumberNodes.RealInterval(slot, value, infinity, /* inverted= */ false);
+      case EQ -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ false);
+      case NE -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ true);
     };
   }
 
+  /// Reads like [#compareDouble], but `nextUp` and `nextDown` step to the adjacent float.
   private static FilterNode compareFloat(int slot, CompareOp op, float value) {
     double infinity = Double.POSITIVE_INFINITY;
     if ((op == CompareOp.LT && value == -infinity) || (op == CompareOp.GT && value == infinity)) {
-      return new NumberNodes.RealInterval(slot, infinity, -infinity, false);
+      return new NumberNodes.RealInterval(slot, infinity, -infinity, /* inverted= */ false);
     }
     return switch (op) {
-      case LT -> new NumberNodes.RealInterval(slot, -infinity, Math.nextDown(value), false);
-      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, false);
-      case GT -> new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, false);
-      case GE -> new NumberNodes.RealInterval(slot, value, infinity, false);
-      case EQ -> new NumberNodes.RealInterval(slot, value, value, false);
-      case NE -> new NumberNodes.RealInterval(slot, value, value, true);
+      case LT ->
+          new NumberNodes.RealInterval(
+              slot, -infinity, Math.nextDown(value), /* inverted= */ false);
+      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, /* inverted= */ false);
+      case GT ->
+          new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, /* inverted= */ false);
+      case GE -> new NumberNodes.RealInterval(slot, value, infinity, /* inverted= */ false);
+      case EQ -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ false);
+      case NE -> new NumberNodes.RealInterval(slot, value, value, /* inverted= */ true);
     };
   }
 
   private static FilterNode compareString(int slot, CompareOp op, byte[] value) {
     return switch (op) {
-      case LT -> new StringNodes.Interval(slot, null, false, value, false);
-      case LE -> new StringNodes.Interval(slot, null, false, value, true);
-      case GT -> new StringNodes.Interval(slot, value, false, null, false);
-      case GE -> new StringNodes.Interval(slot, value, true, null, false);
+      case LT ->
+          new StringNodes.Interval(
+              slot, null, /* lowIncluded= */ false, value, /* highIncluded= */ false);
+      case LE ->
+          new StringNodes.Interval(
+              slot, null, /* lowIncluded= */ false, value, /* highIncluded= */ true);
+      case GT ->
+          new StringNodes.Interval(
+              slot, value, /* lowIncluded= */ false, null, /* highIncluded= */ false);
+      case GE ->
+          new StringNodes.Interval(
+              slot, value, /* lowIncluded= */ true, null, /* highIncluded= */ false);
       case EQ -> new StringNodes.Equal(slot, value, /* negated= */ false);
       case NE -> new StringNodes.Equal(slot, value, /* negated= */ true);
     };
@@ -128,9 +144,12 @@ public final class ScalarNodes {
           (!e.lowerIncluded() && low == Long.MAX_VALUE)
               || (!e.upperIncluded() && high == Long.MIN_VALUE);
       return isEmpty
-          ? longInterval(slot, 1, 0, false)
+          ? longInterval(slot, 1, 0, /* inverted= */ false)
           : longInterval(
-              slot, e.lowerIncluded() ? low : low + 1, e.upperIncluded() ? high : high - 1, false);
+              slot,
+              e.lowerIncluded() ? low : low + 1,
+              e.upperIncluded() ? high : high - 1,
+              /* inverted= */ false);
     }
     if (type.isFloating()) {
       return new LogicNodes.And(
@@ -186,14 +205,15 @@ public final class ScalarNodes {
     if (e.arith() == ArithOp.ADD || e.arith() == ArithOp.SUB) {
       boolean add = e.arith() == ArithOp.ADD;
       long bound = add ? v - k : v + k;
+      // The sign tests of Math.subtractExact and Math.addExact.
       boolean overflows = ((add ? v ^ k : ~(v ^ k)) & (v ^ bound)) < 0;
       if (!overflows) {
         return compareLong(slot, e.op(), bound);
       }
       int order = v < 0 ? 1 : -1;
       return e.op().holds(order)
-          ? longInterval(slot, Long.MIN_VALUE, Long.MAX_VALUE, false)
-          : longInterval(slot, 1, 0, false);
+          ? longInterval(slot, Long.MIN_VALUE, Long.MAX_VALUE, /* inverted= */ false)
+          : longInterval(slot, 1, 0, /* inverted= */ false);
     }
     return new NumberNodes.LongArithmetic(slot, e.arith(), k, e.op(), v);
   }
@@ -222,6 +242,7 @@ public final class ScalarNodes {
         joined++;
       }
     }
+    // No field occurs twice, so there is nothing to merge.
     if (joined == groups.size()) {
       return operands;
     }

@@ -29,10 +29,14 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
   private static final double EARTH_RADIUS_METERS = 6_371_000;
   private static final double METERS_PER_DEGREE = 111_320;
 
-  /// An upper bound that holds for both formulas of [#distanceMeters].
+  /// An upper bound that holds for both formulas of [#distanceMeters]. The planar one shrinks a
+  /// degree by at most √2, at the poles, and 0.1% is added as a margin.
   private static final double MAX_DEGREES_PER_METER = Math.sqrt(2) / METERS_PER_DEGREE * 1.001;
 
   private final Predicate<Geometry> test;
+
+  /// A box that every matching geometry intersects. It is JTS's null envelope for `st_isvalid` and
+  /// for an empty geometry.
   private final Envelope box;
 
   public SpatialNode(int slot, Expr.Spatial expr) {
@@ -51,6 +55,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
   @Override
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
     ScalarIndex index = planner.index(slot, ScalarIndex.Kind.CELLS, List.of());
+    // The single-child intersection marks the path as inexact, so that candidates are still tested.
     return index == null || !truth || box.isNull()
         ? null
         : AccessPath.Intersection.of(

@@ -17,6 +17,7 @@ import org.locationtech.jts.noding.SegmentStringUtil;
 ///
 /// Thread-safe.
 final class TopologyPredicate implements Predicate<Geometry> {
+  /// The estimated heap of the graph per crossing.
   private static final int CROSSING_BYTES = 1024;
 
   /// Crossings are counted only above this number of segment pairs.
@@ -26,6 +27,8 @@ final class TopologyPredicate implements Predicate<Geometry> {
   private final Envelope box;
   private final int points;
   private final MCIndexSegmentSetMutualIntersector segments;
+
+  /// The heap for the crossings of the filter's geometry with itself.
   private final long selfCrossingBytes;
 
   TopologyPredicate(Geometry geometry, Predicate<Geometry> relation) {
@@ -44,6 +47,7 @@ final class TopologyPredicate implements Predicate<Geometry> {
     if (box.intersects(value.getEnvelopeInternal())) {
       WorkScope.reserve(selfCrossingBytes);
       long count = value.getNumPoints();
+      // The value's line segments can cross each other and those of the filter's geometry.
       if ((count - 1) * (count + points) > MIN_PAIRS) {
         reserveCrossings(segments, value);
         reserveCrossings(index(value), value);
@@ -57,6 +61,8 @@ final class TopologyPredicate implements Predicate<Geometry> {
         SegmentStringUtil.extractSegmentStrings(geometry));
   }
 
+  /// Reserves memory for each crossing of `geometry` with the indexed segments, and returns the
+  /// total.
   private static long reserveCrossings(
       MCIndexSegmentSetMutualIntersector index, Geometry geometry) {
     Crossings crossings = new Crossings();

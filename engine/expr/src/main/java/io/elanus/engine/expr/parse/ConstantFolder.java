@@ -61,6 +61,7 @@ final class ConstantFolder {
           case SUB -> x - y;
           case MUL -> x * y;
           case DIV -> x / y;
+          // Unreachable: these operators were rejected above unless both operands are integers.
           case MOD, BIT_AND, BIT_OR, BIT_XOR -> x % y;
         });
   }

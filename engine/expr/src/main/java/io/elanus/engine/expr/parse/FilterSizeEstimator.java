@@ -7,6 +7,8 @@ import java.util.List;
 ///
 /// Thread-safe.
 public final class FilterSizeEstimator {
+  /// The allowance per character for the copies made of the text, such as token strings and decoded
+  /// literals.
   private static final int CHAR_BYTES = 6;
 
   /// The size of a token plus the literal or node created from it.
@@ -40,8 +42,8 @@ public final class FilterSizeEstimator {
         };
   }
 
-  /// Returns whether the filter may contain a regular expression, whose size is not bounded by its
-  /// length.
+  /// Returns whether the filter may contain `=~` or `!~`. The size of a regular expression is not
+  /// bounded by its length.
   public static boolean mayHaveRegex(String text) {
     return text.indexOf('~') >= 0;
   }

@@ -137,6 +137,8 @@ final class FunctionParser {
     return new Operand.Length(field);
   }
 
+  /// Consumes the first argument of a text match function and its comma. The field must have
+  /// `enable_match`.
   private FieldRef matchedField(String matchKind) {
     int from = parser.position();
     FieldRef field = parser.parseName();
@@ -206,7 +208,7 @@ final class FunctionParser {
     expectClose();
     return new Operand.Condition(
         edits == 0
-            ? new Expr.TextMatch(field, query, 1)
+            ? new Expr.TextMatch(field, query, /* minimumShouldMatch= */ 1)
             : new Expr.FuzzyMatch(field, query, (int) edits));
   }
 
@@ -250,6 +252,7 @@ final class FunctionParser {
       throw ParseFailure.parameter(
           "\"float factor\" should be a const float expression: \"float factor\" passed: " + text);
     }
+    // No integer is a valid factor, so it is treated as 0 and rejected below.
     double factor = value instanceof Value.Real(double real) ? real : 0;
     if (factor <= SAMPLE_MARGIN || factor >= 1 - SAMPLE_MARGIN) {
       throw ParseFailure.parameter(
@@ -274,7 +277,7 @@ final class FunctionParser {
       if (field.type() != DataType.GEOMETRY) {
         throw notSpatial("STIsValid", from);
       }
-      return new Operand.Condition(new Expr.Spatial(field, name, "", 0));
+      return new Operand.Condition(new Expr.Spatial(field, name, "", /* distance= */ 0));
     }
     expectComma();
     int wktFrom = parser.position();
@@ -474,6 +477,7 @@ final class FunctionParser {
 
   private CompareOp comparison() {
     TokenKind kind = parser.peek();
+    // For any other token, expecting EQ raises the syntax error.
     parser.expect(isComparison(kind) ? kind : TokenKind.EQ, "a comparison");
     return Parser.compareOp(kind);
   }

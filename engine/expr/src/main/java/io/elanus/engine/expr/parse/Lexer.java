@@ -74,6 +74,7 @@ final class Lexer {
     return i < source.length() ? source.charAt(i) : '\0';
   }
 
+  /// Adds the next token, and returns false if it is the end of the input.
   private boolean next() {
     while (position < source.length() && " \t\r\n".indexOf(source.charAt(position)) >= 0) {
       position++;
@@ -232,6 +233,8 @@ final class Lexer {
     return end;
   }
 
+  /// Returns the end offset of the string literal at `from`, or -1 if it is not closed on the same
+  /// line.
   private int tryStringEnd(int from) {
     int open = stringStart(from);
     char quote = source.charAt(open);
@@ -284,6 +287,7 @@ final class Lexer {
       floating = true;
       i = exponent;
     }
+    // A leading zero starts an octal integer, which ends before an 8 or a 9.
     if (!floating && source.charAt(position) == '0') {
       i = position + 1;
       while (i < digits && source.charAt(i) < '8') {
@@ -293,6 +297,7 @@ final class Lexer {
     emit(floating ? TokenKind.FLOATING : TokenKind.INTEGER, i);
   }
 
+  /// Returns the end offset of a literal such as `0x1.8p1` at the current position, or -1.
   private int hexFloatEnd() {
     char second = peek(1);
     if (source.charAt(position) != '0' || (second != 'x' && second != 'X')) {

@@ -126,6 +126,8 @@ final class Literals {
       out.write(value);
       return j;
     }
+    // The escape x gives one byte, and u and U give a code point. Unknown or malformed escapes keep
+    // their backslash.
     int digits = c == 'x' ? 2 : c == 'u' ? 4 : c == 'U' ? 8 : 0;
     int value = digits == 0 ? -1 : hex(s, i + 1, Math.min(end, i + 1 + digits), digits);
     if (value < 0) {
@@ -137,6 +139,7 @@ final class Literals {
       return i + 3;
     }
     int after = i + 1 + digits;
+    // Combines a surrogate pair. The second escape has six characters.
     if (Character.isHighSurrogate((char) value) && s.startsWith("\\u", after)) {
       int low = hex(s, after + 2, Math.min(end, after + 6), 4);
       if (low >= 0 && Character.isLowSurrogate((char) low)) {

@@ -20,8 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class LogicalChain {
   private final boolean isAnd;
   private final List<Expr> predicates = new ArrayList<>();
+
+  /// The trailing `random_sample`, which [#build] applies to the whole chain.
   private Expr.@Nullable RandomSample sample;
+
+  /// Whether a constant decides the result: false in an `and`, or true in an `or`.
   private boolean shortCircuited;
+
   private boolean hasElementFilter;
 
   LogicalChain(boolean isAnd) {

@@ -114,6 +114,7 @@ final class NameResolver {
       throw ParseFailure.parameter(
           "filter on text field (" + field.name() + ") is not supported yet");
     }
+    // If the names differ, `field` is the dynamic field and `name` is a key in it.
     return new FieldRef(field, field.name().equals(name) ? List.of() : List.of(name));
   }
 

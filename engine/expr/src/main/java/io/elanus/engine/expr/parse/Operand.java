@@ -23,6 +23,7 @@ sealed interface Operand {
 
     @Override
     public String typeName() {
+      // Milvus reports template variables as untyped.
       if (template) {
         return "None";
       }

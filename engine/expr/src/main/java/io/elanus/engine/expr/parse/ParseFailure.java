@@ -12,7 +12,11 @@ final class ParseFailure extends RuntimeException {
   private final boolean insideExpression;
 
   private ParseFailure(String message, boolean insideExpression) {
-    super(message, null, false, false);
+    super(
+        message,
+        /* cause= */ null,
+        /* enableSuppression= */ false,
+        /* writableStackTrace= */ false);
     this.insideExpression = insideExpression;
   }
 

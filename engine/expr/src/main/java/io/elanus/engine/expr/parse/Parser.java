@@ -89,6 +89,7 @@ final class Parser {
     return tokens.text(from, position);
   }
 
+  /// Consumes a token of `kind` and returns its text, or throws a syntax error.
   String expect(TokenKind kind, String displayName) {
     if (peek() != kind) {
       String verb =
@@ -107,6 +108,7 @@ final class Parser {
     return true;
   }
 
+  /// Parses an expression, stopping at the first operator that binds less tightly than `minPower`.
   private Operand parse(int minPower) {
     if (++depth > MAX_DEPTH) {
       throw ParseFailure.plan("expression is nested deeper than " + MAX_DEPTH + " levels");
@@ -208,6 +210,7 @@ final class Parser {
     };
   }
 
+  /// Consumes a shift and its right operand, so that the returned error can quote them.
   private ParseFailure shift(int from) {
     position++;
     parse(SHIFT + 1);
@@ -263,6 +266,7 @@ final class Parser {
     }
   }
 
+  /// Parses the rest of `a < field < b` or `a > field > b`, where `left` is `a`.
   private Operand range(Operand left, int from) {
     String leftText = textSince(from);
     TokenKind first = tokens.kind(position++);
@@ -597,6 +601,7 @@ final class Parser {
   private Operand unary() {
     TokenKind op = peek();
     String opText = tokens.text(position++);
+    // The sign joins the literal so that Long.MIN_VALUE parses, except in cases like `-2 ** 2`.
     if (op == TokenKind.MINUS && peek() == TokenKind.INTEGER && infixPowerAfterNext() < UNARY) {
       return new Operand.Constant(integerLiteral(/* negative= */ true));
     }

@@ -37,6 +37,8 @@ final class TimestampLiterals {
     }
     try {
       long sign = negative ? -1 : 1;
+      // Groups 1 to 6 are years, months, days, hours, minutes and seconds. They are combined into
+      // months, days and seconds.
       return new TimeShift(
           sign * sum(m, new int[] {1, 2}, new long[] {12, 1}),
           sign * sum(m, new int[] {3}, new long[] {1}),

@@ -90,6 +90,7 @@ final class TypeChecker {
     };
   }
 
+  /// Like [#comparedType], but returns ARRAY for an array field or a list.
   private static DataType plainType(Operand operand) {
     return switch (operand) {
       case Operand.Constant(Value value, boolean _) -> Operand.typeOf(value);
@@ -177,6 +178,7 @@ final class TypeChecker {
   static Operand arithmetic(ArithOp op, Operand left, Operand right) {
     rejectWholeArray(left);
     rejectWholeArray(right);
+    // Orders the types so that `a` belongs to a side that is not a constant.
     boolean reverse = left instanceof Operand.Constant;
     DataType a = arithmeticType(reverse ? right : left);
     DataType b = arithmeticType(reverse ? left : right);
@@ -212,6 +214,7 @@ final class TypeChecker {
         op, columns ? Operand.Shape.TWO_FIELDS : Operand.Shape.COMPLICATED, type, null, null);
   }
 
+  /// Rejects an ARRAY field without an element index.
   static void rejectWholeArray(Operand operand) {
     if (operand instanceof Operand.Column(FieldRef field)
         && field.isArray()

@@ -92,9 +92,10 @@ public abstract sealed class AccessPath {
     private final AccessPath excluded;
     private final long[] nonNullRows;
 
-    /// Creates the complement of `excluded`, which must be exact.
+    /// Creates the complement of `excluded`, which must be exact. Each word of the bit set
+    /// `nonNullRows` costs as much as one posting.
     Complement(AccessPath excluded, long[] nonNullRows, int rows) {
-      super(excluded.postingCount + nonNullRows.length, rows, true);
+      super(excluded.postingCount + nonNullRows.length, rows, /* isExact= */ true);
       this.excluded = excluded;
       this.nonNullRows = nonNullRows;
     }

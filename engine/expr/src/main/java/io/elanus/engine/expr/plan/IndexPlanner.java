@@ -97,6 +97,7 @@ public final class IndexPlanner {
     for (int key = from; key < to; key++) {
       WorkScope.checkCancelled();
       if (pattern.matches(text, 0, values.copyKey(key, text))) {
+        // Adjacent matching keys extend the previous range.
         if (n > 0 && ordinalRanges[n - 1] == key) {
           ordinalRanges[n - 1]++;
         } else {
@@ -115,6 +116,7 @@ public final class IndexPlanner {
     List<AccessPath> gramPaths = new ArrayList<>();
     if (index != null) {
       for (byte[] literal : pattern.literals()) {
+        // The detail of an n-gram index is its gram length.
         for (byte[] gram : NGrams.covering(literal, index.detail())) {
           gramPaths.add(planRanges(slot, index, List.of(IndexKeyRange.startingWith(gram))));
         }
@@ -130,6 +132,7 @@ public final class IndexPlanner {
   public @Nullable AccessPath planJson(
       int slot, List<String> path, JsonIndexKeys.TypedRange typedRange) {
     for (ScalarIndex index : source.indexes(fields.get(slot).id())) {
+      // The detail of a JSON index is the set of its type flags.
       byte[] steps =
           index.kind() == Kind.JSON
               ? JsonIndexKeys.encodeRelativePath(
@@ -145,6 +148,7 @@ public final class IndexPlanner {
     return null;
   }
 
+  /// Creates a path from pairs of inclusive start and exclusive end key ordinals.
   AccessPath.KeyRanges pathOf(int slot, ScalarIndex index, int[] ordinalRanges, boolean isExact) {
     return new AccessPath.KeyRanges(fields.get(slot).name(), index, ordinalRanges, isExact);
   }

@@ -46,7 +46,10 @@ public final class ChunkCursor {
   private final Cancellation cancellation = WorkScope.cancellation();
   private final List<FieldSchema> fields;
   private final Column[] columns;
+
+  /// By slot, whether the column is a [#defaultColumn].
   private final boolean[] usesDefault;
+
   private final @Nullable VariableWidthReader[] readers;
   private final ArrayDeque<long[]> free = new ArrayDeque<>();
   private final byte[] validityBytes = new byte[CHUNK_ROWS / 8];
@@ -159,6 +162,8 @@ public final class ChunkCursor {
     return columns[slot].type();
   }
 
+  /// Returns the chunk's first row in a column. A default column holds one chunk, which is always
+  /// read from 0.
   private int start(int slot) {
     return usesDefault[slot] ? 0 : from;
   }

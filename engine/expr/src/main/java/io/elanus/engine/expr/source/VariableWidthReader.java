@@ -20,7 +20,10 @@ public final class VariableWidthReader {
   private final int[] offsets = new int[ChunkCursor.CHUNK_ROWS + 1];
   private byte[] window = new byte[READ_AHEAD_BYTES];
   private int rows;
+
+  /// `window` holds the bytes `[windowFrom, windowTo)` of the column's data.
   private int windowFrom;
+
   private int windowTo;
   private boolean positioned;
 
@@ -33,6 +36,8 @@ public final class VariableWidthReader {
     positioned = false;
   }
 
+  /// Loads the int32 offsets of the chunk at row `from`. Further calls do nothing until
+  /// [#invalidate].
   void position(int from, int newRows) {
     if (!positioned) {
       rows = newRows;

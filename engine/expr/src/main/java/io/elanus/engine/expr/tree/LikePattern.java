@@ -22,9 +22,16 @@ public final class LikePattern implements TextPattern {
   private static final int SHORT_PIECE = 256;
 
   private final String text;
+
+  /// The parts between `%` signs. Each element is an unsigned UTF-8 byte or [#ANY_CODE_POINT].
   private final int[][] pieces;
+
+  /// Whether the pattern starts with `%`.
   private final boolean openStart;
+
+  /// Whether the pattern ends with `%`.
   private final boolean openEnd;
+
   private final int minBytes;
   private final @Nullable String literalPrefix;
 
@@ -188,6 +195,7 @@ public final class LikePattern implements TextPattern {
     return i;
   }
 
+  /// Returns the end of the first match of `piece` in `value[from, to)`, or -1.
   private static int find(int[] piece, byte[] value, int from, int to) {
     int first = piece[0];
     for (int i = from; i + piece.length <= to; i++) {
@@ -227,6 +235,7 @@ public final class LikePattern implements TextPattern {
     return (b & 0xc0) == 0x80;
   }
 
+  /// Returns the length of the UTF-8 sequence that starts with `lead`.
   private static int codePointBytes(byte lead) {
     int b = lead & 0xff;
     return b < 0xc0 ? 1 : b < 0xe0 ? 2 : b < 0xf0 ? 3 : 4;

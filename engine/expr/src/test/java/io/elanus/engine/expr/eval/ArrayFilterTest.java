@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests filters on ARRAY fields. Each case is a filter and the ids of the matching rows.
 final class ArrayFilterTest {
+  /// Encodes space-separated elements, or returns null for a null row.
   private static byte @Nullable [] array(DataType element, @Nullable String list) {
     if (list == null) {
       return null;

@@ -32,12 +32,13 @@ final class FilterProperties {
 
   private static void run(Rng rng, String replay) {
     RandomFilters filters = new RandomFilters(rng);
+    // One table in four ends near the boundary of the first 4096-row chunk.
     int rows = rng.nextInt(4) == 0 ? 4000 + rng.nextInt(300) : rng.nextInt(150);
     TestTable table = filters.table(rows);
     ColumnSource source = ColumnSource.of(table.batch());
     ColumnSource indexed = IndexedSource.of(table.schema(), table.batch(), rng);
     for (int f = 0; f < 12; f++) {
-      String text = filters.filter(3);
+      String text = filters.filter(/* depth= */ 3);
       Expr expr = table.parse(text);
       long[] bits = FilterCompiler.compile(expr).evaluate(source);
       compareIndexed(expr, indexed, bits, replay + ", filter " + text);
@@ -86,7 +87,7 @@ final class FilterProperties {
     RandomFilters filters = new RandomFilters(new Rng(1));
     StringBuilder all = new StringBuilder();
     for (int i = 0; i < 500; i++) {
-      all.append(filters.filter(2)).append('\n');
+      all.append(filters.filter(/* depth= */ 2)).append('\n');
     }
     for (DataType type : RandomFilters.TYPES) {
       assertThat(all).contains(RandomFilters.name(type, 0));

@@ -22,7 +22,7 @@ final class GroupKeyTest {
   private static final FieldSchema JSON = FieldSchema.of(103, "doc", DataType.JSON);
 
   private static Column documents() {
-    ColumnBuilder rows = new ColumnBuilder(DataType.JSON, 0, 9);
+    ColumnBuilder rows = new ColumnBuilder(DataType.JSON, /* dim= */ 0, /* expectedRows= */ 9);
     rows.addString("{\"a\": {\"b\": 1}}");
     rows.addString("{\"z\": [1, {}], \"a\": {\"x\": 0, \"b\": \"1\\u00e4\"}}");
     rows.addString("{\"a\": {\"b\": true}}");
@@ -73,9 +73,9 @@ final class GroupKeyTest {
     FieldSchema second = FieldSchema.of(102, "b", DataType.VARCHAR);
     FieldSchema third = FieldSchema.of(103, "c", DataType.INT64);
     String[][] strings = {{"x", "1:y"}, {"x1:", "y"}, {"", null}, {null, ""}, {"x", "1:y"}};
-    ColumnBuilder a = new ColumnBuilder(DataType.VARCHAR, 0, strings.length);
-    ColumnBuilder b = new ColumnBuilder(DataType.VARCHAR, 0, strings.length);
-    ColumnBuilder c = new ColumnBuilder(DataType.INT64, 0, strings.length);
+    ColumnBuilder a = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, strings.length);
+    ColumnBuilder b = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, strings.length);
+    ColumnBuilder c = new ColumnBuilder(DataType.INT64, /* dim= */ 0, strings.length);
     for (String[] row : strings) {
       add(a, row[0]);
       add(b, row[1]);

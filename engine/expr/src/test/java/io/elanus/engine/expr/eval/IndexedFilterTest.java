@@ -38,6 +38,8 @@ final class IndexedFilterTest {
     return new IndexedSource(batch, all);
   }
 
+  /// Describes the chosen plan, with each lookup as `field:postings`. Returns "null" if the filter
+  /// scans.
   private static String planOf(TestTable table, String filter) {
     return "" + FilterCompiler.compile(table.parse(filter)).plan(indexed(table));
   }
@@ -64,6 +66,7 @@ final class IndexedFilterTest {
     for (int i = 0; i < ROWS; i++) {
       table.row(i, i % 4 == 0 ? null : i % 100, "s" + i % 50);
     }
+    // Each value of n has 20 rows, except that multiples of 4 are null. Each value of s has 40.
     assertThat(planOf(table, "n == 5")).isEqualTo("n:20");
     assertThat(planOf(table, "n > 4 and n < 8")).isEqualTo("n:60");
     assertThat(planOf(table, "n > 6 and s == \"s7\"")).isEqualTo("(s:40 and n:1400)");

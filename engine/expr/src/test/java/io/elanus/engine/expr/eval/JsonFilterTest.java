@@ -16,6 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests filters on JSON and dynamic fields. Each case is a filter and the ids of the matching
 /// rows.
 final class JsonFilterTest {
+  /// Each row is an id, the field `j` and the dynamic field. 9007199254740993 is 2^53 + 1, which a
+  /// double cannot represent.
   private static TestTable table() {
     return new TestTable()
         .key("id", DataType.INT64)

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// An independent, row-at-a-time reference implementation of filters. It uses arbitrary-precision
 /// numbers, regular expressions for LIKE, and fully parsed JSON documents.
 public final class NaiveEvaluator {
+  /// The value of a JSON path that does not exist.
   private static final Object MISSING = new Object();
 
   private final CollectionSchema schema;
@@ -156,6 +157,8 @@ public final class NaiveEvaluator {
     boolean test(Object value);
   }
 
+  /// Tests the value that `field` refers to. The result is unknown for a null row, and false for an
+  /// array index out of range.
   private @Nullable Boolean leaf(FieldRef field, @Nullable Object[] row, ValuePredicate test) {
     Object value = value(field, row);
     if (value == null) {

@@ -184,6 +184,8 @@ public final class RandomFilters {
     return leaf();
   }
 
+  /// Returns a single predicate. If the drawn kind does not apply to the drawn type, it is a
+  /// comparison.
   private String leaf() {
     if (!inElement && rng.nextInt(5) == 0) {
       return structPredicate();
@@ -238,6 +240,7 @@ public final class RandomFilters {
   private String twoFields(DataType type) {
     DataType other = type;
     if (type.isInteger() || type.isFloating()) {
+      // The six numeric types follow BOOL.
       other = TYPES.get(1 + rng.nextInt(6));
     }
     if (type == DataType.JSON || type == DataType.VARCHAR) {
@@ -272,6 +275,7 @@ public final class RandomFilters {
     inElement = true;
     String test = filter(1);
     inElement = false;
+    // match_all and match_any take no threshold.
     String threshold = mode < 2 ? "" : ", threshold=" + (1 + rng.nextInt(3));
     return MATCHES[mode] + "(" + STRUCT + ", " + test + threshold + ")";
   }

@@ -36,6 +36,7 @@ final class ScalarFilterTest {
     return table;
   }
 
+  /// Rows 3 and 4 hold 2^53 and 2^53 + 1, which are equal as doubles.
   private static TestTable numbers() {
     return new TestTable()
         .key("id", DataType.INT64)
@@ -204,6 +205,7 @@ final class ScalarFilterTest {
     assertThat(strings().select(filter)).isEqualTo(ids(expected));
   }
 
+  /// 16777217 is 2^24 + 1, which rounds to 16777216 as a float.
   @Test
   void comparesFloatsAtColumnPrecision() {
     TestTable table =
@@ -329,6 +331,7 @@ final class ScalarFilterTest {
 
     assertThat(pieces).isEqualTo(whole);
     assertThat(Arrays.stream(whole).map(Long::bitCount).sum()).isEqualTo(3334);
+    // Rows 128 and 129 are the two lowest bits of word 2.
     assertThat(part[2]).isEqualTo(whole[2] & 3);
     assertThat(Arrays.stream(part).filter(w -> w != 0).count()).isEqualTo(1);
   }

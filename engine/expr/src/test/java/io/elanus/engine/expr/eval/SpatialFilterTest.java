@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the `st_*` predicates. Each case is a filter and the ids of the matching rows.
 final class SpatialFilterTest {
+  /// Coordinates are degrees. Row 7 is 0.001° east of row 1, which is just under 111.2 meters.
   private static TestTable table() {
     return new TestTable()
         .key("id", DataType.INT64)

@@ -15,6 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests filters on struct arrays. Each case is a filter and the ids of the matching rows.
 final class StructFilterTest {
+  /// The struct array `s` is stored as one array per member, so row 1 has the elements (10, red,
+  /// true) and (20, blue, false).
   private static TestTable table() {
     return new TestTable()
         .key("id", DataType.INT64)

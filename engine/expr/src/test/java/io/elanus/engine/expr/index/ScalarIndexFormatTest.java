@@ -53,13 +53,14 @@ class ScalarIndexFormatTest {
     return ScalarIndexFormat.open(KEY, MemorySegment.ofArray(file), rows);
   }
 
+  /// Returns the rows with a value in `[low, high)` as a bit mask, with row 0 in the lowest bit.
   private static long rowsInRange(ScalarIndex index, String low, String high) {
     IndexKeyRange range =
         new IndexKeyRange(
             low.getBytes(StandardCharsets.UTF_8),
-            true,
+            /* lowIncluded= */ true,
             high.getBytes(StandardCharsets.UTF_8),
-            false);
+            /* highIncluded= */ false);
     long[] bits = new long[1];
     ValueIndex values = index.values();
     values.addRows(values.startOf(range), values.endOf(range), bits);
@@ -108,6 +109,7 @@ class ScalarIndexFormatTest {
         assertThat(e).hasMessageContaining("object " + KEY);
       }
     }
+    // Each of the six sections is aligned to 8 bytes.
     assertThat(padding).isLessThan(6 * 8);
   }
 

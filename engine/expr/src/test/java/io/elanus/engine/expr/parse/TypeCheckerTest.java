@@ -20,7 +20,7 @@ class TypeCheckerTest {
                 "c",
                 "",
                 /* dynamicFieldEnabled= */ false,
-                0,
+                /* version= */ 0,
                 List.of(FieldSchema.of(100, "f", type)),
                 List.of(),
                 List.of());

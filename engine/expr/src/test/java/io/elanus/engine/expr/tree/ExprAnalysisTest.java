@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the static analysis and formatting of expression trees.
 final class ExprAnalysisTest {
+  /// The field ids are 100 for `id`, 101 for `a`, 102 for `s` and 103 for the dynamic field, which
+  /// holds other names such as `k`.
   private final TestTable table =
       new TestTable()
           .key("id", DataType.INT64)

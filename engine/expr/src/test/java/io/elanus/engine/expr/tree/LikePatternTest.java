@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests wildcards, escapes and multi-byte characters in LIKE patterns.
 final class LikePatternTest {
+  /// Matches a slice of a padded array, to detect reads outside the value.
   private static boolean matches(String pattern, String value) {
     byte[] bytes = ("<<" + value + ">>").getBytes(StandardCharsets.UTF_8);
     return LikePattern.of(pattern).matches(bytes, 2, bytes.length - 2);

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests regular expressions on slices of UTF-8 arrays.
 class RegexPatternTest {
+  /// Matches a slice of a padded array, to detect reads outside the value.
   private static boolean finds(String regex, String text) {
     byte[] bytes = ("ab" + text + "a").getBytes(UTF_8);
     return RegexPattern.of(regex).matches(bytes, 2, bytes.length - 1);

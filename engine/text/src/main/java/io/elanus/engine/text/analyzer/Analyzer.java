@@ -87,6 +87,8 @@ public final class Analyzer implements Tokenizer {
     }
   }
 
+  /// Enforces the expansion limit on the tokens passed to `next`. Each token counts one extra
+  /// character, so that empty ones count too.
   private static Consumer<Token> bounded(String text, Consumer<Token> next) {
     long limit = (long) MAX_EXPANSION * text.length() + EXTRA_CHARS;
     long[] emitted = {0};

@@ -93,7 +93,8 @@ final class TokenFilters {
 
   private static TokenFilter synonym(AnalyzerParams params, AnalyzerBuildContext context) {
     List<String> rules = optionalStrings(params, "synonyms", "synonyms");
-    boolean expand = flag(params, "expand", true);
+    boolean expand = flag(params, "expand", /* defaultValue= */ true);
+    // Built even if there is a file, so that malformed inline rules are rejected right away.
     SynonymFilter inline = new SynonymFilter(rules, expand);
     return params.has("synonyms_file")
         ? context.filter(
@@ -163,7 +164,7 @@ final class TokenFilters {
 
   private static Regex regex(String expr) {
     try {
-      return Regex.compile(expr, 0);
+      return Regex.compile(expr, /* flags= */ 0);
     } catch (PatternSyntaxException e) {
       throw DbException.invalid(
               "regex expression invalid, expr:" + expr + ", err: " + e.getDescription())

@@ -151,6 +151,8 @@ final class Tokenizers {
     return new LanguageTokenizer(identifier(params), analyzers, names);
   }
 
+  /// Returns the function from a text to its language name. `confidence` applies only to
+  /// `whatlang`.
   private static UnaryOperator<String> identifier(AnalyzerParams params) {
     Object configured = params.has("identifier") ? params.get("identifier") : "whatlang";
     String name;

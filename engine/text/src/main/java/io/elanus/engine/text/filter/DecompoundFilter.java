@@ -39,6 +39,8 @@ public final class DecompoundFilter implements TokenFilter {
   /// Returns the length of the longest word that `text` starts with, 0 if there is none.
   private int longestWordAtStart(String text) {
     WorkScope.checkCancelled();
+    // If the closest word at or before `text` is not its prefix, any word that is must be a prefix
+    // of what the two have in common.
     String candidate = words.floor(text);
     while (candidate != null && !text.startsWith(candidate)) {
       int common = Arrays.mismatch(text.toCharArray(), candidate.toCharArray());
@@ -47,6 +49,7 @@ public final class DecompoundFilter implements TokenFilter {
     return candidate == null ? 0 : candidate.length();
   }
 
+  /// Returns the words that make up `term`, or an empty list if it cannot be split completely.
   private List<String> decompose(String term) {
     List<String> parts = new ArrayList<>();
     int offset = 0;

@@ -80,6 +80,8 @@ public final class PinyinFilter implements TokenFilter {
 
   /// A lazy holder, because the transliteration rules are slow to load.
   private static final class Latin {
+    /// Transliterates, and then removes the four combining tone marks while keeping the diaeresis
+    /// of `ü`.
     static final Transliterator FROM_HAN =
         Transliterator.getInstance(
             "Han-Latin; NFD; [\\u0300\\u0301\\u0304\\u030C] Remove; NFC; Lower");

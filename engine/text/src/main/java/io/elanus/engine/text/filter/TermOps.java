@@ -21,6 +21,8 @@ public final class TermOps {
     return term;
   }
 
+  /// Lowercases from index `from`, before which `term` is ASCII. `İ` is special because its
+  /// lowercase form has two code points.
   private static String lowered(String term, int from) {
     StringBuilder out = new StringBuilder(term.length()).append(term, 0, from);
     term.codePoints()
@@ -41,6 +43,7 @@ public final class TermOps {
       return term;
     }
     char[] from = term.toCharArray();
+    // Lucene folds a character to at most four.
     char[] to = new char[4 * from.length];
     int length = ASCIIFoldingFilter.foldToASCII(from, 0, to, 0, from.length);
     return new String(to, 0, length);

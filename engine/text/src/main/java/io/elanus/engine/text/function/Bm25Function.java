@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class Bm25Function extends TextFunction {
   private final FieldAnalyzer analyzer;
+
+  /// The field whose value names each row's analyzer, or null if there is only one analyzer.
   private final @Nullable FieldSchema analyzerNames;
 
   /// Creates the function from a validated schema.
@@ -39,7 +41,7 @@ public final class Bm25Function extends TextFunction {
     Column texts = Objects.requireNonNull(rows.column(input().id()));
     Column names = analyzerNames == null ? null : rows.column(analyzerNames.id());
     TermCounter counter = new TermCounter();
-    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, to - from);
+    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, /* dim= */ 0, to - from);
     for (int row = from; row < to; row++) {
       String text = texts.isNull(row) ? "" : texts.stringAt(row);
       String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
@@ -56,7 +58,7 @@ public final class Bm25Function extends TextFunction {
   @Override
   public Column encodeQueries(List<String> texts, String analyzerName) {
     TermCounter counter = new TermCounter();
-    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, texts.size());
+    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, /* dim= */ 0, texts.size());
     for (String text : texts) {
       out.addBytes(counter.count(text, queryAnalyzer(analyzerName)));
     }

@@ -33,6 +33,8 @@ final class MersenneTwister {
     return value ^ value >>> 43;
   }
 
+  /// Generates the next [#WORDS] state words. All constants in this class are the published
+  /// parameters of MT19937-64.
   private void twist() {
     for (int i = 0; i < WORDS; i++) {
       long mixed = (state[i] & ~LOW_BITS) | (state[(i + 1) % WORDS] & LOW_BITS);

@@ -19,7 +19,11 @@ import java.util.Objects;
 public final class MinHashFunction extends TextFunction {
   private final MinHashFunctionParams params;
   private final Analyzer analyzer;
+
+  /// Signature component `i` permutes shingle hashes by `factors[i] * hash + offsets[i]`; see
+  /// [MinHasher].
   private final long[] factors;
+
   private final long[] offsets;
 
   /// Creates the function from a validated schema.

@@ -25,6 +25,7 @@ public record MinHashFunctionParams(
   /// @throws DbException `PARAMETER_INVALID` if a value is invalid or conflicts with the dimension
   ///   of `output`
   public static MinHashFunctionParams read(FunctionSchema function, FieldSchema output) {
+    // Stays 0 if the parameter is absent; the dimension then decides.
     int numHashes = 0;
     int shingleSize = DEFAULT_SHINGLE;
     boolean isByteLevel = false;

@@ -37,6 +37,7 @@ final class MinHasher {
   private int[] ends = new int[64];
   private int count;
 
+  /// The hash of each shingle of the current input.
   private long[] hashes = new long[64];
 
   MinHasher(MinHashFunctionParams params, Analyzer analyzer, long[] factors, long[] offsets) {

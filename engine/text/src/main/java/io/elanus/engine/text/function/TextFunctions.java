@@ -112,6 +112,7 @@ public final class TextFunctions {
     int from = 0;
     do {
       Column part = function.apply(rows, from, Math.min(rows.rows(), from + STEP_ROWS));
+      // Each part exists twice: on its own and in the final column.
       reserve.accept(2 * part.sizeBytes() + Columns.OVERHEAD_BYTES);
       parts.add(Columns.concat(List.of(part), Columns.HEAP)); // Drops the builder's spare capacity.
       from += STEP_ROWS;

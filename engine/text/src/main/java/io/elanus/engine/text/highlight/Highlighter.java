@@ -82,7 +82,8 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
       length +=
           preTags.get(i % preTags.size()).length() + postTags.get(i % postTags.size()).length();
     }
-    WorkScope.reserve(48 + 4 * length); // The builder and the string, in UTF-16.
+    // Object overhead, plus 2 bytes per character in both the builder and the string.
+    WorkScope.reserve(48 + 4 * length);
     StringBuilder out = new StringBuilder();
     int cursor = fragment.from;
     for (int i = 0; i < matches.size(); i++) {

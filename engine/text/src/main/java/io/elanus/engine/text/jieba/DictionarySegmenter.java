@@ -61,6 +61,8 @@ final class DictionarySegmenter {
     return c >= 0x4E00 && c <= 0x9FD5;
   }
 
+  /// Emits the word ends of a run of word characters. Consecutive single-character words are held
+  /// back, starting at `pending`, for [#flush] to regroup.
   private void segment(int[] text, int from, int to, IntConsumer out) {
     int[] next = bestPath(text, from, to);
     int pending = from;
@@ -92,6 +94,7 @@ final class DictionarySegmenter {
       for (int end = offset + 1; end <= n; end++) {
         hash = JiebaDictionary.extendHash(hash, text[from + end - 1]);
         int frequency = dictionary.frequency(hash);
+        // A negative frequency means that no word has this prefix, and 0 that it is only a prefix.
         if (frequency < 0) {
           break;
         }
@@ -101,6 +104,7 @@ final class DictionarySegmenter {
           next[offset] = from + end;
         }
       }
+      // If no word starts here, the character counts as a word of frequency 1.
       if (next[offset] == 0) {
         max = logProbability[offset + 1] - logTotal;
         next[offset] = from + offset + 1;
@@ -126,6 +130,8 @@ final class DictionarySegmenter {
     }
   }
 
+  /// Splits ideographs with the HMM. Each alphanumeric run, and each run of other characters, is
+  /// one word.
   private static void splitUnknown(
       HmmSegmenter model, int[] text, int from, int to, IntConsumer out) {
     int offset = from;

@@ -16,7 +16,9 @@ final class HmmSegmenter {
   private static final int SINGLE = 3;
   private static final int STATES = 4;
 
+  /// Jieba's finite stand-in for log(0). The probabilities below are those of its trained model.
   private static final double LOG_ZERO = -3.14e100;
+
   private static final double[] START_PROBABILITIES = {
     -0.26268660809250016, LOG_ZERO, LOG_ZERO, -1.4652633398537678
   };
@@ -38,6 +40,8 @@ final class HmmSegmenter {
   private double[] emissions = new double[1 << 12];
   private short characterCount;
 
+  /// Loads the emission probabilities. In the file, a line with a state's letter is followed by
+  /// tab-separated lines of a character and its probability.
   private HmmSegmenter() {
     int[] state = {-1};
     Arrays.fill(emissions, 0, STATES, LOG_ZERO);
@@ -63,6 +67,7 @@ final class HmmSegmenter {
     return Model.LOADED;
   }
 
+  /// Returns the offset in `emissions` of a character's row, adding the row if it is new.
   private int emissionOffset(char c) {
     if (ordinals[c] == 0) {
       ordinals[c] = ++characterCount;

@@ -15,7 +15,9 @@ final class JiebaDictionary {
   private static final int ABSENT = -1;
   private static final int MAX_STANDARD_ENTRIES = 1 << 19;
 
+  /// The dictionary that this one extends, which is consulted rather than copied.
   private final @Nullable JiebaDictionary base;
+
   private long[] hashes;
   private int[] frequencies;
   private int entries;
@@ -29,6 +31,7 @@ final class JiebaDictionary {
     this.total = base == null ? 0 : base.total;
   }
 
+  /// A lazy holder. Each line of the file is `word frequency tag`.
   private static final class Standard {
     static final JiebaDictionary WORDS = load();
 
@@ -72,6 +75,7 @@ final class JiebaDictionary {
 
   /// Like [#withWords], for lines of the form `word [frequency]`.
   JiebaDictionary withEntries(List<String> lines) {
+    // Only an initial capacity: each prefix of a word takes an entry, and the table grows.
     JiebaDictionary extended = new JiebaDictionary(this, 8 * lines.size());
     for (String line : lines) {
       String[] entry = line.strip().split("\\s+", 3);
@@ -146,6 +150,7 @@ final class JiebaDictionary {
     return extended == 0 ? 1 : extended;
   }
 
+  /// Returns the slot that holds `hash`, or the empty one where it belongs.
   private int slot(long hash) {
     int mask = hashes.length - 1;
     int slot = (int) hash & mask;

@@ -18,7 +18,7 @@ public final class JiebaTokenizer implements Tokenizer {
 
   /// The vocabulary: optionally the standard dictionary, plus user-defined words.
   public record Dictionaries(boolean standard, List<String> userWords) {
-    public static final Dictionaries STANDARD = new Dictionaries(true, List.of());
+    public static final Dictionaries STANDARD = new Dictionaries(/* standard= */ true, List.of());
 
     public Dictionaries {
       userWords = List.copyOf(userWords);
@@ -88,6 +88,8 @@ public final class JiebaTokenizer implements Tokenizer {
     }
   }
 
+  /// Creates the token for the code points `[from, to)`. `offsets` maps them to UTF-16 offsets in
+  /// `text`.
   private static Token token(String text, int[] offsets, int from, int to) {
     String term = text.substring(offsets[from], offsets[to]);
     return new Token(term, offsets[from], offsets[to], from, to - from);

@@ -62,6 +62,7 @@ public enum LanguageIdentifier {
             default -> null;
           };
       if (languages == null) {
+        // The script alone decides the language, with probability 1.
         return confidence < 1 ? onlyLanguageOf(script) : LanguageTokenizer.DEFAULT;
       }
       NGramLanguageClassifier.Prediction prediction = languages.classify(head);

@@ -24,6 +24,8 @@ final class NGramLanguageClassifier {
   private static final double SMOOTHING = 5e-5;
 
   private final List<String> languages;
+
+  /// The relative frequency of each n-gram, in the order of `languages`.
   private final Map<String, float[]> frequencies = new HashMap<>();
 
   /// A language code and its probability.
@@ -65,6 +67,7 @@ final class NGramLanguageClassifier {
             (float) count / sums[gram.length() - 1]);
   }
 
+  /// Returns the most likely language. Its probability is the softmax of the log-likelihoods.
   Prediction classify(String text) {
     double[] scores = new double[languages.size()];
     String words = (" " + text.toLowerCase(Locale.ROOT) + " ").replaceAll("\\P{L}+", " ");

@@ -70,6 +70,7 @@ public final class MorphTokenizer implements Tokenizer {
     };
   }
 
+  /// Segments `text`, reserving [#WORD_BYTES] per morpheme for the caller to release.
   private List<Morpheme> words(String text) {
     List<Morpheme> words = new ArrayList<>();
     try (var stream = open()) {
@@ -80,7 +81,12 @@ public final class MorphTokenizer implements Tokenizer {
       while (stream.incrementToken()) {
         WorkScope.reserve(WORD_BYTES);
         Token token =
-            new Token(term.toString(), offsets.startOffset(), offsets.endOffset(), words.size(), 1);
+            new Token(
+                term.toString(),
+                offsets.startOffset(),
+                offsets.endOffset(),
+                words.size(),
+                /* positionLength= */ 1);
         words.add(new Morpheme(token, tag(stream)));
       }
       stream.end();
@@ -90,6 +96,7 @@ public final class MorphTokenizer implements Tokenizer {
     return words;
   }
 
+  /// Returns the part of speech of the current token, in the notation of [Morpheme].
   private String tag(TokenStream stream) {
     return switch (language) {
       case JAPANESE -> {

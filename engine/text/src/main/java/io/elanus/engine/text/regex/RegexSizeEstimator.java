@@ -61,6 +61,8 @@ final class RegexSizeEstimator {
   /// Returns the instruction count up to the end of the current group.
   private long sequence(int depth) {
     require(depth <= MAX_DEPTH, MAX_DEPTH + " nested groups");
+    // `operand` is the size of the last atom, to which a repetition applies, and `before` that of
+    // everything preceding it.
     long before = 0;
     long operand = 0;
     while (position < text.length() && !accept(")")) {
@@ -81,6 +83,7 @@ final class RegexSizeEstimator {
     return before + operand == 0 ? BRANCH : before + operand;
   }
 
+  /// Returns the unrolled size of the `{min}`, `{min,}` or `{min,max}` that was just matched.
   private long repeat(long operand) {
     long min = Long.parseLong(matcher.group(1));
     long max =
@@ -91,6 +94,7 @@ final class RegexSizeEstimator {
     return Math.max(1, max) * operand + Math.max(0, max - min) * BRANCH + matcher.group().length();
   }
 
+  /// Consumes a group, class, anchor, `|` or character, and returns its instruction count.
   private long atom(int depth) {
     if (accept(FLAGS)) {
       foldsCase |= matcher.group(1).contains("i");
@@ -140,6 +144,7 @@ final class RegexSizeEstimator {
     } while (position < text.length() && !accept("]"));
   }
 
+  /// Consumes a possibly escaped character. Returns [#NO_CHARACTER] for a class such as `\d`.
   private int character() {
     if (accept(HEX)) {
       return Integer.parseInt(matcher.group(matcher.group(1) == null ? 2 : 1), 16);
@@ -154,6 +159,7 @@ final class RegexSizeEstimator {
     return escaped && "dDsSwW".indexOf(character) >= 0 ? NO_CHARACTER : character;
   }
 
+  /// Accounts for case folding of the characters `low` to `high`, at two ints each.
   private void range(int low, int high) {
     if (!foldsCase) {
       return;

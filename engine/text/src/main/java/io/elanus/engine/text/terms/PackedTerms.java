@@ -42,6 +42,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
         postings, starts.getAtIndex(INT, index), starts.getAtIndex(INT, index + 1L));
   }
 
+  /// Returns the postings of a term hash, or null if the block does not contain it.
   PositionPostings.@Nullable Reader find(long term) {
     int low = 0;
     int high = count() - 1;

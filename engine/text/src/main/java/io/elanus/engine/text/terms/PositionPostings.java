@@ -13,6 +13,8 @@ final class PositionPostings {
   private byte[] bytes = new byte[8];
   private int length;
   private int lastRow;
+
+  /// The position of the previous occurrence, or -1 before the first.
   private int lastPosition = -1;
 
   void add(int row, int position) {
@@ -28,6 +30,7 @@ final class PositionPostings {
   }
 
   private void writeVarint(long value) {
+    // Values have at most 33 bits, so 6 free bytes always suffice.
     if (length + 6 > bytes.length) {
       bytes = Arrays.copyOf(bytes, 2 * bytes.length);
     }

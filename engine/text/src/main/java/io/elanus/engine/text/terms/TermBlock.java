@@ -20,11 +20,17 @@ final class TermBlock {
 
   private static final int MAX_BUFFERED_BYTES = 2 << 20;
   private static final int MAX_IDLE_BYTES = 64 << 10;
+
+  /// The estimated heap per buffered term: its map entry, boxed hash and [PositionPostings].
   private static final int TERM_BYTES = 110;
+
   private static final int POSITION_BYTES = 4;
 
   private final SegmentAllocator allocator;
+
+  /// The flushed buffers. A row is never split between runs, so each can be matched on its own.
   private final List<PackedTerms> runs = new ArrayList<>();
+
   private Map<Long, PositionPostings> buffer = new HashMap<>();
   private long bufferedPositions;
 
@@ -136,6 +142,7 @@ final class TermBlock {
     }
   }
 
+  /// Advances all terms until they agree on a row, and then checks their positions in it.
   private static void matchPhrase(TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
     int n = query.terms().length;
     if (n == 0) {

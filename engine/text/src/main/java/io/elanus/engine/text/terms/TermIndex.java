@@ -77,6 +77,8 @@ public final class TermIndex {
       this.full = true;
     }
 
+    /// Analyzes those of the block's first `upTo` rows that are not yet indexed, and then runs the
+    /// query.
     void match(TermQuery query, Column column, int upTo, Analyzer analyzer, long[] out) {
       if (full) {
         block.match(query, out);

@@ -34,6 +34,7 @@ public final class CharClasses {
 
   /// Returns whether `c` has the Unicode White_Space property.
   public static boolean isWhitespace(int c) {
+    // Tab to carriage return, and NEL, are control characters that isSpaceChar does not cover.
     return (c >= 9 && c <= 13) || c == 0x85 || Character.isSpaceChar(c);
   }
 
@@ -64,6 +65,7 @@ public final class CharClasses {
   }
 
   public static boolean isHan(int c) {
+    // No Han character is below U+2E80, which saves the script lookup for most other text.
     return c >= 0x2E80 && Character.UnicodeScript.of(c) == Character.UnicodeScript.HAN;
   }
 

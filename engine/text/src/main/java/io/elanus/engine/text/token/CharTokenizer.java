@@ -37,13 +37,16 @@ public final class CharTokenizer implements Tokenizer {
       if (isTokenChar.test(c)) {
         start = start < 0 ? offset : start;
       } else if (start >= 0) {
-        out.accept(new Token(text.substring(start, offset), start, offset, position++, 1));
+        out.accept(
+            new Token(
+                text.substring(start, offset), start, offset, position++, /* positionLength= */ 1));
         start = -1;
       }
       offset += Character.charCount(c);
     }
     if (start >= 0) {
-      out.accept(new Token(text.substring(start), start, offset, position, 1));
+      out.accept(
+          new Token(text.substring(start), start, offset, position, /* positionLength= */ 1));
     }
   }
 }

@@ -39,6 +39,7 @@ class AnalyzerFileResourcesTest {
     registration.close();
   }
 
+  /// Stores `content` as the resource `words`, and returns the map from that name to its path.
   private Map<String, String> resource(String content) {
     byte[] bytes = content.getBytes(UTF_8);
     String path = "test/" + Sha256.hex(bytes);
@@ -46,6 +47,7 @@ class AnalyzerFileResourcesTest {
     return Map.of("words", path);
   }
 
+  /// Returns a JSON member `key` that refers to the resource `words`.
   private static String file(String key) {
     return "\"" + key + "\":{\"type\":\"remote\",\"resource_name\":\"words\",\"file_name\":\"f\"}";
   }

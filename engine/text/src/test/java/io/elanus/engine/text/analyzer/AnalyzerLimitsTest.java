@@ -65,6 +65,8 @@ class AnalyzerLimitsTest {
         .hasMessageContaining("filters");
   }
 
+  /// Builds 600 copies of a sub-analyzer, enough to exceed the totals of 512 filters and 50,000
+  /// stop words.
   private static Analyzer withSubAnalyzers(String each) {
     String named =
         IntStream.range(0, 600)

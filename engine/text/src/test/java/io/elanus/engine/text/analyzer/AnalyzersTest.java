@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Tests the output of the analyzers, tokenizers and filters, and the validation of their
-/// parameters.
+/// parameters. An expected [Token] lists its term, start offset, end offset, position and position
+/// length.
 class AnalyzersTest {
   private static List<String> terms(String params, String text) {
     return Analyzers.of(params).tokens(text).stream().map(Token::term).toList();
@@ -55,7 +56,8 @@ class AnalyzersTest {
     assertThat(analyzer.tokens("end of time").stream().map(Token::position)).containsExactly(0, 2);
   }
 
-  /// Compares with the recorded output of jieba-rs 0.6.8, which Milvus 2.6 uses.
+  /// Compares with the recorded output of jieba-rs 0.6.8, which Milvus 2.6 uses. The file's columns
+  /// are the mode, the HMM flag, the text and the expected terms.
   @Test
   void segmentsChineseLikeJiebaRs() throws IOException {
     Map<String, Analyzer> analyzers = new HashMap<>();

@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the parsing and application of synonym rules.
 class SynonymFilterTest {
+  /// Filters one token and returns the terms. Checks that its arbitrary offsets and position are
+  /// preserved.
   private static List<String> apply(String term, boolean expand, String... rules) {
     List<Token> tokens = new ArrayList<>();
     new SynonymFilter(List.of(rules), expand).wrap(tokens::add).accept(new Token(term, 3, 9, 7, 1));

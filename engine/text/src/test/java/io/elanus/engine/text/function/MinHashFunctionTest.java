@@ -34,7 +34,7 @@ class MinHashFunctionTest {
             "c",
             "",
             /* dynamicFieldEnabled= */ false,
-            0,
+            /* version= */ 0,
             List.of(TEXT, SIGNATURE),
             List.of(),
             List.of(function)));
@@ -70,7 +70,7 @@ class MinHashFunctionTest {
   @Test
   void rowsAndQueriesHaveTheSameSignatures() {
     TextFunctions functions = functions(Map.of("num_hashes", "4", "shingle_size", "2"));
-    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 3);
+    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 3);
     texts.addString("to be or not to be");
     texts.addNull();
     texts.addString("");
@@ -80,6 +80,7 @@ class MinHashFunctionTest {
 
     assertThat(signature(signatures, 0))
         .isEqualTo(signature(Map.of("num_hashes", "4", "shingle_size", "2"), "to be or not to be"));
+    // Null and empty texts have no shingles, so all bits are set.
     assertThat(signature(signatures, 1)).containsOnly(-1);
     assertThat(signature(signatures, 2)).containsOnly(-1);
   }

@@ -32,6 +32,7 @@ class MinHasherTest {
     "5000, 55db894092e2dc36"
   })
   void matchesReferenceXxh3(int length, String hash) {
+    // The input is an arbitrary pattern at offset 3, which also tests unaligned slices.
     byte[] bytes = new byte[length + 3];
     for (int i = 0; i < length; i++) {
       bytes[i + 3] = (byte) (i * i + 7 * i);

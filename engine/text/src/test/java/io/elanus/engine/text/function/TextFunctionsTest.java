@@ -37,14 +37,14 @@ class TextFunctionsTest {
             "c",
             "",
             /* dynamicFieldEnabled= */ false,
-            0,
+            /* version= */ 0,
             List.of(LANGUAGE, text, TERMS),
             List.of(),
             List.of(bm25)));
   }
 
   private static Column strings(@Nullable String... values) {
-    ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, values.length);
+    ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, values.length);
     for (String value : values) {
       if (value == null) {
         out.addNull();

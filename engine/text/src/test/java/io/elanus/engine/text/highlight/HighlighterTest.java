@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Tests fragment boundaries and tag placement.
+/// Tests fragment boundaries and tag placement. The query terms are `fox` and `dog`, and matches
+/// are wrapped alternately in `<>` and `{}`.
 class HighlighterTest {
   private static List<String> fragments(int size, int offset, int count, String text) {
     Highlighter highlighter =

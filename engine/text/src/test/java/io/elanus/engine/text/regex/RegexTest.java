@@ -27,7 +27,8 @@ class RegexTest {
             "(".repeat(5000) + ")".repeat(5000),
             "\\pL".repeat(4000),
             "(a)".repeat(1500))) {
-      assertThatThrownBy(() -> Regex.compile(expression, 0)).hasMessageContaining("too large");
+      assertThatThrownBy(() -> Regex.compile(expression, /* flags= */ 0))
+          .hasMessageContaining("too large");
     }
   }
 
@@ -35,7 +36,8 @@ class RegexTest {
   void rejectsCaseFoldingThatWouldNeverEnd() {
     for (String expression :
         List.of("(?i)ᲀ", "(?i:\\x{01c88})", "(?i)[\\x80-\\x{ffff}]", "(?i)\\Qᲀ")) {
-      assertThatThrownBy(() -> Regex.compile(expression, 0)).hasMessageContaining("U+1C80");
+      assertThatThrownBy(() -> Regex.compile(expression, /* flags= */ 0))
+          .hasMessageContaining("U+1C80");
     }
   }
 
@@ -48,10 +50,14 @@ class RegexTest {
             "word|".repeat(1000) + "org",
             "(?:a?){1000}".repeat(3),
             "ᲀ|[{1000}]{1000}|org")) {
-      assertThat(Regex.compile(expression, 0).find("info@example.org")).as(expression).isTrue();
+      assertThat(Regex.compile(expression, /* flags= */ 0).find("info@example.org"))
+          .as(expression)
+          .isTrue();
     }
   }
 
+  /// For random expressions that compile, the estimate must exceed 100 bytes per actual
+  /// instruction.
   @Test
   void sizeEstimateIsUpperBound() {
     List<String> parts =
@@ -88,7 +94,7 @@ class RegexTest {
       String expression =
           random.ints(8, 0, parts.size()).mapToObj(parts::get).collect(Collectors.joining());
       try {
-        Regex regex = Regex.compile(expression, 0);
+        Regex regex = Regex.compile(expression, /* flags= */ 0);
         assertThat(regex.sizeBytes())
             .as(expression)
             .isGreaterThan(100L * regex.pattern().programSize());

@@ -23,6 +23,7 @@ class TermIndexTest {
 
   private final Random random = new Random(7);
 
+  /// Returns up to `maxWords` one-letter words from `a` to `h`, or null one time in 20.
   private @Nullable String text(int maxWords) {
     if (random.nextInt(20) == 0) {
       return null;
@@ -36,7 +37,7 @@ class TermIndexTest {
   }
 
   private static Column column(List<@Nullable String> texts) {
-    ColumnBuilder builder = new ColumnBuilder(DataType.VARCHAR, 0, texts.size());
+    ColumnBuilder builder = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, texts.size());
     for (String text : texts) {
       if (text == null) {
         builder.addNull();
@@ -177,6 +178,7 @@ class TermIndexTest {
         expected[row >> 6] |= row % 3 == 0 || row == 4001 ? 1L << row : 0;
         assertThat(block.bufferedBytes()).isLessThan(3 << 20);
       }
+      // All rows have `a`, every third has `b`, and only row 4001 has w120030 (30 * 4001).
       TermQuery query = TermQuery.atLeast(ANALYZER, "a b w120030", 2);
 
       long[] inRuns = new long[expected.length];

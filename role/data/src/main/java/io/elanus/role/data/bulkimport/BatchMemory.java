@@ -31,7 +31,10 @@ final class BatchMemory {
 
   private long batchBytes;
   private long scratchBytes;
+
+  /// The heap currently reserved in the workspace, which later batches reuse.
   private long reservedBytes;
+
   private int rows;
 
   BatchMemory(Workspace workspace, CollectionSchema schema) {
@@ -57,6 +60,7 @@ final class BatchMemory {
     batchBytes = 0;
     scratchBytes = 0;
     rows = 0;
+    // Keep enough for a normal batch, and release what an oversized row needed beyond that.
     long excess = reservedBytes - COPIES * BATCH_BYTES - STEP_BYTES;
     if (excess > 0) {
       workspace.releaseHeap(excess);
@@ -84,6 +88,7 @@ final class BatchMemory {
   /// Accounts for temporary values that exist for only one row at a time.
   void addScratch(long bytes) {
     scratchBytes = Math.max(scratchBytes, bytes);
+    // Tops up the reservation.
     add(0);
   }
 

@@ -74,8 +74,10 @@ final class CellParser {
   static JsonNode reserveAndParse(
       String column, @Nullable FieldSchema field, String text, BatchMemory memory) {
     if (field == null || field.type().isVector()) {
+      // The parsed tree of a struct array or a vector lives as long as the batch.
       memory.add(parsedBytes(text));
     } else if (field.isDynamic()) {
+      // Dynamic fields are parsed later, one row at a time.
       memory.addScratch(parsedBytes(text));
     }
     return parse(column, field, text);

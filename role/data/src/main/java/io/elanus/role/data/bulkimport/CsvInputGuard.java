@@ -80,6 +80,8 @@ final class CsvInputGuard extends Reader {
     return escapePending ? ESCAPE : next;
   }
 
+  /// Returns whether `character` may precede an opening quote or follow a closing one. A quote may,
+  /// because `""` within a value is seen as a closing and an opening quote.
   private boolean mayAdjoinQuote(int character) {
     return character == separator || character == '\n' || character == '"';
   }

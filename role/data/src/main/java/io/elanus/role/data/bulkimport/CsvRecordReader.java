@@ -26,6 +26,8 @@ final class CsvRecordReader implements AutoCloseable {
   private final CSVFormat format;
   private final BatchMemory memory;
   private @Nullable Iterator<CSVRecord> records;
+
+  /// The input position at which the current parser was created.
   private long parserStart;
 
   /// Takes ownership of `in`, which must support `mark`.

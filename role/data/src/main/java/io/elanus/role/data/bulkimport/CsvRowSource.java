@@ -38,6 +38,7 @@ final class CsvRowSource implements RowSource {
     }
     Set<String> names = new HashSet<>();
     for (String name : header) {
+      // Column names outlive the batch, and take up to 2 bytes per character.
       memory.workspace().reserveHeap(CsvInputGuard.VALUE_BYTES + 2L * name.length());
       if (!names.add(name)) {
         throw new MalformedFileException("duplicate column '" + name + "'");
@@ -81,7 +82,8 @@ final class CsvRowSource implements RowSource {
     @Nullable FieldSchema field = schema.field(column);
     @Nullable StructSchema struct = schema.struct(column);
     if (field == null && struct == null) {
-      memory.add(3L * column.length()); // Every row stores the names of its dynamic keys.
+      // Every row stores the names of its dynamic keys, at up to 3 UTF-8 bytes per character.
+      memory.add(3L * column.length());
       return JsonNodeFactory.instance.stringNode(text);
     }
     boolean mayBeNull =

@@ -65,6 +65,7 @@ record EmbeddingFiller(
   /// Calls the models. A non-retriable error becomes IMPORT_FAILED, which fails the job.
   private ColumnBatch embed(ColumnBatch part, long rowOffset) {
     try {
+      // Cancellation fails a copy, which ends the wait without touching the embedder's future.
       CompletableFuture<ColumnBatch> pending = embedder.complete(schema, part, deadline).copy();
       try (var _ = workspace.cancellation().onCancel(pending::completeExceptionally)) {
         return pending.get();

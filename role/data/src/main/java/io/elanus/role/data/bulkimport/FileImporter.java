@@ -41,7 +41,9 @@ public final class FileImporter {
   /// @param stagedBytes the off-heap bytes per shard and partition at which staged rows are written
   /// @param heapBytes the heap use at which staged rows are written and a segment is closed
   public record Limits(long maxFileBytes, long stagedBytes, long heapBytes) {
-    /// Derives the limits from the memory budget; a larger budget produces larger segments.
+    /// Derives the limits from the memory guaranteed to tasks; a larger budget produces larger
+    /// segments. Staged rows may take three times that memory, within 32 to 256 MiB, because they
+    /// are off the heap and can spill to disk.
     public static Limits of(long maxFileBytes, MemoryBudget budget) {
       long guaranteedBytes = budget.pool(MemoryUse.TASKS).guaranteedBytes();
       return new Limits(
@@ -79,6 +81,7 @@ public final class FileImporter {
     }
     try (ImportBatchReader rows =
         new ImportBatchReader(files, request.collection(), request.files(), workspace)) {
+      // Reading a batch validates it, so the result is discarded.
       ColumnBatch batch = rows.next(/* firstKey= */ 0);
       while (batch != null) {
         batch = rows.next(/* firstKey= */ 0);
@@ -139,7 +142,7 @@ public final class FileImporter {
   /// rows.
   private static void checkUnchanged(ImportFile request, FileChecked current) {
     FileChecked checked = request.checked();
-    if (checked != null && !current.equals(checked)) { // A 0.1 coordinator may omit it.
+    if (checked != null && !current.equals(checked)) { // A coordinator of release 0.1 may omit it.
       throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED,
           "file %s changed during its import: it had %d rows in %d bytes, now %d in %d"
@@ -157,7 +160,7 @@ public final class FileImporter {
   public List<SegmentMeta> stamp(StampSegments request, Workspace workspace) {
     List<SegmentMeta> stamped = new ArrayList<>();
     for (SegmentMeta segment : request.segments()) {
-      long timestampBytes = 8L * segment.stats().rows();
+      long timestampBytes = (long) Long.BYTES * segment.stats().rows();
       workspace.reserveHeap(timestampBytes);
       new SegmentWriter(store, segment.path(), request.collection().schema())
           .rewriteTimestamps(request.ts());

@@ -42,7 +42,11 @@ final class ImportBatchReader implements AutoCloseable {
   private final TextFunctions functions;
   private final CollectionMeta collection;
   private final boolean generatesKeys;
+
+  /// Whether the file must not contain primary keys: they are auto ids, and the collection does not
+  /// allow overriding them.
   private final boolean rejectsKeys;
+
   private final String name;
   private final RowSource source;
   private final BatchMemory memory;
@@ -86,6 +90,7 @@ final class ImportBatchReader implements AutoCloseable {
     };
   }
 
+  /// Creates a source on `in`, and closes `in` if that fails.
   private static RowSource openOrClose(InputStream in, Function<InputStream, RowSource> reader) {
     try {
       return reader.apply(in);
@@ -144,6 +149,7 @@ final class ImportBatchReader implements AutoCloseable {
     return applyFunctions(columns);
   }
 
+  /// Adds the outputs of BM25 and MinHash functions. [EmbeddingFiller] adds embeddings later.
   private ColumnBatch applyFunctions(ColumnBatch columns) {
     try {
       return functions.complete(columns, memory::add);
@@ -157,6 +163,7 @@ final class ImportBatchReader implements AutoCloseable {
     }
   }
 
+  /// Converts rows to validated columns, with defaults and with auto ids from `firstKey`.
   private ColumnBatch assemble(List<JsonNode> batch, long firstKey) {
     JsonRows read = JsonRows.read(schema, batch, JsonRows.Mode.IMPORT);
     RowAssembler assembler = new RowAssembler(collection, read.columns(), read.rows());

@@ -26,6 +26,7 @@ final class ImportSegmentWriter implements AutoCloseable {
   /// The writer keeps a timestamp for each row and sorts a copy of the keys.
   private static final int WRITER_BYTES_PER_ROW = 40;
 
+  /// The estimated heap for the [SegmentMeta] and path of one written segment.
   private static final int METADATA_BYTES = 1024;
 
   private final ObjectStore store;
@@ -34,11 +35,16 @@ final class ImportSegmentWriter implements AutoCloseable {
   private final Workspace workspace;
   private final RowPartitioner partitioner;
   private final List<SegmentMeta> written = new ArrayList<>();
+
+  /// The directory of every segment started so far. Each has used one of the request's segment ids.
   private final List<String> paths = new ArrayList<>();
+
   private StagedRows staged;
 
   ImportSegmentWriter(
       ObjectStore store, ImportFile request, FileImporter.Limits limits, Workspace workspace) {
+    // One chunk is on the heap at a time. Its column builders grow by doubling, so the old and the
+    // new arrays together take up to three times its size.
     workspace.reserveHeap(3L * StagedRows.CHUNK_BYTES);
     this.store = store;
     this.request = request;
@@ -48,6 +54,7 @@ final class ImportSegmentWriter implements AutoCloseable {
     this.staged = new StagedRows(workspace, partitioner.groupCount());
   }
 
+  /// Stages a batch, and writes all staged rows once they reach an off-heap or heap limit.
   void add(ColumnBatch rows) {
     staged.add(rows, partitioner.groupsOf(rows));
     if (staged.sizeBytes()
@@ -74,6 +81,7 @@ final class ImportSegmentWriter implements AutoCloseable {
     staged = new StagedRows(workspace, partitioner.groupCount());
   }
 
+  /// Fails the import unless `more` of the segment ids that the coordinator allocated are left.
   private void requireIds(long more) {
     long available = request.output().segmentIds().count();
     if (paths.size() + more > available) {
@@ -87,6 +95,7 @@ final class ImportSegmentWriter implements AutoCloseable {
     }
   }
 
+  /// Writes staged rows of a group as one segment, until they run out or a size limit is reached.
   private void writeSegment(int group) {
     requireIds(1);
     workspace.reserveHeap(METADATA_BYTES);

@@ -35,7 +35,10 @@ final class JsonRowSource implements RowSource {
   private final BatchMemory memory;
   private final JsonParser parser;
   private final boolean lines;
+
+  /// Whether the array is inside `{"rows": ...}`.
   private final boolean wrapped;
+
   private long rows;
 
   /// Advances to the first row. Throws [tools.jackson.core.JacksonException] for a malformed file.
@@ -92,6 +95,7 @@ final class JsonRowSource implements RowSource {
     return row;
   }
 
+  /// Rejects content after the rows. `last` is a closing bracket, or null at the end of the input.
   private void checkEnd(JsonToken last) {
     if (lines) {
       if (last != null) {

@@ -71,6 +71,8 @@ final class NpyColumn {
     }
   }
 
+  /// Returns whether the file's elements can supply a field of `type`. NumPy's kinds are `b`
+  /// (boolean), `i` (signed), `u` (unsigned), `f` (float), and `U` or `S` (string).
   private boolean accepts(DataType type) {
     char kind = header.kind();
     int bytes = header.itemBytes();
@@ -149,6 +151,7 @@ final class NpyColumn {
     };
   }
 
+  /// Converts a row of 32- or 64-bit floats to a little-endian float32 vector.
   private byte[] floats(ByteBuffer rows, int offset) {
     int dim = (int) header.width();
     ByteBuffer vector = ByteBuffer.allocate(4 * dim).order(ByteOrder.LITTLE_ENDIAN);

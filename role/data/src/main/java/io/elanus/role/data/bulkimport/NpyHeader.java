@@ -33,8 +33,11 @@ record NpyHeader(
   private static final String MAGIC = "\u0093NUMPY";
   private static final int VERSION_OFFSET = 6;
   private static final int LENGTH_OFFSET = 8;
+
+  /// Captures the byte order, the kind and the size of an element, as in `<f4`.
   private static final Pattern ELEMENT =
       Pattern.compile("'descr':\\s*'([<>|=]?)([a-zA-Z])(\\d{1,9})'");
+
   private static final Pattern SHAPE = Pattern.compile("'shape':\\s*\\(([\\d, ]*)\\)");
   private static final Pattern COLUMN_MAJOR = Pattern.compile("'fortran_order':\\s*True");
 

@@ -45,6 +45,7 @@ final class NpyRowSource implements RowSource {
                     column.name(),
                     column.rows()));
       }
+      // A batch holds each value twice: as raw bytes and decoded.
       rowBytes += 2L * column.rowBytes();
     }
     this.batchRows = memory.rowsPerBatch(rowBytes);

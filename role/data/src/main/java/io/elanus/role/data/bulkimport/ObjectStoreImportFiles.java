@@ -68,6 +68,7 @@ public final class ObjectStoreImportFiles implements ImportFiles {
       this.size = size;
     }
 
+    /// Refills the buffer if it is used up, and returns whether no bytes remain.
     private boolean isAtEnd() {
       if (position == buffer.length && nextOffset < size) {
         buffer = store.getRange(key, nextOffset, (int) Math.min(BUFFER_BYTES, size - nextOffset));

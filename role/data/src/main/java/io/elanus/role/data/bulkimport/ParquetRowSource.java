@@ -43,6 +43,7 @@ final class ParquetRowSource implements RowSource {
     }
   }
 
+  /// Checks the types of the columns that match a field or struct, and selects them for reading.
   private void select(CollectionSchema schema) {
     for (SchemaNode column : reader.columns()) {
       FieldSchema field = schema.field(column.name());

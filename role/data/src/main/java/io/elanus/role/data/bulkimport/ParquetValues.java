@@ -14,6 +14,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 record ParquetValues(CollectionSchema schema, BatchMemory memory) {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
+  /// Returns `value` in the form that row validation expects. A column without a field is an array
+  /// of structs.
   JsonNode convert(String column, JsonNode value) {
     FieldSchema field = schema.field(column);
     if (value.isString()) {

@@ -20,6 +20,8 @@ import java.util.TreeMap;
 ///
 /// Not thread-safe.
 final class StagedRows implements AutoCloseable {
+  /// The reference that ends a list. All its bytes are equal, so memory can be filled with it
+  /// bytewise.
   private static final long END = -1;
 
   /// Rows are gathered into chunks of about this size.
@@ -31,13 +33,19 @@ final class StagedRows implements AutoCloseable {
 
   private final Workspace workspace;
   private final List<Batch> batches = new ArrayList<>();
+
+  /// A reference (see [Batch]) to the oldest row of each group, or [#END] if the group is empty.
   private final long[] heads;
+
+  /// A reference to the newest row of each non-empty group.
   private final long[] tails;
+
   private long sizeBytes;
   private long heapBytes;
 
   StagedRows(Workspace task, int groups) {
     this.workspace = task.phase();
+    // A head and a tail per group.
     workspace.reserveHeap(2L * Long.BYTES * groups);
     this.heads = new long[groups];
     this.tails = new long[groups];
@@ -58,6 +66,7 @@ final class StagedRows implements AutoCloseable {
     return 2L * Columns.OVERHEAD_BYTES * rows.columns().size();
   }
 
+  /// Copies a batch off the heap and appends row `i` to the group `groups[i]`.
   void add(ColumnBatch rows, int[] groups) {
     MemorySegment next = workspace.allocate((long) Long.BYTES * rows.rows()).fill((byte) END);
     long first = (long) batches.size() << Integer.SIZE;

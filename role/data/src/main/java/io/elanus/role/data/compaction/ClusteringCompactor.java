@@ -57,6 +57,7 @@ final class ClusteringCompactor {
     this.deadRows = DeadRowFilter.of(request);
   }
 
+  /// Writes the sorted outputs and returns those that have rows.
   List<SegmentMeta> run() {
     List<SegmentMeta> written = new ArrayList<>();
     if (request.outputs().size() == 1) {
@@ -71,6 +72,7 @@ final class ClusteringCompactor {
     try (Workspace sampling = workspace.phase()) {
       splitPoints = sample(sampling);
     }
+    // For each output, the directories of its runs.
     List<List<String>> runs = new ArrayList<>();
     request.outputs().forEach(_ -> runs.add(new ArrayList<>()));
     long position = 0;
@@ -89,6 +91,7 @@ final class ClusteringCompactor {
   ///
   /// @param keys values of the clustering key, not primary keys; see [ClusteringKeys]
   private record SplitPoints(PrimaryKeys keys, long[] positions) {
+    /// Returns the index of the output for a row: the number of split points at or below it.
     int outputOf(PrimaryKeys rowKeys, int row, long position) {
       int low = 0;
       int high = positions.length;
@@ -116,6 +119,7 @@ final class ClusteringCompactor {
     int maxOutputs = request.outputs().size();
     long step = Math.max(1, total / ((long) SAMPLES_PER_OUTPUT * maxOutputs));
     if (field.type().isVariableWidth()) {
+      // Without a max_length, assume the limit of a VARCHAR.
       long maxLength =
           Long.parseLong(
               field.typeParams().getOrDefault(TypeParamKeys.MAX_LENGTH, "65535").strip());
@@ -126,6 +130,7 @@ final class ClusteringCompactor {
     List<PrimaryKeys> parts = new ArrayList<>();
     List<long[]> samplePositions = new ArrayList<>();
     List<long[]> weights = new ArrayList<>();
+    // The position, across all inputs, of the current input's first row.
     long first = 0;
     for (SegmentMeta input : request.inputs()) {
       try (InputSegments inputs = new InputSegments(store, workspace)) {
@@ -165,6 +170,7 @@ final class ClusteringCompactor {
       Column column = RowGatherer.columnOf(schemaField, rows);
       for (int i = 0; i < bytes.length; i++) {
         int row = RowGatherer.rowIn(column, rows.rows()[i]);
+        // The difference of the ordinals is 0 for a null that stores no value, and otherwise 1.
         bytes[i] +=
             column.offsets() != null
                 ? column.lengthBytesAt(row)
@@ -216,7 +222,8 @@ final class ClusteringCompactor {
     return new SplitPoints(samples.take(splitSamples), splitPositions);
   }
 
-  /// Writes the rows of an input as one run per output.
+  /// Writes the rows of an input as one run per output, and adds the directories to `runs`. `first`
+  /// is the number of rows in the preceding inputs.
   private void splitIntoRuns(
       SegmentMeta input, SplitPoints splitPoints, long first, List<List<String>> runs) {
     try (InputSegments inputs = new InputSegments(store, workspace)) {
@@ -272,6 +279,7 @@ final class ClusteringCompactor {
         fields);
   }
 
+  /// Sorts the runs in `paths` into one output, and then deletes them.
   private void mergeRuns(Compact.Output output, List<String> paths, List<SegmentMeta> written) {
     try (InputSegments inputs = new InputSegments(store, workspace)) {
       List<LiveRows> runs = paths.stream().map(inputs::all).toList();
@@ -281,6 +289,7 @@ final class ClusteringCompactor {
     paths.forEach(path -> store.deleteAll(path + "/"));
   }
 
+  /// Sorts the rows of `sources` into a segment and adds it to `written`, unless there are no rows.
   private void write(Compact.Output output, List<LiveRows> sources, List<SegmentMeta> written) {
     int[] positions = sortedPositions(sources);
     if (positions.length == 0) {

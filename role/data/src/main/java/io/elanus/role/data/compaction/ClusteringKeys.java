@@ -19,7 +19,8 @@ final class ClusteringKeys {
 
   private ClusteringKeys() {}
 
-  /// Returns the values of some rows of a column from [RowGatherer#columnOf].
+  /// Returns the values of some rows of a column from [RowGatherer#columnOf]. A column with offsets
+  /// holds strings.
   static PrimaryKeys of(Column column, int... rows) {
     IntStream columnRows = IntStream.of(rows).map(row -> RowGatherer.rowIn(column, row));
     return column.offsets() == null
@@ -30,7 +31,8 @@ final class ClusteringKeys {
                 .toArray(String[]::new));
   }
 
-  /// Estimates the heap needed to hold and sort the keys of `rows`.
+  /// Estimates the heap needed to hold and sort the keys of `rows`, allowing three bytes per UTF-8
+  /// byte of a string.
   static long heapBytes(Column column, int[] rows) {
     return column.offsets() == null
         ? NUMBER_BYTES * rows.length

@@ -63,6 +63,7 @@ public final class Compactor {
     }
   }
 
+  /// Concatenates the live rows of all inputs into the first output, without sorting them.
   private List<SegmentMeta> merge(Compact request) {
     Compact.Output output = request.outputs().getFirst();
     CollectionSchema schema = request.collection().schema();

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// expired by the collection's TTL or its TTL field.
 ///
 /// Immutable.
+///
+/// @param ttlMs the lifetime of a row; applies only if it is positive
+/// @param expiryField holds each row's expiry time in epoch microseconds; null if there is no TTL
+///   field
 record DeadRowFilter(
     List<DeltaLogMeta> deltas, HybridTs readTs, long ttlMs, @Nullable FieldSchema expiryField) {
 

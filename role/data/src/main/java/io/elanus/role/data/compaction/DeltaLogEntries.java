@@ -12,17 +12,19 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
 import java.util.Arrays;
 
-/// The deletes of one delta log up to a timestamp, as parallel arrays.
+/// The deletes of one delta log up to a timestamp. Key `i` was deleted at the time tick `ticks[i]`
+/// in the partition `partitions[i]`, which may be [DeltaLog#ALL_PARTITIONS].
 ///
 /// Immutable. Callers must not modify the arrays.
 record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
 
-  /// Reads the deletes with ticks up to `readTs`, and reserves their heap in `workspace`.
+  /// Reads the deletes with time ticks up to `readTs`, and reserves their heap in `workspace`.
   ///
   /// @throws DbException DATA_INTEGRITY if the delta log is corrupt
   static DeltaLogEntries read(
       ObjectStore store, DeltaLogMeta meta, HybridTs readTs, Workspace workspace) {
-    // Covers the file, its decoded form and the filtered copies.
+    // The file size counts twice, for its bytes and their decoded form. The 64 bytes per entry
+    // allow for object overhead and the filtered copies.
     workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
     DeltaLog log = DeltaLog.read(store, meta.path());
     if (log.ticks().length != meta.entries()) {

@@ -36,6 +36,7 @@ final class InputSegments implements AutoCloseable {
   List<LiveRows> live(List<SegmentMeta> metas, DeadRowFilter deadRows) {
     List<SealedSegment> segments = metas.stream().map(meta -> open(meta.path())).toList();
     deadRows.applyTo(segments, metas.getFirst().location().partitionId(), store, workspace);
+    // A row that was never deleted has the delete time tick 0.
     return segments.stream()
         .map(segment ->
             select(
@@ -54,6 +55,7 @@ final class InputSegments implements AutoCloseable {
   }
 
   private SealedSegment open(String path) {
+    // There is one writer for all inputs, so only the first reserves its heap.
     workspace.reserveHeap(open.isEmpty() ? WRITER_HEAP_BYTES : 0);
     open.add(SealedSegment.open(store, path, SegmentMemory.mapped(store, workspace)));
     return open.getLast();

@@ -57,7 +57,8 @@ final class RowGatherer {
     return new ColumnBatch(positions.length, gathered);
   }
 
-  /// Maps a segment row to its index in a column returned by [#columnOf].
+  /// Maps a segment row to its index in a column returned by [#columnOf]: the row itself, or 0 in a
+  /// single-row column of defaults.
   static int rowIn(Column column, int row) {
     return Math.min(row, column.rows() - 1);
   }

@@ -87,6 +87,7 @@ public final class IndexBuildTask {
     Map<String, String> params = index.buildParams();
     BuildParams build = IndexParams.parseBuild(typeOf(params), params);
     MetricType metric = IndexParamKeys.metricType(params).elementMetric();
+    // An ARRAY_OF_VECTOR field is indexed by its individual vectors. Null for other fields.
     DataType elementType =
         field != null && field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : null;
     SealedSegment segment =
@@ -102,6 +103,7 @@ public final class IndexBuildTask {
         return new SegmentIndexMeta(
             index.id(), index.fieldId(), /* path= */ "", /* sizeBytes= */ 0, segment.rows());
       }
+      // The seed depends only on the ids, so that a retry uses the same one.
       long seed = request.segment().id().value() * 31 + index.id().value();
       VectorIndex built =
           VectorIndexBuilder.build(

@@ -50,9 +50,15 @@ final class ColumnChunkReader {
   private final FileBuffers.Buffer pageBuffer;
 
   private ParquetCodec codec = ParquetCodec.UNCOMPRESSED;
+
+  /// The file offset of the next page header.
   private long offset;
+
   private long chunkEnd;
+
+  /// The number of entries after the current one in the column chunk.
   private long leftInChunk;
+
   private int leftInPage;
   private LongSupplier repetitions = () -> 0;
   private LongSupplier definitions = () -> 0;
@@ -127,6 +133,8 @@ final class ColumnChunkReader {
     }
   }
 
+  /// Reads and decompresses the next page. A dictionary page adds no entries, and pages of other
+  /// types are skipped.
   private void nextPage() {
     ThriftStruct header = readHeader();
     int size = header.count(UNCOMPRESSED_BYTES);
@@ -152,6 +160,8 @@ final class ColumnChunkReader {
     }
   }
 
+  /// Consumes a page header. Its length is not stored, so the read is repeated with more bytes
+  /// until it parses.
   private ThriftStruct readHeader() {
     for (int length = HEADER_BYTES; ; length *= 8) {
       ByteCursor in =
@@ -168,6 +178,7 @@ final class ColumnChunkReader {
     }
   }
 
+  /// In version 1 the levels and the values are compressed together.
   private void openV1(ThriftStruct header, MemorySegment stored, MemorySegment page) {
     codec.decompress(stored, page, workspace);
     leftInPage = header.count(PAGE_VALUES);
@@ -177,6 +188,8 @@ final class ColumnChunkReader {
     values.setPage(encoding(header, V1_ENCODING), in.rest());
   }
 
+  /// Consumes the levels of a version 1 page and returns their decoder. Levels of 0 bits are not
+  /// stored.
   private LongSupplier levels(ByteCursor in, ParquetEncoding encoding, int width) {
     if (width == 0 || encoding == ParquetEncoding.RLE) {
       return new RleHybridDecoder(in.take(width == 0 ? 0 : in.i32()), width);

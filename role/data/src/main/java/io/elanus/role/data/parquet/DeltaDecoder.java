@@ -6,6 +6,10 @@ import java.util.function.LongSupplier;
 
 /// Decodes DELTA_BINARY_PACKED integers. Sums wrap around, and callers truncate INT32 values.
 ///
+/// The header holds the block size, the miniblocks per block, the value count and the first value.
+/// Each block then has its minimum delta, one bit width per miniblock, and the bit-packed deltas
+/// minus that minimum.
+///
 /// Not thread-safe.
 final class DeltaDecoder implements LongSupplier {
   private final ByteCursor in;
@@ -14,7 +18,10 @@ final class DeltaDecoder implements LongSupplier {
   private final int total;
   private MemorySegment widths = MemorySegment.NULL;
   private MemorySegment packed = MemorySegment.NULL;
+
+  /// The index in `widths` of the next miniblock.
   private int miniblock;
+
   private int width;
   private long minDelta;
   private long value;
@@ -24,6 +31,7 @@ final class DeltaDecoder implements LongSupplier {
     in = new ByteCursor(encoded);
     int blockValues = in.count();
     miniblocks = in.count();
+    // A miniblock must have a multiple of 8 values, so that it ends on a byte boundary.
     ParquetException.check(
         miniblocks > 0 && blockValues > 0 && blockValues % (8L * miniblocks) == 0,
         "a delta block has an invalid size");

@@ -40,12 +40,15 @@ final class FileBuffers implements AutoCloseable {
 
   /// A growable buffer. Each call invalidates the memory that the previous one returned.
   final class Buffer {
+    /// Holds only the current allocation, so that it can be freed when the buffer grows.
     private Workspace owner = workspace.phase();
+
     private MemorySegment memory = MemorySegment.NULL;
 
     /// Returns `length` bytes of undefined content.
     MemorySegment resize(long length) {
       if (length > memory.byteSize()) {
+        // The spare quarter avoids reallocating for each slightly larger page.
         long capacity = length + length / 4;
         totalBytes += capacity - memory.byteSize();
         if (length > MAX_BUFFER_BYTES || totalBytes > MAX_TOTAL_BYTES) {

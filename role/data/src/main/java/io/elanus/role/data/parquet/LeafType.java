@@ -69,8 +69,9 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
           case FIXED_LEN_BYTE_ARRAY -> element.count(TYPE_LENGTH);
         };
     LeafType plain = new LeafType(physical, width, Logical.NONE, /* scale= */ 0);
+    // INT96 is the legacy timestamp type, with nanosecond precision.
     if (physical == Physical.INT96) {
-      return plain.withLogical(Logical.TIMESTAMP, 9);
+      return plain.withLogical(Logical.TIMESTAMP, /* newScale= */ 9);
     }
     if (element.has(LOGICAL_TYPE)) {
       return plain.annotated(element.struct(LOGICAL_TYPE));
@@ -86,7 +87,8 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
   private LeafType annotated(ThriftStruct union) {
     int id = union.unionId();
     return switch (id) {
-      case 1, 4, 12 -> withLogical(Logical.STRING, 0); // STRING, ENUM, JSON
+      // STRING, ENUM and JSON.
+      case 1, 4, 12 -> withLogical(Logical.STRING, /* newScale= */ 0);
       // DECIMAL: field 1 is the scale.
       case 5 -> withLogical(Logical.DECIMAL, union.struct(id).count(1));
       // TIMESTAMP: field 1 is isAdjustedToUTC, field 2 the unit (1 millis, 2 micros, 3 nanos).
@@ -95,11 +97,12 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
               union.struct(id).isFalse(1) ? Logical.LOCAL_TIMESTAMP : Logical.TIMESTAMP,
               3 * union.struct(id).struct(2).unionId());
       // INTEGER: field 2 is isSigned.
-      case 10 -> union.struct(id).isFalse(2) ? withLogical(Logical.UNSIGNED, 0) : this;
-      case 11 -> withLogical(Logical.NULL, 0);
-      case 14 -> withLogical(Logical.UUID, 0);
-      case 15 -> withLogical(Logical.FLOAT16, 0);
-      default -> withLogical(Logical.UNSUPPORTED, 0);
+      case 10 ->
+          union.struct(id).isFalse(2) ? withLogical(Logical.UNSIGNED, /* newScale= */ 0) : this;
+      case 11 -> withLogical(Logical.NULL, /* newScale= */ 0);
+      case 14 -> withLogical(Logical.UUID, /* newScale= */ 0);
+      case 15 -> withLogical(Logical.FLOAT16, /* newScale= */ 0);
+      default -> withLogical(Logical.UNSUPPORTED, /* newScale= */ 0);
     };
   }
 
@@ -107,13 +110,13 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
   /// that enum in `parquet.thrift`.
   private LeafType converted(ThriftStruct element) {
     return switch (element.count(CONVERTED_TYPE)) {
-      case 0, 4, 19 -> withLogical(Logical.STRING, 0); // UTF8, ENUM, JSON
+      case 0, 4, 19 -> withLogical(Logical.STRING, /* newScale= */ 0); // UTF8, ENUM, JSON
       case 5 -> withLogical(Logical.DECIMAL, element.has(SCALE) ? element.count(SCALE) : 0);
-      case 9 -> withLogical(Logical.TIMESTAMP, 3);
-      case 10 -> withLogical(Logical.TIMESTAMP, 6);
-      case 11, 12, 13, 14 -> withLogical(Logical.UNSIGNED, 0);
+      case 9 -> withLogical(Logical.TIMESTAMP, /* newScale= */ 3);
+      case 10 -> withLogical(Logical.TIMESTAMP, /* newScale= */ 6);
+      case 11, 12, 13, 14 -> withLogical(Logical.UNSIGNED, /* newScale= */ 0);
       case 15, 16, 17, 18 -> this; // Signed integers
-      default -> withLogical(Logical.UNSUPPORTED, 0);
+      default -> withLogical(Logical.UNSUPPORTED, /* newScale= */ 0);
     };
   }
 
@@ -124,6 +127,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
         || physical == Physical.INT96;
   }
 
+  /// Converts a boolean or numeric value, given as its raw bits.
   JsonNode toJson(long bits) {
     return switch (physical) {
       case BOOLEAN -> NODES.booleanNode(bits != 0);

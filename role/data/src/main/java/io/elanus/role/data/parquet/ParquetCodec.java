@@ -29,6 +29,8 @@ enum ParquetCodec {
   LZ4_RAW;
 
   private static final int STEP_BYTES = 16 << 10;
+
+  /// An allowance for the Brotli decoder's Huffman tables.
   private static final int BROTLI_TABLE_BYTES = 4 << 20;
 
   /// Decompresses `source`, which must fill `target` exactly. Both must be native memory.
@@ -85,6 +87,7 @@ enum ParquetCodec {
   private static int brotli(ByteBuffer in, ByteBuffer out, Workspace workspace) throws IOException {
     // The decoder grows its window on the heap, up to the size in the first byte (RFC 7932, 9.1).
     int windowBits = (in.get(0) & 1) == 0 ? 16 : 17 + ((in.get(0) >> 1) & 7);
+    // While the window doubles, the old and the new one take 1.5 times its final size.
     long heapBytes = (3L << windowBits) / 2 + BROTLI_TABLE_BYTES;
     workspace.reserveHeap(heapBytes);
     try {

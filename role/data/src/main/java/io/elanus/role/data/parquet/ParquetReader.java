@@ -30,7 +30,10 @@ public final class ParquetReader implements AutoCloseable {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
   private static final int MAGIC = 0x31524150; // PAR1
   private static final int ENCRYPTED_MAGIC = 0x45524150; // PARE
+
+  /// A file ends with the footer's length and the magic number, 4 bytes each.
   private static final int TAIL_BYTES = 8;
+
   private static final int MAX_FOOTER_BYTES = 128 << 20;
 
   // Estimated heap sizes.
@@ -54,7 +57,11 @@ public final class ParquetReader implements AutoCloseable {
   private final SchemaNode root;
   private final Iterator<ThriftStruct> rowGroups;
   private final List<SchemaNode> selected = new ArrayList<>();
+
+  /// The reader of each leaf column in schema order; null if the column is not selected.
   private final @Nullable ColumnChunkReader[] leaves;
+
+  /// The number of unread rows in the current row group.
   private long leftInGroup;
 
   /// Reads the footer.
@@ -178,7 +185,8 @@ public final class ParquetReader implements AutoCloseable {
     return Objects.requireNonNull(leaves[index]);
   }
 
-  /// All leaves below a node agree on its shape, so the levels of the first one decide.
+  /// Consumes the next value of `node`, which is null or an empty list if it is absent. All leaves
+  /// below a node agree on its shape, so the levels of the first one decide.
   private JsonNode read(SchemaNode node) {
     ColumnChunkReader first = leaf(node.firstLeaf);
     if (first.definition() < node.definitionLevel) {
@@ -201,6 +209,7 @@ public final class ParquetReader implements AutoCloseable {
     return elements;
   }
 
+  /// Consumes a value that is known to exist. For a repeated node, this is one element.
   private JsonNode readPresent(SchemaNode node) {
     if (node.type() != null) {
       reserve.accept(VALUE_BYTES);

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 final class RleHybridDecoder implements LongSupplier {
   private final ByteCursor in;
   private final int width;
+
+  /// The values of the current run, or null if they all equal `repeated`.
   private @Nullable MemorySegment packed;
+
   private long repeated;
   private long runLength;
   private long index;
@@ -20,6 +23,7 @@ final class RleHybridDecoder implements LongSupplier {
     ParquetException.check(width <= Integer.SIZE, "a bit width exceeds 32");
     this.in = new ByteCursor(runs);
     this.width = width;
+    // Values of 0 bits take no input and form an endless run of zeros.
     this.runLength = width == 0 ? Long.MAX_VALUE : 0;
   }
 

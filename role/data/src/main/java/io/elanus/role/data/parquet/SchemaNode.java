@@ -29,6 +29,8 @@ public final class SchemaNode {
   private static final int LIST = 3;
 
   private static final int MAX_DEPTH = 100;
+
+  /// The estimated heap size of a node without its name.
   private static final int NODE_BYTES = 256;
 
   private final String name;
@@ -64,6 +66,8 @@ public final class SchemaNode {
     ParquetException.check(elements.hasNext(), "the schema is truncated");
     ParquetException.check(depth <= MAX_DEPTH, "the schema is nested too deeply");
     ThriftStruct element = elements.next();
+    // Per byte of the name: 1 for its copy, and up to 2 each for the decoding buffer and the
+    // string.
     workspace.reserveHeap(NODE_BYTES + 5 * element.binary(NAME).byteSize());
     name = new String(element.binary(NAME).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
     Repetition repetition =
@@ -86,7 +90,8 @@ public final class SchemaNode {
     }
     endLeaf = nextLeaf;
     children = List.copyOf(nodes);
-    // The format's compatibility rules: in all other cases the repeated node is itself the element.
+    // A standard list has three levels, of which the repeated middle one only wraps the element. In
+    // the legacy layouts excluded here, the repeated node is itself the element.
     boolean middleOfList =
         parent != null
             && parent.annotatedList

@@ -29,7 +29,11 @@ final class ThriftStruct {
   private static final int FIELD_IDS = 20;
 
   private final MemorySegment bytes;
+
+  /// The type id of each field, by field id; 0 if the field is absent.
   private final byte[] types = new byte[FIELD_IDS];
+
+  /// The offset in `bytes` of each field's value, by field id.
   private final int[] offsets = new int[FIELD_IDS];
 
   /// Consumes the struct at the position of `in`.
@@ -136,6 +140,7 @@ final class ThriftStruct {
     return new ThriftStruct(field(id, STRUCT));
   }
 
+  /// Returns the elements of a list field, which are decoded as the iterator advances.
   Iterator<ThriftStruct> structs(int id) {
     ByteCursor in = field(id, LIST);
     return IntStream.range(0, listSize(in.u8(), in)).mapToObj(_ -> new ThriftStruct(in)).iterator();

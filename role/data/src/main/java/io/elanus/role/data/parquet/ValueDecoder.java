@@ -13,17 +13,27 @@ import tools.jackson.databind.JsonNode;
 /// Not thread-safe.
 final class ValueDecoder {
   private final LeafType type;
+
+  /// Receives the heap size of each value before it is allocated.
   private final LongConsumer reserve;
+
   private final FileBuffers.Buffer offsetBuffer;
   private final FileBuffers.Buffer previousBuffer;
   private MemorySegment dictionary = MemorySegment.NULL;
+
+  /// The int32 offset of each entry of a BYTE_ARRAY dictionary.
   private MemorySegment dictionaryOffsets = MemorySegment.NULL;
+
   private int dictionarySize;
 
   private ParquetEncoding encoding = ParquetEncoding.PLAIN;
   private MemorySegment page = MemorySegment.NULL;
   private @Nullable Supplier<JsonNode> values;
+
+  /// The last DELTA_BYTE_ARRAY value.
   private MemorySegment previous = MemorySegment.NULL;
+
+  /// The index in the page of the next value; used only for plain booleans and BYTE_STREAM_SPLIT.
   private long index;
 
   ValueDecoder(LeafType type, FileBuffers buffers, LongConsumer reserve) {
@@ -38,6 +48,7 @@ final class ValueDecoder {
     dictionary = entries;
     dictionarySize = size;
     if (type.physical() == LeafType.Physical.BYTE_ARRAY) {
+      // Each entry has at least its 4-byte length.
       ParquetException.check(4L * size <= entries.byteSize(), "a dictionary is truncated");
       dictionaryOffsets = offsetBuffer.resize(4L * size);
       ByteCursor in = new ByteCursor(entries);
@@ -62,6 +73,7 @@ final class ValueDecoder {
     return values.get();
   }
 
+  /// Returns a supplier of the current page's values.
   private Supplier<JsonNode> open(ByteCursor in) {
     boolean bool = type.physical() == LeafType.Physical.BOOLEAN;
     return switch (encoding) {
@@ -140,6 +152,8 @@ final class ValueDecoder {
     return type.toJson(value.toArray(ValueLayout.JAVA_BYTE));
   }
 
+  /// Decodes DELTA_LENGTH_BYTE_ARRAY: the delta-encoded lengths of all values, followed by their
+  /// bytes.
   private Supplier<MemorySegment> lengthPrefixed(MemorySegment encoded) {
     require(type.isBinary());
     DeltaDecoder lengths = new DeltaDecoder(encoded);

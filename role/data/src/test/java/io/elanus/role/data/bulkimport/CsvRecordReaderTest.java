@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Pins the CSV dialect of imports, including the cases in which Commons CSV alone would differ.
 class CsvRecordReaderTest {
   private static final CollectionSchema SCHEMA =
-      new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, List.of());
+      new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, /* version= */ 1, List.of());
 
   /// Renders each record as `<value|value>`, followed by the error message, if any.
   private static String read(String csv, char separator, Workspace workspace) {
@@ -67,6 +67,7 @@ class CsvRecordReaderTest {
     }
   }
 
+  /// The reader replaces its parser every 64 Ki characters, and this input has 200,000.
   @Test
   void losesNoRecordWhenParserIsReplaced() {
     assertThat(read(" a ,\"b\n\"\r\n".repeat(20_000), ',', Workspace.UNTRACKED))

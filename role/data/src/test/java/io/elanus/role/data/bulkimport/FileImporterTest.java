@@ -54,7 +54,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests the validation and writing of import files, including limits and cancellation.
+/// Tests the validation and writing of import files, including limits and cancellation. The
+/// collection has two shards and the fields `id` (100), a two-dimensional vector `v` (101) and the
+/// dynamic field (102).
 class FileImporterTest {
   private static final VChannel SHARD_0 = new VChannel("dml_0_1v0");
   private static final VChannel SHARD_1 = new VChannel("dml_1_1v1");
@@ -87,7 +89,11 @@ class FileImporterTest {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
         new CollectionSchema(
-            "c", "", /* dynamicFieldEnabled= */ true, 1, List.of(key, vector, dynamic)),
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ true,
+            /* version= */ 1,
+            List.of(key, vector, dynamic)),
         List.of(SHARD_0, SHARD_1),
         List.of(new PartitionMeta(PARTITION, "_default", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
@@ -195,13 +201,14 @@ class FileImporterTest {
             DataType.INT8,
             FieldSchema.Flags.NULLABLE,
             Map.of("max_capacity", "2"),
-            null);
+            /* defaultValue= */ null);
     CollectionMeta plain = collection(/* autoId= */ false);
     List<FieldSchema> fields = new ArrayList<>(plain.schema().fields());
     fields.add(array);
     CollectionMeta collection =
         plain.withSchema(
-            new CollectionSchema("c", "", /* dynamicFieldEnabled= */ true, 1, List.copyOf(fields)));
+            new CollectionSchema(
+                "c", "", /* dynamicFieldEnabled= */ true, /* version= */ 1, List.copyOf(fields)));
     String rows = "{'id':1,'v':[1,1],'a':%s}";
 
     SegmentMeta written =
@@ -234,7 +241,13 @@ class FileImporterTest {
     CollectionMeta collection =
         plain.withSchema(
             new CollectionSchema(
-                "c", "", /* dynamicFieldEnabled= */ true, 1, fields, List.of(), List.of(function)));
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ true,
+                /* version= */ 1,
+                fields,
+                List.of(),
+                List.of(function)));
 
     SegmentMeta written =
         write(
@@ -244,6 +257,7 @@ class FileImporterTest {
             .getFirst();
 
     SealedSegment segment = SealedSegment.open(store, written.path());
+    // Two distinct terms, each with a 4-byte index and a 4-byte frequency.
     assertThat(Objects.requireNonNull(segment.column(new FieldId(104))).bytesAt(0)).hasSize(16);
     segment.release();
     String withOutput = "{'id':1,'v':[1,1],'text':'a','terms':{'1':1}}";
@@ -265,7 +279,13 @@ class FileImporterTest {
     CollectionMeta collection =
         plain.withSchema(
             new CollectionSchema(
-                "c", "", /* dynamicFieldEnabled= */ true, 1, fields, List.of(), List.of(function)));
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ true,
+                /* version= */ 1,
+                fields,
+                List.of(),
+                List.of(function)));
     embedder = (_, rows, _) -> CompletableFuture.completedFuture(withLengths(rows));
 
     SegmentMeta written =
@@ -306,11 +326,12 @@ class FileImporterTest {
             "c",
             "",
             /* dynamicFieldEnabled= */ false,
-            1,
+            /* version= */ 1,
             List.of(wide, text),
             List.of(),
             List.of(function));
-    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 100);
+    ColumnBuilder strings =
+        new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, /* expectedRows= */ 100);
     for (int i = 0; i < 100; i++) {
       strings.addString("a");
     }
@@ -322,6 +343,7 @@ class FileImporterTest {
             0,
             part -> parts.add(part.rows()));
 
+    // A vector takes 128 KiB, so 16 of them fill a batch of 2 MiB.
     assertThat(parts).containsExactly(16, 16, 16, 16, 16, 16, 4);
   }
 
@@ -367,7 +389,7 @@ class FileImporterTest {
   /// Adds a vector column whose first component is the length of each row's text.
   private static ColumnBatch withLengths(ColumnBatch rows) {
     Column strings = Objects.requireNonNull(rows.columns().get(new FieldId(103)));
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows.rows());
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, rows.rows());
     for (int i = 0; i < rows.rows(); i++) {
       vectors.addFloatVector(new float[] {strings.stringAt(i).length(), 0}, 0);
     }
@@ -614,14 +636,20 @@ class FileImporterTest {
             "text",
             "",
             DataType.VARCHAR,
-            null,
+            /* elementType= */ null,
             FieldSchema.Flags.NONE,
             Map.of("max_length", "60000"),
             new FieldSchema.DefaultValue.Text("x".repeat(60_000))));
     return collection(/* autoId= */ false)
         .withSchema(
             new CollectionSchema(
-                "c", "", /* dynamicFieldEnabled= */ true, 1, fields, List.of(), functions));
+                "c",
+                "",
+                /* dynamicFieldEnabled= */ true,
+                /* version= */ 1,
+                fields,
+                List.of(),
+                functions));
   }
 
   @Test

@@ -57,7 +57,7 @@ class ImportBatchReaderTest {
           DataType.INT64,
           TEXT.flags(),
           Map.of("max_capacity", "9"),
-          null);
+          /* defaultValue= */ null);
   private static final StructSchema STRUCT = new StructSchema(new FieldId(104), "st", "", Map.of());
 
   private final MemoryObjectStore store = new MemoryObjectStore();
@@ -69,7 +69,7 @@ class ImportBatchReaderTest {
             "c",
             "",
             /* dynamicFieldEnabled= */ true,
-            1,
+            /* version= */ 1,
             List.of(KEY, VECTOR, TEXT, MEMBER, DYNAMIC),
             List.of(STRUCT)),
         List.of(new VChannel("dml_0_1v0")),
@@ -188,7 +188,10 @@ class ImportBatchReaderTest {
 
   // NumPy.
 
-  /// Stores a version 1 file in the layout of [NpyHeader] and returns its path.
+  /// Stores a version 1 file in the layout of [NpyHeader] and returns its path. The magic string,
+  /// version and header length take 10 bytes.
+  ///
+  /// @param type a NumPy type, such as `<f4` for little-endian 4-byte floats
   private String npy(String name, String type, String shape, byte[] data) {
     String header = "{'descr': '%s', 'fortran_order': False, 'shape': %s, }".formatted(type, shape);
     byte[] text = header.getBytes(StandardCharsets.ISO_8859_1);
@@ -320,6 +323,7 @@ class ImportBatchReaderTest {
   void jsonPreservesValues() {
     String numbers = "[0.12345678901234567890123,1.10,1e2,18446744073709551617,-0.0]";
 
+    // 7.038531e-26 becomes a different float if it is rounded to a double first.
     ColumnBatch rows = read(json("'v':[7.038531e-26,-0.0],'x':" + numbers));
 
     assertThat(floats(column(rows, VECTOR), 0)).containsExactly(7.038531e-26f, -0f);

@@ -41,10 +41,13 @@ class ParquetRowSourceTest {
 
   private final MemoryObjectStore store = new MemoryObjectStore();
 
+  /// Returns a schema of `id`, `v` and `more`. Columns are matched by name, so field ids may
+  /// repeat.
   private static CollectionSchema schema(FieldSchema... more) {
     List<FieldSchema> fields = new ArrayList<>(List.of(KEY, vector("v", DataType.FLOAT_VECTOR, 2)));
     fields.addAll(List.of(more));
-    return new CollectionSchema("c", "", /* dynamicFieldEnabled= */ false, 1, fields);
+    return new CollectionSchema(
+        "c", "", /* dynamicFieldEnabled= */ false, /* version= */ 1, fields);
   }
 
   private static FieldSchema vector(String name, DataType type, int dim) {
@@ -89,7 +92,7 @@ class ParquetRowSourceTest {
             DataType.VARCHAR,
             FieldSchema.Flags.NONE,
             Map.of(),
-            null);
+            /* defaultValue= */ null);
     CollectionSchema schema =
         schema(
             TEXT,
@@ -197,6 +200,7 @@ class ParquetRowSourceTest {
         Arrays.copyOf(content, content.length - 1), schema(), "cannot read the Parquet file");
     assertRejected(new byte[0], schema(), "cannot read the Parquet file");
     byte[] corrupt = content.clone();
+    // Overwrites the first pages, which follow the 4-byte magic number.
     Arrays.fill(corrupt, 4, 200, (byte) 0x55);
     assertRejected(corrupt, schema(), "cannot read the Parquet file");
   }

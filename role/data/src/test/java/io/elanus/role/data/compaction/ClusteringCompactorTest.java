@@ -60,7 +60,8 @@ class ClusteringCompactorTest {
           DataType.DOUBLE,
           DataType.VARCHAR);
 
-  /// A row with its clustering value. Its vector is derived from the key.
+  /// A row with its clustering value. Its vector is `(key, -key)`, or null if the key is a multiple
+  /// of 3.
   private record Row(long key, @Nullable Double value, long ts) {}
 
   private final MemoryObjectStore store = new MemoryObjectStore();
@@ -87,7 +88,11 @@ class ClusteringCompactorTest {
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
         new CollectionSchema(
-            "c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, vector, sort)),
+            "c",
+            "",
+            /* dynamicFieldEnabled= */ false,
+            /* version= */ 1,
+            List.of(key, vector, sort)),
         List.of(CHANNEL),
         List.of(),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
@@ -123,9 +128,9 @@ class ClusteringCompactorTest {
 
   /// Writes a segment, optionally as if it predated the clustering field.
   private SegmentMeta write(long id, List<Row> rows, boolean lacksSortColumn) {
-    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, rows.size());
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows.size());
-    ColumnBuilder values = new ColumnBuilder(type, 0, rows.size());
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, /* dim= */ 0, rows.size());
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, rows.size());
+    ColumnBuilder values = new ColumnBuilder(type, /* dim= */ 0, rows.size());
     for (Row row : rows) {
       keys.addInteger(row.key);
       if (row.key % 3 == 0) {
@@ -170,6 +175,7 @@ class ClusteringCompactorTest {
     }
   }
 
+  /// Compacts the inputs into at most `outputs` segments, whose ids start at 90.
   private List<SegmentMeta> cluster(
       List<SegmentMeta> inputs, List<DeltaLogMeta> deltas, int outputs) {
     List<Compact.Output> into = new ArrayList<>();
@@ -238,6 +244,7 @@ class ClusteringCompactorTest {
         });
   }
 
+  /// Removes about a fifth of `rows` from the list and returns the matching delta log.
   private List<DeltaLogMeta> deleteSome(List<Row> rows, Rng rng) {
     TreeSet<Long> deleted = new TreeSet<>();
     for (Row row : rows) {
@@ -301,6 +308,7 @@ class ClusteringCompactorTest {
             List.of(write(10, rows, /* lacksSortColumn= */ false)), List.of(), /* outputs= */ 4);
 
     assertThat(written).hasSize(4);
+    // The 100 padded rows take about 1 MB, and each output should get a quarter.
     assertThat(written)
         .allSatisfy(s -> assertThat(s.stats().sizeBytes()).isBetween(200_000L, 300_000L));
   }
@@ -314,6 +322,7 @@ class ClusteringCompactorTest {
 
     try (InputSegments inputs = new InputSegments(store, Workspace.UNTRACKED)) {
       LiveRows row = inputs.all(input.path());
+      // Selects row 0, whose string exceeds 1 MiB, 2048 times.
       assertThatThrownBy(() ->
               new RowGatherer(Workspace.UNTRACKED)
                   .take(collection().schema(), row.withRows(new int[2048])))

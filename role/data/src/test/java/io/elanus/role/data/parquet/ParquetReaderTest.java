@@ -60,6 +60,7 @@ class ParquetReaderTest {
     return Files.readAllBytes(FIXTURES.resolve("hostile/" + name + ".parquet"));
   }
 
+  /// Returns the files `TABLE-VARIANT.parquet`, whose expected rows are in `TABLE.jsonl`.
   static List<Path> layouts() throws IOException {
     String directory = System.getProperty("elanus.parquet.layouts", FIXTURES + "/layouts");
     try (Stream<Path> files = Files.list(Path.of(directory))) {
@@ -131,6 +132,7 @@ class ParquetReaderTest {
 
     read(hostile("large-group"), row -> characters.addAndGet(row.get("s").stringValue().length()));
 
+    // The file has 1000 strings of 60,000 characters.
     assertThat(characters).hasValue(60_000_000);
   }
 
