@@ -78,7 +78,7 @@ record EmbeddingProvider(
   }
 
   /// Decodes the OpenAI format: `data[].embedding`, ordered by `index`.
-  private static List<JsonNode> data(JsonNode response) {
+  private static List<JsonNode> decodeOpenAiVectors(JsonNode response) {
     return ModelHttpClient.sortByIndex(response.path("data"), "index").stream()
         .map(item -> item.path("embedding"))
         .toList();
@@ -101,7 +101,7 @@ record EmbeddingProvider(
         params.bearer("MILVUS_OPENAI_API_KEY"),
         /* batchSize= */ 128,
         openAiRequest(params),
-        EmbeddingProvider::data);
+        EmbeddingProvider::decodeOpenAiVectors);
   }
 
   private static EmbeddingProvider azure(EmbeddingParams params) {
@@ -123,7 +123,7 @@ record EmbeddingProvider(
         Map.of("api-key", key),
         /* batchSize= */ 128,
         openAiRequest(params),
-        EmbeddingProvider::data);
+        EmbeddingProvider::decodeOpenAiVectors);
   }
 
   private static EmbeddingProvider siliconFlow(EmbeddingParams params) {
@@ -132,7 +132,7 @@ record EmbeddingProvider(
         params.bearer("MILVUS_SILICONFLOW_API_KEY"),
         /* batchSize= */ 32,
         openAiRequest(params),
-        EmbeddingProvider::data);
+        EmbeddingProvider::decodeOpenAiVectors);
   }
 
   private static EmbeddingProvider voyage(EmbeddingParams params) {
@@ -149,7 +149,7 @@ record EmbeddingProvider(
                   .put("output_dtype", params.isInt8() ? "int8" : "float");
           return params.dim() == 0 ? body : body.put("output_dimension", params.dim());
         },
-        EmbeddingProvider::data);
+        EmbeddingProvider::decodeOpenAiVectors);
   }
 
   private static EmbeddingProvider cohere(EmbeddingParams params) {

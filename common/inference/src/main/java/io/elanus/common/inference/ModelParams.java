@@ -136,10 +136,10 @@ class ModelParams {
 
   /// Returns the API key from the function's credential, the provider's credential or the
   /// environment variable, in that order; null if there is none.
-  private @Nullable String apiKey(String variable) {
+  private @Nullable String apiKey(String envVariable) {
     String name = values.getOrDefault("credential", setting("credential"));
     if (name == null || name.isEmpty()) {
-      return environment(variable);
+      return environment(envVariable);
     }
     String key = config.apiKey(name);
     if (!name.equalsIgnoreCase(setting("credential")) && !config.isBound(name, provider)) {
@@ -150,29 +150,29 @@ class ModelParams {
     return key;
   }
 
-  final String requiredKey(String variable) {
-    String key = apiKey(variable);
+  final String requiredKey(String envVariable) {
+    String key = apiKey(envVariable);
     if (key == null || key.isEmpty()) {
       throw DbException.invalid(
           "missing credentials config or configure the "
-              + variable
+              + envVariable
               + " environment variable in the Milvus service");
     }
     return key;
   }
 
   /// Returns the `Authorization` header with the key from [#apiKey], which must exist.
-  final Map<String, String> bearer(String variable) {
-    return Map.of("Authorization", "Bearer " + requiredKey(variable));
+  final Map<String, String> bearer(String envVariable) {
+    return Map.of("Authorization", "Bearer " + requiredKey(envVariable));
   }
 
   /// Returns the headers for a user-supplied endpoint. The API key is sent only if the endpoint has
   /// the origin of the provider's `url` setting; otherwise any user who may search could steal it.
-  final Map<String, String> bearerOfEndpoint(String variable) {
+  final Map<String, String> bearerOfEndpoint(String envVariable) {
 
     URI endpoint = endpoint("/");
     if (isProviderOrigin(endpoint)) {
-      String key = apiKey(variable);
+      String key = apiKey(envVariable);
       return key == null ? Map.of() : Map.of("Authorization", "Bearer " + key);
     }
     if (!get("credential", "").isEmpty()) {
@@ -185,8 +185,8 @@ class ModelParams {
     return Map.of();
   }
 
-  static @Nullable String environment(String variable) {
-    String value = System.getenv(variable);
+  static @Nullable String environment(String envVariable) {
+    String value = System.getenv(envVariable);
     return value == null || value.isBlank() ? null : value.strip();
   }
 

@@ -117,13 +117,13 @@ record RerankProvider(
   private static RerankProvider hosted(
       ModelParams params,
       String address,
-      String variable,
+      String keyEnvVariable,
       ResponseDecoder decoder,
       String... numericParams) {
     String model = params.required("model_name");
     return new RerankProvider(
         params.url(address),
-        params.bearer(variable),
+        params.bearer(keyEnvVariable),
         params.batchSize(/* defaultValue= */ 128),
         (query, documents) ->
             withNumbers(

@@ -14,7 +14,7 @@ public final class RestValues {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   /// From this magnitude on, a `double` cannot represent every integer.
-  private static final double INEXACT_INTEGERS = 0x1p53;
+  private static final double EXACT_INTEGER_LIMIT = 0x1p53;
 
   /// The longest string that is parsed as nested JSON; enough for a vector of the largest
   /// dimension.
@@ -42,7 +42,7 @@ public final class RestValues {
       return value;
     }
     double number = value.doubleValue();
-    return number == Math.rint(number) && Math.abs(number) < INEXACT_INTEGERS
+    return number == Math.rint(number) && Math.abs(number) < EXACT_INTEGER_LIMIT
         ? NODES.numberNode((long) number)
         : value;
   }

@@ -20,8 +20,8 @@ public final class VectorValues {
   private static final ValueLayout.OfFloat FLOAT =
       ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  private static final int FLOAT16_EXPONENT = 0x7C00;
-  private static final int BFLOAT16_EXPONENT = 0x7F80;
+  private static final int FLOAT16_EXPONENT_MASK = 0x7C00;
+  private static final int BFLOAT16_EXPONENT_MASK = 0x7F80;
 
   /// The size of a sparse entry: a uint32 index and a float32 value.
   private static final int ENTRY_BYTES = 8;
@@ -33,8 +33,8 @@ public final class VectorValues {
   public static void check(Column column) {
     switch (column.type()) {
       case FLOAT_VECTOR -> ColumnValidator.checkFinite(column.data());
-      case FLOAT16_VECTOR -> checkFinite(column.data(), FLOAT16_EXPONENT, "float16");
-      case BFLOAT16_VECTOR -> checkFinite(column.data(), BFLOAT16_EXPONENT, "bfloat16");
+      case FLOAT16_VECTOR -> checkFinite(column.data(), FLOAT16_EXPONENT_MASK, "float16");
+      case BFLOAT16_VECTOR -> checkFinite(column.data(), BFLOAT16_EXPONENT_MASK, "bfloat16");
       case SPARSE_FLOAT_VECTOR -> {
         for (int row = 0; row < column.rows(); row++) {
           checkSparse(column.data(), column.offsetAt(row), column.offsetAt(row + 1));

@@ -258,7 +258,7 @@ class DataNodeTest {
   }
 
   /// Returns a collection with a TTL of two seconds.
-  private static CollectionMeta expiring() {
+  private static CollectionMeta collectionWithTtl() {
     return SegmentFixture.collection()
         .withOptions(
             new CollectionMeta.Options(
@@ -271,7 +271,7 @@ class DataNodeTest {
     long later = HybridTs.of(1_000_001, 0).value();
     SegmentMeta input =
         segments.write(11, List.of(new Row(1, "old", start), new Row(2, "new", later)));
-    CollectionMeta collection = expiring();
+    CollectionMeta collection = collectionWithTtl();
 
     List<SegmentMeta> compacted =
         compactAll(collection, List.of(input), List.of(), HybridTs.of(1_002_000, 0).value());
@@ -432,7 +432,7 @@ class DataNodeTest {
         segments.write(11, List.of(new Row(1, "old", start), new Row(2, "new", later)));
 
     List<SegmentMeta> restored =
-        restore(expiring(), from, List.of(), HybridTs.of(1_002_000, 0).value());
+        restore(collectionWithTtl(), from, List.of(), HybridTs.of(1_002_000, 0).value());
 
     assertThat(segments.read(restored.getFirst())).containsExactly(new Row(2, "new", 5000));
   }

@@ -87,9 +87,9 @@ public final class CompiledFilter {
 
   private void run(
       ChunkCursor chunk, int fromRow, int toRow, long @Nullable [] candidates, long[] outBits) {
-    long[] mask = chunk.borrow();
-    long[] trueRows = chunk.borrow();
-    long[] trueOrUnknown = chunk.borrow();
+    long[] mask = chunk.borrowBitSet();
+    long[] trueRows = chunk.borrowBitSet();
+    long[] trueOrUnknown = chunk.borrowBitSet();
     for (int from = fromRow; from < toRow; from += ChunkCursor.CHUNK_ROWS) {
       int rows = Math.min(ChunkCursor.CHUNK_ROWS, toRow - from);
       if (!fillMask(candidates, from, rows, mask)) {

@@ -55,7 +55,7 @@ public final class ElementFilter {
   /// @param elements one bit per element of `source`, modified in place
   public void retainMatching(ColumnSource source, long[] rows, long[] elements) {
     ChunkCursor chunk = new ChunkCursor(source, arrayFields);
-    long[] rowMask = chunk.borrow();
+    long[] rowMask = chunk.borrowBitSet();
     int offset = 0;
     for (int from = 0; from < source.rows(); from += ChunkCursor.CHUNK_ROWS) {
       chunk.moveTo(from, Math.min(ChunkCursor.CHUNK_ROWS, source.rows() - from));

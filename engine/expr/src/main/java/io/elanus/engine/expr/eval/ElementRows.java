@@ -52,7 +52,7 @@ final class ElementRows implements ColumnSource {
     for (int row = 0; row < chunk.rows(); row++) {
       int bytes = arrays.length(row);
       // Only a string array stores its length. For other types it follows from the size in bytes.
-      int offset = type == DataType.VARCHAR && bytes > 0 ? arrays.locate(row) : 0;
+      int offset = type == DataType.VARCHAR && bytes > 0 ? arrays.loadValue(row) : 0;
       rowStarts[row + 1] =
           rowStarts[row] + ArrayRows.length(type, arrays.window(), offset, offset + bytes);
     }
@@ -77,7 +77,7 @@ final class ElementRows implements ColumnSource {
       if (count == 0) {
         continue;
       }
-      int offset = arrays.locate(row);
+      int offset = arrays.loadValue(row);
       int first = ArrayRows.stringOffset(arrays.window(), offset, 0);
       int length = ArrayRows.stringOffset(arrays.window(), offset, count) - first;
       if (size + length > text.length) {

@@ -25,11 +25,11 @@ public final class CompareFieldsNode extends FilterNode {
   @Override
   public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
     int words = chunk.words();
-    long[] valid = chunk.borrow();
+    long[] valid = chunk.borrowBitSet();
     Arrays.fill(valid, 0, words, -1L);
     // To save a buffer, trueOrUnknown temporarily holds each column's validity bitmap.
     for (int slot : new int[] {left, right}) {
-      if (chunk.validity(slot, trueOrUnknown)) {
+      if (chunk.copyValidity(slot, trueOrUnknown)) {
         for (int w = 0; w < words; w++) {
           valid[w] &= trueOrUnknown[w];
         }
@@ -88,8 +88,8 @@ public final class CompareFieldsNode extends FilterNode {
       for (long remaining = mask[w] & valid[w]; remaining != 0; remaining &= remaining - 1) {
         int bit = Long.numberOfTrailingZeros(remaining);
         int row = (w << 6) + bit;
-        int leftOffset = a.locate(row);
-        int rightOffset = b.locate(row);
+        int leftOffset = a.loadValue(row);
+        int rightOffset = b.loadValue(row);
         int order =
             Arrays.compareUnsigned(
                 a.window(),

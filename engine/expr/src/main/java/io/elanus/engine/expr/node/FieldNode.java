@@ -47,8 +47,8 @@ public abstract class FieldNode extends FilterNode {
   @Override
   public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
     int words = chunk.words();
-    long[] valid = chunk.borrow();
-    boolean hasNulls = chunk.validity(slot, valid);
+    long[] valid = chunk.borrowBitSet();
+    boolean hasNulls = chunk.copyValidity(slot, valid);
     for (int w = 0; w < words; w++) {
       valid[w] = hasNulls ? valid[w] : -1L;
     }

@@ -17,7 +17,7 @@ public final class IsNullNode extends FilterNode {
   @Override
   public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
     // trueRows first receives the validity bitmap, in which a set bit means not null.
-    boolean hasNulls = chunk.validity(slot, trueRows);
+    boolean hasNulls = chunk.copyValidity(slot, trueRows);
     for (int w = 0; w < chunk.words(); w++) {
       long valid = hasNulls ? trueRows[w] : -1L;
       trueRows[w] = negated ? valid : ~valid;

@@ -113,9 +113,9 @@ public final class LogicNodes {
     public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
       int words = chunk.words();
       operands.get(0).eval(chunk, mask, trueRows, trueOrUnknown);
-      long[] nextMask = chunk.borrow();
-      long[] operandTrue = chunk.borrow();
-      long[] operandTrueOrUnknown = chunk.borrow();
+      long[] nextMask = chunk.borrowBitSet();
+      long[] operandTrue = chunk.borrowBitSet();
+      long[] operandTrueOrUnknown = chunk.borrowBitSet();
       for (int i = 1; i < operands.size(); i++) {
         long undecided = 0;
         for (int w = 0; w < words; w++) {
@@ -162,9 +162,9 @@ public final class LogicNodes {
     public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
       int words = chunk.words();
       operands.get(0).eval(chunk, mask, trueRows, trueOrUnknown);
-      long[] nextMask = chunk.borrow();
-      long[] operandTrue = chunk.borrow();
-      long[] operandTrueOrUnknown = chunk.borrow();
+      long[] nextMask = chunk.borrowBitSet();
+      long[] operandTrue = chunk.borrowBitSet();
+      long[] operandTrueOrUnknown = chunk.borrowBitSet();
       for (int i = 1; i < operands.size(); i++) {
         long undecided = 0;
         for (int w = 0; w < words; w++) {

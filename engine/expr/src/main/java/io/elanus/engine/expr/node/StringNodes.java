@@ -41,7 +41,7 @@ public final class StringNodes {
           int length = reader.length(row);
           if (acceptsLength(length)) {
             chunk.checkCancelled();
-            int offset = reader.locate(row);
+            int offset = reader.loadValue(row);
             if (test(reader.window(), offset, offset + length)) {
               bits |= 1L << bit;
             }

@@ -18,23 +18,23 @@ final class ConstantFolder {
   /// rejected.
   static Value arithmetic(ArithOp op, Value a, Value b) {
     if (op == ArithOp.MOD && !(a instanceof Value.Int && b instanceof Value.Int)) {
-      throw ParseFailure.plan("modulo can only apply on integer");
+      throw ParseFailure.planError("modulo can only apply on integer");
     }
     if (op.isBitwise() && !(a instanceof Value.Int && b instanceof Value.Int)) {
-      throw ParseFailure.plan(op.displayName() + " can only apply on integer");
+      throw ParseFailure.planError(op.displayName() + " can only apply on integer");
     }
     if (a instanceof Value.Bool || b instanceof Value.Bool) {
-      throw ParseFailure.plan(op.displayName() + " cannot apply on bool field");
+      throw ParseFailure.planError(op.displayName() + " cannot apply on bool field");
     }
     if (a instanceof Value.Text || b instanceof Value.Text) {
-      throw ParseFailure.plan(op.displayName() + " cannot apply on string field");
+      throw ParseFailure.planError(op.displayName() + " cannot apply on string field");
     }
     if (!a.isNumber() || !b.isNumber()) {
-      throw ParseFailure.plan(op.displayName() + " cannot apply on array field");
+      throw ParseFailure.planError(op.displayName() + " cannot apply on array field");
     }
     boolean divides = op == ArithOp.DIV || op == ArithOp.MOD;
     if (divides && b.asDouble() == 0) {
-      throw ParseFailure.plan("cannot " + op.displayName() + " by zero");
+      throw ParseFailure.planError("cannot " + op.displayName() + " by zero");
     }
     if (a instanceof Value.Int(long x) && b instanceof Value.Int(long y)) {
       try {
@@ -50,7 +50,7 @@ final class ConstantFolder {
               case BIT_XOR -> x ^ y;
             });
       } catch (ArithmeticException e) {
-        throw ParseFailure.plan("integer overflow: " + x + " " + op.symbol() + " " + y);
+        throw ParseFailure.planError("integer overflow: " + x + " " + op.symbol() + " " + y);
       }
     }
     double x = a.asDouble();

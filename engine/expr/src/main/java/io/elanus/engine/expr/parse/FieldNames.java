@@ -28,7 +28,7 @@ public final class FieldNames {
       Parser parser = new Parser(tokens, schema, Map.of(), ZoneOffset.UTC);
       FieldRef found = parser.parseName();
       if (parser.peek() != TokenKind.END) {
-        throw ParseFailure.plan("invalid expression: " + text);
+        throw ParseFailure.planError("invalid expression: " + text);
       }
       return found;
     } catch (ParseFailure failure) {

@@ -99,8 +99,8 @@ public final class FilterExpressions {
           "predicate is not a boolean expression: " + text + ", data type: " + operand.typeName();
       // Milvus accepts only ASCII identifiers, so clients expect a parse error for other input.
       throw text.chars().allMatch(c -> c < 128)
-          ? ParseFailure.wholeFilter(reason)
-          : ParseFailure.plan(reason);
+          ? ParseFailure.wholeFilterError(reason)
+          : ParseFailure.planError(reason);
     }
     return expr;
   }

@@ -42,16 +42,16 @@ final class FunctionParser {
   /// Builds `exists x` from its parsed operand, which starts at token `from`.
   Operand exists(Operand operand, int from) {
     if (!(operand instanceof Operand.Column(FieldRef field))) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "exists operations are only supported on single fields now, got: "
               + parser.textSince(from));
     }
     if (!field.isJson()) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "exists operations are only supportted on json field, got:" + field.type().wireName());
     }
     if (field.path().isEmpty()) {
-      throw ParseFailure.parameter("exists operations are only supportted on json key");
+      throw ParseFailure.parameterError("exists operations are only supportted on json key");
     }
     return new Operand.Condition(new Expr.Exists(field));
   }
@@ -59,14 +59,14 @@ final class FunctionParser {
   /// Builds `x is [not] null`. On a JSON path, this is rewritten in terms of `exists`.
   Operand isNull(FieldRef field, boolean negated, int from) {
     if (field.type().isVector() && field.type() != DataType.ARRAY_OF_VECTOR) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "IsNull/IsNotNull operations are not supported on vector fields");
     }
     if (field.path().isEmpty()) {
       return new Operand.Condition(new Expr.IsNull(field, negated));
     }
     if (field.isArray()) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "IsNull/IsNotNull operations are not supported on array element access, got: "
               + parser.textSince(from));
     }
@@ -112,13 +112,13 @@ final class FunctionParser {
     expectClose();
     if (!(target instanceof Operand.Column(FieldRef field))
         || (!field.isJson() && !field.isArray())) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           displayName
               + " operation are only supported on json or array fields now, got: "
               + targetText);
     }
     if (!(element instanceof Operand.Constant(Value value, boolean _))) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           displayName
               + " operation are only supported explicitly specified element, got: "
               + elementText);
@@ -130,7 +130,7 @@ final class FunctionParser {
     FieldRef field = parser.parseNameOrStruct();
     expectClose();
     if (!field.isJson() && !field.isArray() && field.type() != DataType.ARRAY_OF_VECTOR) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "array_length operation are only supported on json or array fields now, got: "
               + parser.textSince(from));
     }
@@ -143,11 +143,11 @@ final class FunctionParser {
     int from = parser.position();
     FieldRef field = parser.parseName();
     if (field.type() != DataType.VARCHAR && field.type() != DataType.STRING) {
-      throw ParseFailure.plan(matchKind + " match operation on non-string is unsupported");
+      throw ParseFailure.planError(matchKind + " match operation on non-string is unsupported");
     }
     String enabled = field.field().typeParams().getOrDefault(FieldAnalyzer.ENABLE_MATCH, "false");
     if (!Booleans.isTrue(enabled)) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "field \"" + parser.textSince(from) + "\" does not enable match");
     }
     expectComma();
@@ -175,13 +175,13 @@ final class FunctionParser {
     try {
       value = Literals.integer(literal, /* negative= */ false);
     } catch (ParseFailure e) {
-      throw ParseFailure.parameter("invalid minimum_should_match value: " + literal);
+      throw ParseFailure.parameterError("invalid minimum_should_match value: " + literal);
     }
     if (value < 1) {
-      throw ParseFailure.parameter("minimum_should_match should be >= 1, got: " + value);
+      throw ParseFailure.parameterError("minimum_should_match should be >= 1, got: " + value);
     }
     if (value > 1000) {
-      throw ParseFailure.parameter("minimum_should_match should be <= 1000, got: " + value);
+      throw ParseFailure.parameterError("minimum_should_match should be <= 1000, got: " + value);
     }
     return (int) value;
   }
@@ -195,7 +195,7 @@ final class FunctionParser {
     expectComma();
     String option = parser.expect(TokenKind.IDENTIFIER, "max_edit_distance");
     if (!option.equalsIgnoreCase("max_edit_distance")) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "invalid option \"" + option + "\" for text_match_fuzzy, expected max_edit_distance");
     }
     parser.expect(TokenKind.ASSIGN, "'='");
@@ -203,7 +203,7 @@ final class FunctionParser {
         Literals.integer(
             parser.expect(TokenKind.INTEGER, "IntegerConstant"), /* negative= */ false);
     if (edits > MAX_EDITS) {
-      throw ParseFailure.parameter("max_edit_distance should be in [0, 2], got " + edits);
+      throw ParseFailure.parameterError("max_edit_distance should be in [0, 2], got " + edits);
     }
     expectClose();
     return new Operand.Condition(
@@ -224,17 +224,17 @@ final class FunctionParser {
       Operand operand = parser.parseOperand();
       String text = parser.textSince(slopFrom);
       if (!(operand instanceof Operand.Constant(Value.Int(long value), boolean _))) {
-        throw ParseFailure.parameter(
+        throw ParseFailure.parameterError(
             "\"slop\" should be a const integer expression with \"uint32\" value. \"slop\""
                 + " expression passed: "
                 + text);
       }
       if (value < 0) {
-        throw ParseFailure.parameter(
+        throw ParseFailure.parameterError(
             "\"slop\" should not be a negative interger. \"slop\" passed: " + text);
       }
       if (value > MAX_SLOP) {
-        throw ParseFailure.parameter(
+        throw ParseFailure.parameterError(
             "\"slop\" exceeds the range of \"uint32\". \"slop\" expression passed: " + text);
       }
       slop = value;
@@ -249,13 +249,13 @@ final class FunctionParser {
     String text = parser.textSince(from);
     expectClose();
     if (!(operand instanceof Operand.Constant(Value value, boolean _)) || !value.isNumber()) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "\"float factor\" should be a const float expression: \"float factor\" passed: " + text);
     }
     // No integer is a valid factor, so it is treated as 0 and rejected below.
     double factor = value instanceof Value.Real(double real) ? real : 0;
     if (factor <= SAMPLE_MARGIN || factor >= 1 - SAMPLE_MARGIN) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "the sample factor should be between 0 and 1 and not too close to 0 or 1(the difference"
               + " should be larger than 1e-10), but got "
               + text);
@@ -296,7 +296,7 @@ final class FunctionParser {
       if (!(operand instanceof Operand.Constant(Value value, boolean _))
           || !value.isNumber()
           || value.asDouble() < 0) {
-        throw ParseFailure.parameter(
+        throw ParseFailure.parameterError(
             "distance parameter must be a non-negative number, got: "
                 + parser.textSince(distanceFrom));
       }
@@ -307,7 +307,7 @@ final class FunctionParser {
   }
 
   private ParseFailure notSpatial(String displayName, int from) {
-    return ParseFailure.parameter(
+    return ParseFailure.parameterError(
         displayName
             + " operation are only supported on geometry fields now, got: "
             + parser.textSince(from));
@@ -318,10 +318,10 @@ final class FunctionParser {
     try {
       geometry = Geometries.readWkt(wkt);
     } catch (IllegalArgumentException e) {
-      throw ParseFailure.parameter("invalid WKT '" + wkt + "': " + e.getMessage());
+      throw ParseFailure.parameterError("invalid WKT '" + wkt + "': " + e.getMessage());
     }
     if (function.equals("st_dwithin") && !(geometry instanceof Point)) {
-      throw ParseFailure.plan("only supports POINT geometry: " + wkt);
+      throw ParseFailure.planError("only supports POINT geometry: " + wkt);
     }
   }
 
@@ -334,7 +334,7 @@ final class FunctionParser {
     if (predicate == null
         || predicate instanceof Expr.Constant
         || predicate instanceof Expr.RandomSample) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "predicate expression in "
               + mode.function()
               + " must be a condition on element-level fields, got: "
@@ -349,14 +349,14 @@ final class FunctionParser {
     expectComma();
     String word = parser.expect(TokenKind.IDENTIFIER, "THRESHOLD");
     if (!word.equals("threshold") && !word.equals("THRESHOLD")) {
-      throw ParseFailure.plan("mismatched input '" + word + "' expecting THRESHOLD");
+      throw ParseFailure.planError("mismatched input '" + word + "' expecting THRESHOLD");
     }
     parser.expect(TokenKind.ASSIGN, "'='");
     long threshold =
         Literals.integer(
             parser.expect(TokenKind.INTEGER, "IntegerConstant"), /* negative= */ false);
     if (mode == MatchMode.LEAST && threshold == 0) {
-      throw ParseFailure.parameter("count in MATCH_LEAST must be positive, got: 0");
+      throw ParseFailure.parameterError("count in MATCH_LEAST must be positive, got: 0");
     }
     return threshold;
   }
@@ -392,7 +392,7 @@ final class FunctionParser {
       }
     }
     String types = arguments.stream().map(FunctionParser::signatureType).collect(joining(", "));
-    throw ParseFailure.plan("function " + function + "(" + types + ") not found.");
+    throw ParseFailure.planError("function " + function + "(" + types + ") not found.");
   }
 
   private static @Nullable FieldRef stringField(Operand operand) {
@@ -432,7 +432,7 @@ final class FunctionParser {
   }
 
   /// Parses `field [± INTERVAL '...'] op ISO '...'`.
-  Operand timestampForward() {
+  Operand timestampFieldFirst() {
     FieldRef field = timestampField();
     TimeShift shift = shift();
     CompareOp op = comparison();
@@ -440,7 +440,7 @@ final class FunctionParser {
   }
 
   /// Parses `ISO '...' op field [± INTERVAL '...']`.
-  Operand timestampReverse() {
+  Operand timestampLiteralFirst() {
     long instant = instant();
     CompareOp op = comparison().swapped();
     FieldRef field = timestampField();
@@ -458,7 +458,7 @@ final class FunctionParser {
   private FieldRef timestampField() {
     FieldRef field = parser.parseName();
     if (field.type() != DataType.TIMESTAMPTZ) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "field '" + field.field().name() + "' is not a timestamptz datatype");
     }
     return field;

@@ -38,7 +38,7 @@ final class Literals {
   }
 
   private static ParseFailure rangeFailure(String function, String text) {
-    return ParseFailure.plan(function + ": parsing \"" + text + "\": value out of range");
+    return ParseFailure.planError(function + ": parsing \"" + text + "\": value out of range");
   }
 
   /// Strips the prefix and quotes of a string literal and resolves its escape sequences.

@@ -49,16 +49,16 @@ final class LogicalChain {
   void add(Operand operand) {
     Expr predicate = asPredicate(operand);
     if (predicate == null) {
-      throw ParseFailure.plan(
+      throw ParseFailure.planError(
           "'" + (isAnd ? "and" : "or") + "' can only be used between boolean expressions");
     }
     if (sample != null) {
-      throw ParseFailure.plan(
+      throw ParseFailure.planError(
           "random sample expression can only be the last expression in the logical and expression");
     }
     if (predicate instanceof Expr.RandomSample random) {
       if (!isAnd) {
-        throw ParseFailure.plan(
+        throw ParseFailure.planError(
             "random sample expression cannot be used in logical and expression");
       }
       sample = random;
@@ -68,13 +68,14 @@ final class LogicalChain {
       }
     }
     if (hasElementFilter) {
-      throw ParseFailure.plan(
+      throw ParseFailure.planError(
           "element filter expression can only be the last expression in the logical and"
               + " expression");
     }
     hasElementFilter = ExprAnalysis.elementFilter(predicate) != null;
     if (hasElementFilter && !isAnd) {
-      throw ParseFailure.plan("element filter expression cannot be used in logical or expression");
+      throw ParseFailure.planError(
+          "element filter expression cannot be used in logical or expression");
     }
     switch (predicate) {
       case Expr.Constant(boolean truth) -> shortCircuited |= truth != isAnd;

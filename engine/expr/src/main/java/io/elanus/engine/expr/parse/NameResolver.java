@@ -25,13 +25,13 @@ final class NameResolver {
   /// are valid.
   void enterStruct(String name) {
     if (currentStruct != null) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "element predicates cannot be nested, already inside a predicate on "
               + currentStruct.name());
     }
     currentStruct = schema.struct(name);
     if (currentStruct == null) {
-      throw ParseFailure.parameter("struct array field " + name + " not exist");
+      throw ParseFailure.parameterError("struct array field " + name + " not exist");
     }
   }
 
@@ -43,12 +43,13 @@ final class NameResolver {
   FieldRef element(String text) {
     String member = text.substring(2, text.length() - 1);
     if (currentStruct == null) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           text + " syntax can only be used inside element_filter or match_*");
     }
     FieldSchema field = memberOf(currentStruct.fieldName(member));
     if (field.type() != DataType.ARRAY) {
-      throw ParseFailure.parameter("filter on vector field (" + field.name() + ") is unsupported");
+      throw ParseFailure.parameterError(
+          "filter on vector field (" + field.name() + ") is unsupported");
     }
     return FieldRef.ofElement(field);
   }
@@ -65,7 +66,7 @@ final class NameResolver {
     }
     String index = text.substring(first + 1, last - 1);
     if (field.type() != DataType.ARRAY || !index.chars().allMatch(Character::isDigit)) {
-      throw ParseFailure.parameter("invalid struct index field identifier: " + text);
+      throw ParseFailure.parameterError("invalid struct index field identifier: " + text);
     }
     return new FieldRef(field, List.of(index));
   }
@@ -73,7 +74,7 @@ final class NameResolver {
   private FieldSchema memberOf(String name) {
     FieldSchema field = schema.field(name);
     if (field == null) {
-      throw ParseFailure.parameter("struct field not found: " + name);
+      throw ParseFailure.parameterError("struct field not found: " + name);
     }
     return field;
   }
@@ -98,7 +99,7 @@ final class NameResolver {
 
   private void checkRowScope(String name) {
     if (currentStruct != null) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "a predicate on elements of "
               + currentStruct.name()
               + " must use element-level fields, got: "
@@ -111,7 +112,7 @@ final class NameResolver {
     checkRowScope(name);
     FieldSchema field = fieldOrDynamic(name);
     if (field.type() == DataType.TEXT) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "filter on text field (" + field.name() + ") is not supported yet");
     }
     // If the names differ, `field` is the dynamic field and `name` is a key in it.
@@ -125,7 +126,7 @@ final class NameResolver {
     String name = text.substring(0, bracket);
     FieldSchema field = fieldOrDynamic(name);
     if (field.type() != DataType.JSON && field.type() != DataType.ARRAY) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           field.type().wireName() + " data type not supported accessed with []");
     }
     List<String> path = new ArrayList<>();
@@ -139,7 +140,7 @@ final class NameResolver {
       offset = end + 1;
     }
     if (field.type() == DataType.ARRAY && path.size() > 1) {
-      throw ParseFailure.plan("an array field has one index only: " + text);
+      throw ParseFailure.planError("an array field has one index only: " + text);
     }
     return new FieldRef(field, path);
   }
@@ -150,10 +151,10 @@ final class NameResolver {
     }
     String text = Literals.string(key);
     if (text.isEmpty()) {
-      throw ParseFailure.parameter("invalid identifier: " + identifier);
+      throw ParseFailure.parameterError("invalid identifier: " + identifier);
     }
     if (field.type() == DataType.ARRAY) {
-      throw ParseFailure.plan("can only access array field with integer index");
+      throw ParseFailure.planError("can only access array field with integer index");
     }
     return text;
   }
@@ -177,7 +178,7 @@ final class NameResolver {
   private FieldSchema fieldOrDynamic(String name) {
     FieldSchema field = schema.field(name);
     if (field == null && schema.struct(name) != null) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "struct array field "
               + name
               + " must be filtered through its members: "
@@ -188,7 +189,7 @@ final class NameResolver {
       field = schema.dynamicField();
     }
     if (field == null) {
-      throw ParseFailure.parameter("field " + name + " not exist");
+      throw ParseFailure.parameterError("field " + name + " not exist");
     }
     return field;
   }

@@ -21,20 +21,20 @@ final class ParseFailure extends RuntimeException {
   }
 
   /// Returns an error in a subexpression, with the suffix `query plan failed`.
-  static ParseFailure plan(String message) {
+  static ParseFailure planError(String message) {
     return new ParseFailure(
         message + ": " + ErrorCode.QUERY_PLAN.text(), /* insideExpression= */ true);
   }
 
   /// Returns an error in a subexpression, with the suffix `invalid parameter`.
-  static ParseFailure parameter(String message) {
+  static ParseFailure parameterError(String message) {
     return new ParseFailure(
         message + ": " + ErrorCode.PARAMETER_INVALID.text(), /* insideExpression= */ true);
   }
 
   /// Returns an error about the whole filter or a template value, with the suffix `query plan
   /// failed`.
-  static ParseFailure wholeFilter(String message) {
+  static ParseFailure wholeFilterError(String message) {
     return new ParseFailure(
         message + ": " + ErrorCode.QUERY_PLAN.text(), /* insideExpression= */ false);
   }

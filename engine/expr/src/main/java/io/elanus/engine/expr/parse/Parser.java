@@ -67,7 +67,7 @@ final class Parser {
   Operand parseToEnd(String text) {
     Operand operand = parse(OR);
     if (peek() != TokenKind.END) {
-      throw ParseFailure.plan("invalid expression: " + text);
+      throw ParseFailure.planError("invalid expression: " + text);
     }
     return operand;
   }
@@ -111,7 +111,7 @@ final class Parser {
   /// Parses an expression, stopping at the first operator that binds less tightly than `minPower`.
   private Operand parse(int minPower) {
     if (++depth > MAX_DEPTH) {
-      throw ParseFailure.plan("expression is nested deeper than " + MAX_DEPTH + " levels");
+      throw ParseFailure.planError("expression is nested deeper than " + MAX_DEPTH + " levels");
     }
     int from = position;
     Operand left = prefix();
@@ -214,7 +214,7 @@ final class Parser {
   private ParseFailure shift(int from) {
     position++;
     parse(SHIFT + 1);
-    return ParseFailure.parameter("shift is not supported: " + textSince(from));
+    return ParseFailure.parameterError("shift is not supported: " + textSince(from));
   }
 
   private Operand logicalChain(Operand first, int power) {
@@ -235,7 +235,7 @@ final class Parser {
       rejectPlaceholders(a, b, opText);
       Boolean result = ConstantFolder.compare(op, a.value(), b.value());
       if (result == null) {
-        throw ParseFailure.parameter(
+        throw ParseFailure.parameterError(
             "comparison operations cannot be applied to two incompatible operands: "
                 + textSince(from));
       }
@@ -261,7 +261,7 @@ final class Parser {
 
   private static void rejectPlaceholders(Operand.Constant a, Operand.Constant b, String op) {
     if (a.template() || b.template()) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "placeholder was not supported between two constants with operator: " + op);
     }
   }
@@ -295,7 +295,7 @@ final class Parser {
     if (operand instanceof Operand.Constant(Value value, boolean _)) {
       return value;
     }
-    throw ParseFailure.parameter(label + " cannot be a non-const expression: " + text);
+    throw ParseFailure.parameterError(label + " cannot be a non-const expression: " + text);
   }
 
   private Operand inList(Operand left, int from) {
@@ -305,23 +305,24 @@ final class Parser {
     int rightFrom = position;
     Operand right = parse(IN_LIST + 1);
     if (left instanceof Operand.Constant) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "'term' can only be used on non-const expression, but got: " + leftText);
     }
     if (!(left instanceof Operand.Column(FieldRef field))) {
-      throw ParseFailure.parameter("'term' can only be used on single field, but got: " + leftText);
+      throw ParseFailure.parameterError(
+          "'term' can only be used on single field, but got: " + leftText);
     }
     if (!(right instanceof Operand.Constant(Value value, boolean template))) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "value '" + textSince(rightFrom) + "' in list cannot be a non-const expression");
     }
     if (!(value instanceof Value.ListOf(List<Value> elements))) {
       throw template
-          ? ParseFailure.wholeFilter(
+          ? ParseFailure.wholeFilterError(
               "the value of term expression template variable "
                   + textSince(rightFrom)
                   + " is not array")
-          : ParseFailure.parameter(
+          : ParseFailure.parameterError(
               "the right-hand side of 'in' must be a list, but got: " + textSince(rightFrom));
     }
     Expr in = TypeChecker.in(field, elements);
@@ -353,11 +354,11 @@ final class Parser {
     position++;
     Operand right = parse(POWER + 1);
     if (!(left instanceof Operand.Constant a) || !(right instanceof Operand.Constant b)) {
-      throw ParseFailure.parameter("power can only apply on constants: " + textSince(from));
+      throw ParseFailure.parameterError("power can only apply on constants: " + textSince(from));
     }
     Value result = ConstantFolder.power(a.value(), b.value());
     if (result == null) {
-      throw ParseFailure.plan("power can only apply on numbers: " + textSince(from));
+      throw ParseFailure.planError("power can only apply on numbers: " + textSince(from));
     }
     return new Operand.Constant(result);
   }
@@ -373,18 +374,18 @@ final class Parser {
             "like operation on non-string or no-json field is unsupported");
     String pattern = requireString(right, "like pattern", "like expression", rightFrom);
     return new Operand.Condition(
-        TypeChecker.leaf(field, new Expr.Like(field, LikePattern.of(pattern))));
+        TypeChecker.wrapIfArray(field, new Expr.Like(field, LikePattern.of(pattern))));
   }
 
   private static FieldRef requireStringField(
       Operand operand, String notFieldMessage, String notStringMessage) {
     if (!(operand instanceof Operand.Column(FieldRef field))) {
-      throw ParseFailure.plan(notFieldMessage);
+      throw ParseFailure.planError(notFieldMessage);
     }
     TypeChecker.rejectWholeArray(operand);
     DataType type = field.scalarType();
     if (type != DataType.VARCHAR && type != DataType.STRING && type != DataType.JSON) {
-      throw ParseFailure.plan(notStringMessage);
+      throw ParseFailure.planError(notStringMessage);
     }
     return field;
   }
@@ -403,10 +404,10 @@ final class Parser {
     String text = requireString(right, "regex pattern", "regex expression", rightFrom);
     try {
       RegexPattern pattern = RegexPattern.of(literal == null ? text : literal);
-      Expr match = TypeChecker.leaf(field, new Expr.Regex(field, pattern));
+      Expr match = TypeChecker.wrapIfArray(field, new Expr.Regex(field, pattern));
       return new Operand.Condition(negated ? new Expr.Not(match) : match);
     } catch (PatternSyntaxException e) {
-      throw ParseFailure.plan("invalid regex pattern: " + e.getMessage());
+      throw ParseFailure.planError("invalid regex pattern: " + e.getMessage());
     }
   }
 
@@ -418,7 +419,7 @@ final class Parser {
         return text;
       }
       if (template) {
-        throw ParseFailure.wholeFilter(
+        throw ParseFailure.wholeFilterError(
             "the value of "
                 + templateLabel
                 + " template variable "
@@ -426,7 +427,7 @@ final class Parser {
                 + " is not string");
       }
     }
-    throw ParseFailure.parameter(
+    throw ParseFailure.parameterError(
         label + " should be a string literal or template variable, got: " + textSince(from));
   }
 
@@ -464,7 +465,7 @@ final class Parser {
           ARRAY_LENGTH,
           SPATIAL ->
           functions.call();
-      case ISO -> functions.timestampReverse();
+      case ISO -> functions.timestampLiteralFirst();
       case END -> throw tokens.failure(position, "mismatched input '<EOF>' expecting an operand");
       case RPAREN,
           RBRACKET,
@@ -538,7 +539,7 @@ final class Parser {
       return functions.namedCall(tokens.text(position++));
     }
     if (identifier && functions.isTimestampCompare(tokens, position)) {
-      return functions.timestampForward();
+      return functions.timestampFieldFirst();
     }
     int from = position;
     boolean isNullCheck = next == TokenKind.IS_NULL || next == TokenKind.IS_NOT_NULL;
@@ -558,7 +559,7 @@ final class Parser {
     expect(TokenKind.RBRACE, "'}'");
     Value value = templates.get(name);
     if (value == null) {
-      throw ParseFailure.wholeFilter(
+      throw ParseFailure.wholeFilterError(
           "the value of expression template variable name {" + name + "} is not found");
     }
     WorkScope.reserve(FilterSizeEstimator.of(value));
@@ -594,7 +595,7 @@ final class Parser {
     if (operand instanceof Operand.Constant(Value value, boolean template) && !template) {
       return value;
     }
-    throw ParseFailure.parameter(
+    throw ParseFailure.parameterError(
         "array element type must be generic value, but got: " + textSince(from));
   }
 
@@ -611,22 +612,22 @@ final class Parser {
     }
     if (operand instanceof Operand.Condition(Expr predicate)
         && predicate instanceof Expr.RandomSample) {
-      throw ParseFailure.plan("random sample expression cannot be used in unary expression");
+      throw ParseFailure.planError("random sample expression cannot be used in unary expression");
     }
     if (operand instanceof Operand.Condition(Expr predicate)
         && ExprAnalysis.elementFilter(predicate) != null) {
-      throw ParseFailure.plan("element filter expression cannot be used in unary expression");
+      throw ParseFailure.planError("element filter expression cannot be used in unary expression");
     }
     TypeChecker.rejectWholeArray(operand);
     if (op == TokenKind.PLUS) {
       return operand;
     }
     if (op != TokenKind.NOT) {
-      throw ParseFailure.parameter("unexpected op: " + opText);
+      throw ParseFailure.parameterError("unexpected op: " + opText);
     }
     Expr predicate = LogicalChain.asPredicate(operand);
     if (predicate == null) {
-      throw ParseFailure.parameter("not op can only be applied on boolean expression");
+      throw ParseFailure.parameterError("not op can only be applied on boolean expression");
     }
     return new Operand.Condition(new Expr.Not(predicate));
   }
@@ -645,10 +646,10 @@ final class Parser {
         if (value instanceof Value.Bool(boolean truth)) {
           yield Value.of(!truth);
         }
-        throw ParseFailure.plan("not can only apply on boolean");
+        throw ParseFailure.planError("not can only apply on boolean");
       }
       case MINUS -> negative(value);
-      default -> throw ParseFailure.parameter("unexpected op: " + opText);
+      default -> throw ParseFailure.parameterError("unexpected op: " + opText);
     };
   }
 
@@ -660,7 +661,7 @@ final class Parser {
           case Value.Bool _, Value.Text _, Value.ListOf _ -> null;
         };
     if (result == null) {
-      throw ParseFailure.plan("minus can only apply on numbers");
+      throw ParseFailure.planError("minus can only apply on numbers");
     }
     return result;
   }

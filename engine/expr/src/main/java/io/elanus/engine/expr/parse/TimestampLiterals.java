@@ -25,7 +25,7 @@ final class TimestampLiterals {
     try {
       return TimestampText.parseMicros(text, zone);
     } catch (DateTimeException e) {
-      throw ParseFailure.parameter(String.valueOf(e.getMessage()));
+      throw ParseFailure.parameterError(String.valueOf(e.getMessage()));
     }
   }
 
@@ -33,7 +33,7 @@ final class TimestampLiterals {
   static TimeShift shift(String text, boolean negative) {
     Matcher m = DURATION.matcher(text);
     if (!m.matches()) {
-      throw ParseFailure.plan("invalid ISO 8601 duration: " + text);
+      throw ParseFailure.planError("invalid ISO 8601 duration: " + text);
     }
     try {
       long sign = negative ? -1 : 1;
@@ -44,7 +44,7 @@ final class TimestampLiterals {
           sign * sum(m, new int[] {3}, new long[] {1}),
           sign * sum(m, new int[] {4, 5, 6}, new long[] {3600, 60, 1}));
     } catch (NumberFormatException | ArithmeticException e) {
-      throw ParseFailure.plan("value too large in ISO 8601 duration: " + text);
+      throw ParseFailure.planError("value too large in ISO 8601 duration: " + text);
     }
   }
 

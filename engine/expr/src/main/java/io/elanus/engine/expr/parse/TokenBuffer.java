@@ -68,6 +68,6 @@ final class TokenBuffer {
       }
     }
     int column = source.codePointCount(lineStart, offset);
-    return ParseFailure.plan("line " + line + ":" + column + " " + message);
+    return ParseFailure.planError("line " + line + ":" + column + " " + message);
   }
 }

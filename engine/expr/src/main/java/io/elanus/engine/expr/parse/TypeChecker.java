@@ -20,7 +20,7 @@ final class TypeChecker {
   private TypeChecker() {}
 
   /// Returns `predicate`, wrapped in an [Expr.ArrayPredicate] if `field` is an array.
-  static Expr leaf(FieldRef field, Expr predicate) {
+  static Expr wrapIfArray(FieldRef field, Expr predicate) {
     return field.isArray() || field.type() == DataType.ARRAY_OF_VECTOR
         ? new Expr.ArrayPredicate(predicate)
         : predicate;
@@ -38,7 +38,7 @@ final class TypeChecker {
   static Value cast(DataType type, Value value) {
     Value converted = castOrNull(type, value);
     if (converted == null) {
-      throw ParseFailure.plan(
+      throw ParseFailure.planError(
           "cannot cast value to " + type.wireName() + ", value: " + value.display());
     }
     return converted;
@@ -117,7 +117,7 @@ final class TypeChecker {
         (left instanceof Operand.Constant l && l.template())
             || (right instanceof Operand.Constant r && r.template());
     if (!template && !canCompare(left, right)) {
-      throw ParseFailure.plan(
+      throw ParseFailure.planError(
           "comparisons between "
               + left.typeName()
               + " and "
@@ -132,10 +132,10 @@ final class TypeChecker {
     }
     if (!(left instanceof Operand.Column(FieldRef a))
         || !(right instanceof Operand.Column(FieldRef b))) {
-      throw ParseFailure.plan("only comparison between two fields is supported");
+      throw ParseFailure.planError("only comparison between two fields is supported");
     }
     if (a.isJson() || b.isJson()) {
-      throw ParseFailure.plan("two column comparison with JSON type is not supported");
+      throw ParseFailure.planError("two column comparison with JSON type is not supported");
     }
     Expr predicate = new Expr.CompareFields(a, op, b);
     return a.isArray() || b.isArray() ? new Expr.ArrayPredicate(predicate) : predicate;
@@ -144,13 +144,13 @@ final class TypeChecker {
   private static Expr compareToConstant(CompareOp op, Operand left, Value value) {
     return switch (left) {
       case Operand.Column(FieldRef field) ->
-          leaf(field, new Expr.Compare(field, op, cast(field.comparedType(), value)));
+          wrapIfArray(field, new Expr.Compare(field, op, cast(field.comparedType(), value)));
       case Operand.Length(FieldRef field) ->
-          leaf(field, new Expr.ArrayLength(field, op, cast(DataType.INT64, value)));
+          wrapIfArray(field, new Expr.ArrayLength(field, op, cast(DataType.INT64, value)));
       case Operand.Arithmetic arithmetic -> compareArithmetic(op, arithmetic, value);
       case Operand.Condition _ ->
-          throw ParseFailure.plan("not supported to combine multiple fields");
-      case Operand.Constant _ -> throw ParseFailure.plan("unexpected comparison of constants");
+          throw ParseFailure.planError("not supported to combine multiple fields");
+      case Operand.Constant _ -> throw ParseFailure.planError("unexpected comparison of constants");
     };
   }
 
@@ -162,11 +162,11 @@ final class TypeChecker {
       Value operand = cast(left.type(), constant);
       boolean divides = left.op() == ArithOp.DIV || left.op() == ArithOp.MOD;
       if (divides && operand.asDouble() == 0) {
-        throw ParseFailure.plan("division or modulus by zero");
+        throw ParseFailure.planError("division or modulus by zero");
       }
-      return leaf(field, new Expr.Arithmetic(field, left.op(), operand, op, expected));
+      return wrapIfArray(field, new Expr.Arithmetic(field, left.op(), operand, op, expected));
     }
-    throw ParseFailure.plan(
+    throw ParseFailure.planError(
         switch (left.shape()) {
           case TWO_FIELDS -> "not supported to do arithmetic operations between multiple fields";
           case CONSTANT_FIRST -> "module field is not yet supported";
@@ -183,7 +183,7 @@ final class TypeChecker {
     DataType a = arithmeticType(reverse ? right : left);
     DataType b = arithmeticType(reverse ? left : right);
     if (!canDoArithmetic(a, b)) {
-      throw ParseFailure.parameter(
+      throw ParseFailure.parameterError(
           "'"
               + op.displayName()
               + "' cannot perform arithmetic between "
@@ -193,10 +193,10 @@ final class TypeChecker {
               + ": query plan failed");
     }
     if (op == ArithOp.MOD && !(mayBeInteger(a) && mayBeInteger(b))) {
-      throw ParseFailure.plan("modulo can only apply on integer types");
+      throw ParseFailure.planError("modulo can only apply on integer types");
     }
     if (op.isBitwise() && !(mayBeInteger(a) && mayBeInteger(b))) {
-      throw ParseFailure.plan(op.displayName() + " can only apply on integer types");
+      throw ParseFailure.planError(op.displayName() + " can only apply on integer types");
     }
     DataType type = a.isFloating() || b.isFloating() ? DataType.DOUBLE : DataType.INT64;
     if (left instanceof Operand.Column(FieldRef field)
@@ -219,7 +219,7 @@ final class TypeChecker {
     if (operand instanceof Operand.Column(FieldRef field)
         && field.isArray()
         && field.path().isEmpty()) {
-      throw ParseFailure.plan("can not comparisons array fields directly");
+      throw ParseFailure.planError("can not comparisons array fields directly");
     }
   }
 
@@ -252,17 +252,17 @@ final class TypeChecker {
         ConstantFolder.compare(
             lowerIncluded && upperIncluded ? CompareOp.GT : CompareOp.GE, low, high);
     if (isEmpty == null) {
-      throw ParseFailure.plan("invalid range operations");
+      throw ParseFailure.planError("invalid range operations");
     }
     if (isEmpty) {
-      throw ParseFailure.plan("invalid range: lowerbound is greater than upperbound");
+      throw ParseFailure.planError("invalid range: lowerbound is greater than upperbound");
     }
-    return leaf(field, new Expr.Range(field, low, lowerIncluded, high, upperIncluded));
+    return wrapIfArray(field, new Expr.Range(field, low, lowerIncluded, high, upperIncluded));
   }
 
   private static Value castBound(DataType type, Value value) {
     if (type == DataType.BOOL) {
-      throw ParseFailure.plan("invalid range operations on boolean expr");
+      throw ParseFailure.planError("invalid range operations on boolean expr");
     }
     boolean fits =
         isText(type)
@@ -271,7 +271,7 @@ final class TypeChecker {
                 ? value instanceof Value.Int
                 : type.isFloating() ? value.isNumber() : type == DataType.JSON;
     if (!fits) {
-      throw ParseFailure.plan("invalid range operations");
+      throw ParseFailure.planError("invalid range operations");
     }
     return type.isFloating() ? Value.of(value.asDouble()) : value;
   }
@@ -283,7 +283,7 @@ final class TypeChecker {
     for (Value element : elements) {
       Value converted = castOrNull(type, element);
       if (converted == null) {
-        throw ParseFailure.parameter(
+        throw ParseFailure.parameterError(
             "value '"
                 + element.display()
                 + "' in list cannot be casted to "
@@ -292,7 +292,7 @@ final class TypeChecker {
       }
       values.add(converted);
     }
-    return leaf(field, new Expr.In(field, values));
+    return wrapIfArray(field, new Expr.In(field, values));
   }
 
   /// Builds `json_contains`, `array_contains` or one of their variants.
@@ -303,12 +303,12 @@ final class TypeChecker {
     } else if (value instanceof Value.ListOf(List<Value> elements)) {
       expected = elements;
     } else {
-      throw ParseFailure.plan(mode.displayName() + " operation element must be an array");
+      throw ParseFailure.planError(mode.displayName() + " operation element must be an array");
     }
     if (field.isArray()) {
       for (Value element : expected) {
         if (!comparable(field.scalarType(), Operand.typeOf(element))) {
-          throw ParseFailure.plan(
+          throw ParseFailure.planError(
               mode.displayName()
                   + " operation can't compare between array element type: "
                   + field.scalarType().wireName()
@@ -317,6 +317,6 @@ final class TypeChecker {
         }
       }
     }
-    return leaf(field, new Expr.Contains(field, mode, expected));
+    return wrapIfArray(field, new Expr.Contains(field, mode, expected));
   }
 }

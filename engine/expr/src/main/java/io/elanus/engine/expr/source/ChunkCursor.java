@@ -148,12 +148,12 @@ public final class ChunkCursor {
   }
 
   /// Returns a chunk-sized scratch bit set with undefined content.
-  public long[] borrow() {
+  public long[] borrowBitSet() {
     long[] bits = free.poll();
     return bits == null ? new long[CHUNK_WORDS] : bits;
   }
 
-  /// Returns a bit set obtained from [#borrow] to the pool.
+  /// Returns a bit set obtained from [#borrowBitSet] to the pool.
   public void recycle(long[] bits) {
     free.push(bits);
   }
@@ -171,7 +171,7 @@ public final class ChunkCursor {
   /// Copies the validity bitmap of the chunk to `out`. A set bit means not null.
   ///
   /// @return false, leaving `out` unchanged, if the column has no nulls
-  public boolean validity(int slot, long[] out) {
+  public boolean copyValidity(int slot, long[] out) {
     MemorySegment validity = columns[slot].validity();
     if (validity == null) {
       return false;

@@ -54,7 +54,7 @@ public final class VariableWidthReader {
   }
 
   /// Loads the value of `row` into [#window] and returns its offset there.
-  public int locate(int row) {
+  public int loadValue(int row) {
     int start = offsets[row];
     int end = offsets[row + 1];
     if (start < windowFrom || end > windowTo) {
@@ -73,7 +73,7 @@ public final class VariableWidthReader {
     windowTo = start + byteCount;
   }
 
-  /// Returns the buffer. It is valid until the next call of [#locate].
+  /// Returns the buffer. It is valid until the next call of [#loadValue].
   public byte[] window() {
     return window;
   }

@@ -20,7 +20,7 @@ final class ScalarFilterTest {
 
   /// Returns every combination of `flag` and `num`. The tens digit of an id selects the flag (null,
   /// false, true), and the units digit selects the number (null, 1, 7).
-  private static TestTable nulls() {
+  private static TestTable nullableTable() {
     TestTable table =
         new TestTable()
             .key("id", DataType.INT64)
@@ -37,7 +37,7 @@ final class ScalarFilterTest {
   }
 
   /// Rows 3 and 4 hold 2^53 and 2^53 + 1, which are equal as doubles.
-  private static TestTable numbers() {
+  private static TestTable numberTable() {
     return new TestTable()
         .key("id", DataType.INT64)
         .field("tiny", DataType.INT8)
@@ -49,7 +49,7 @@ final class ScalarFilterTest {
         .row(5, 0, NEAR_MAX);
   }
 
-  private static TestTable strings() {
+  private static TestTable stringTable() {
     return new TestTable()
         .key("id", DataType.INT64)
         .field("s", DataType.VARCHAR)
@@ -108,7 +108,7 @@ final class ScalarFilterTest {
         "flag != false; 20 21 22",
       })
   void treatsNullAsUnknown(String filter, String expected) {
-    assertThat(nulls().select(filter == null ? "" : filter))
+    assertThat(nullableTable().select(filter == null ? "" : filter))
         .isEqualTo(ids(expected == null ? "" : expected));
   }
 
@@ -159,7 +159,7 @@ final class ScalarFilterTest {
         "tiny == 5 or tiny == 6 or tiny == 127; 3 4",
       })
   void comparesNumbersByValue(String filter, String expected) {
-    assertThat(numbers().select(filter)).isEqualTo(ids(expected == null ? "" : expected));
+    assertThat(numberTable().select(filter)).isEqualTo(ids(expected == null ? "" : expected));
   }
 
   @ParameterizedTest
@@ -202,7 +202,7 @@ final class ScalarFilterTest {
         "s == \"\\x61_\\u0062\" | 3",
       })
   void evaluatesStringPredicates(String filter, String expected) {
-    assertThat(strings().select(filter)).isEqualTo(ids(expected));
+    assertThat(stringTable().select(filter)).isEqualTo(ids(expected));
   }
 
   /// 16777217 is 2^24 + 1, which rounds to 16777216 as a float.
@@ -237,7 +237,7 @@ final class ScalarFilterTest {
 
   @Test
   void substitutesTemplateVariables() {
-    TestTable table = numbers();
+    TestTable table = numberTable();
     Map<String, Value> values =
         Map.of(
             "five", Value.of(5L),
@@ -250,13 +250,14 @@ final class ScalarFilterTest {
     assertThat(table.select("id not in {ids}", values)).containsExactly(2, 3, 5);
     assertThat(table.select("{low} <= tiny <= {five}", values)).containsExactly(3, 5);
     assertThat(table.select("tiny + {five} == {five}", values)).containsExactly(5);
-    assertThat(strings().select("s like {p}", Map.of("p", Value.of("a%b")))).containsExactly(3, 4);
+    assertThat(stringTable().select("s like {p}", Map.of("p", Value.of("a%b"))))
+        .containsExactly(3, 4);
   }
 
   @Test
   void usesDefaultValueForAddedField() {
     TestTable table =
-        numbers()
+        numberTable()
             .addedField("none", DataType.VARCHAR, null)
             .addedField("seven", DataType.INT64, new FieldSchema.DefaultValue.Integral(7))
             .dynamic();
@@ -280,10 +281,10 @@ final class ScalarFilterTest {
       words.append(",\"w").append(i).append('"');
     }
 
-    assertThat(numbers().select(list + "]")).containsExactly(5);
-    assertThat(numbers().select(chain.toString())).containsExactly(4, 5);
-    assertThat(strings().select(words + "]")).containsExactly(3);
-    assertThat(strings().select(chain + " and not (" + chain + ")"))
+    assertThat(numberTable().select(list + "]")).containsExactly(5);
+    assertThat(numberTable().select(chain.toString())).containsExactly(4, 5);
+    assertThat(stringTable().select(words + "]")).containsExactly(3);
+    assertThat(stringTable().select(chain + " and not (" + chain + ")"))
         .containsExactly(4, 5, 6, 7, 8, 9, 10);
   }
 

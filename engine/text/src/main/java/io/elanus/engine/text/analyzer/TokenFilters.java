@@ -112,11 +112,11 @@ final class TokenFilters {
             params,
             "word_list_file",
             "decompounder word list file",
-            lines -> compounds(concat(words, lines)))
-        : compounds(words);
+            lines -> decompoundFilter(concat(words, lines)))
+        : decompoundFilter(words);
   }
 
-  private static TokenFilter compounds(List<String> words) {
+  private static TokenFilter decompoundFilter(List<String> words) {
     if (words.isEmpty()) {
       throw DbException.invalid("decompounder word list is empty");
     }

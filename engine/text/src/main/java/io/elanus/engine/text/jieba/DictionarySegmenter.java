@@ -69,9 +69,9 @@ final class DictionarySegmenter {
     int offset = from;
     while (offset < to) {
       int end = next[offset - from];
-      boolean joins =
+      boolean isHeldBack =
           end - offset == 1 && (hmm != null || CharClasses.isAsciiAlphanumeric(text[offset]));
-      if (!joins) {
+      if (!isHeldBack) {
         flush(text, pending, offset, out);
         out.accept(end);
         pending = end;

@@ -33,7 +33,7 @@ final class NpyColumn {
     byte[] prefix = files.range(path, 0, (int) Math.min(size, NpyHeader.MAX_BYTES));
     try {
       this.header = NpyHeader.read(prefix);
-      check();
+      checkTypeAndShape();
       this.rowBytes = Math.toIntExact(Math.multiplyExact(header.width(), header.itemBytes()));
       long needed = Math.addExact(header.dataOffset(), Math.multiplyExact(header.rows(), rowBytes));
       if (size < needed) {
@@ -50,7 +50,7 @@ final class NpyColumn {
     return new MalformedFileException("file " + path + ": " + reason, cause);
   }
 
-  private void check() {
+  private void checkTypeAndShape() {
     DataType type = field.type();
     int expectedRank = type.isVector() ? 2 : 1;
     if (!accepts(type)) {

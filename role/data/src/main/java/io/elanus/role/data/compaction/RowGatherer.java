@@ -82,17 +82,17 @@ final class RowGatherer {
     int[] starts = isVariable || hasGaps ? starts(columns, sources, positions) : null;
     int units = starts == null ? positions.length : starts[positions.length];
     MemorySegment data = workspace.allocate(Math.max(1, unit * units));
-    byte[] bits = new byte[(positions.length + 7) / 8];
+    byte[] validityBits = new byte[(positions.length + 7) / 8];
     int i = 0;
     for (int source = 0; source < columns.size(); source++) {
       Column column = columns.get(source);
-      for (int stored : sources.get(source).rows()) {
-        int row = rowIn(column, stored);
+      for (int segmentRow : sources.get(source).rows()) {
+        int row = rowIn(column, segmentRow);
         workspace.check();
         int position = positions[i++];
         boolean isPresent = !column.isNull(row);
         if (isPresent) {
-          bits[position >> 3] |= (byte) (1 << (position & 7));
+          validityBits[position >> 3] |= (byte) (1 << (position & 7));
         }
         if (isPresent || !hasGaps) {
           long sourceOffset = isVariable ? column.offsetAt(row) : unit * column.ordinalAt(row);
@@ -103,7 +103,7 @@ final class RowGatherer {
       }
     }
     data = data.asSlice(0, unit * units);
-    MemorySegment validity = hasNulls ? copy(bits) : null;
+    MemorySegment validity = hasNulls ? copy(validityBits) : null;
     return isVariable
         ? Column.variable(
             first.type(), first.dim(), positions.length, data, offsets(starts), validity)
@@ -117,8 +117,8 @@ final class RowGatherer {
     for (int source = 0; source < columns.size(); source++) {
       Column column = columns.get(source);
       boolean isVariable = column.offsets() != null;
-      for (int stored : sources.get(source).rows()) {
-        int row = rowIn(column, stored);
+      for (int segmentRow : sources.get(source).rows()) {
+        int row = rowIn(column, segmentRow);
         starts[positions[i++] + 1] =
             isVariable ? column.lengthBytesAt(row) : column.isNull(row) ? 0 : 1;
       }

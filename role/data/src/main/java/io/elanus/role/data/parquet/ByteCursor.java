@@ -41,25 +41,25 @@ final class ByteCursor {
     return take(Math.min(length, bytes.byteSize() - position));
   }
 
-  int u8() {
+  int readUnsignedByte() {
     return bytes.get(ValueLayout.JAVA_BYTE, position++) & 0xFF;
   }
 
-  int i32() {
+  int readInt() {
     position += Integer.BYTES;
     return bytes.get(INT, position - Integer.BYTES);
   }
 
-  long i64() {
+  long readLong() {
     position += Long.BYTES;
     return bytes.get(LONG, position - Long.BYTES);
   }
 
   /// Reads an unsigned LEB128 integer: 7 bits per byte, with the high bit set on all but the last.
-  long varint() {
+  long readVarint() {
     long value = 0;
     for (int shift = 0; shift < Long.SIZE; shift += 7) {
-      int next = u8();
+      int next = readUnsignedByte();
       value |= (next & 0x7FL) << shift;
       if (next < 0x80) {
         return value;
@@ -69,15 +69,15 @@ final class ByteCursor {
   }
 
   /// Reads a varint that must fit a non-negative int.
-  int count() {
-    long value = varint();
+  int readCount() {
+    long value = readVarint();
     ParquetException.check(value >>> 31 == 0, "a count is out of range");
     return (int) value;
   }
 
   /// Reads a signed varint in zigzag encoding, in which 0, 1, 2, 3 represent 0, -1, 1, -2.
-  long zigzag() {
-    long value = varint();
+  long readZigzag() {
+    long value = readVarint();
     return (value >>> 1) ^ -(value & 1);
   }
 

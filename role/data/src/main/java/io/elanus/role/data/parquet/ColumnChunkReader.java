@@ -137,10 +137,10 @@ final class ColumnChunkReader {
   /// types are skipped.
   private void nextPage() {
     ThriftStruct header = readHeader();
-    int size = header.count(UNCOMPRESSED_BYTES);
+    int size = header.nonNegativeInt(UNCOMPRESSED_BYTES);
     ParquetException.check(
-        header.count(COMPRESSED_BYTES) <= chunkEnd - offset, "a page is truncated");
-    MemorySegment stored = compressed.read(offset, header.count(COMPRESSED_BYTES));
+        header.nonNegativeInt(COMPRESSED_BYTES) <= chunkEnd - offset, "a page is truncated");
+    MemorySegment stored = compressed.read(offset, header.nonNegativeInt(COMPRESSED_BYTES));
     offset += stored.byteSize();
     if (header.has(CHECKSUM)) {
       CRC32 checksum = new CRC32();
@@ -152,7 +152,7 @@ final class ColumnChunkReader {
     if (header.has(DICTIONARY)) {
       MemorySegment entries = dictionaryBuffer.resize(size);
       codec.decompress(stored, entries, workspace);
-      values.setDictionary(entries, header.struct(DICTIONARY).count(PAGE_VALUES));
+      values.setDictionary(entries, header.struct(DICTIONARY).nonNegativeInt(PAGE_VALUES));
     } else if (header.has(DATA_V1)) {
       openV1(header.struct(DATA_V1), stored, pageBuffer.resize(size));
     } else if (header.has(DATA_V2)) {
@@ -181,10 +181,12 @@ final class ColumnChunkReader {
   /// In version 1 the levels and the values are compressed together.
   private void openV1(ThriftStruct header, MemorySegment stored, MemorySegment page) {
     codec.decompress(stored, page, workspace);
-    leftInPage = header.count(PAGE_VALUES);
+    leftInPage = header.nonNegativeInt(PAGE_VALUES);
     ByteCursor in = new ByteCursor(page);
-    repetitions = levels(in, encoding(header, V1_REPETITION_ENCODING), width(leaf.repetitionLevel));
-    definitions = levels(in, encoding(header, V1_DEFINITION_ENCODING), width(leaf.definitionLevel));
+    repetitions =
+        levels(in, encoding(header, V1_REPETITION_ENCODING), bitWidth(leaf.repetitionLevel));
+    definitions =
+        levels(in, encoding(header, V1_DEFINITION_ENCODING), bitWidth(leaf.definitionLevel));
     values.setPage(encoding(header, V1_ENCODING), in.rest());
   }
 
@@ -192,7 +194,7 @@ final class ColumnChunkReader {
   /// stored.
   private LongSupplier levels(ByteCursor in, ParquetEncoding encoding, int width) {
     if (width == 0 || encoding == ParquetEncoding.RLE) {
-      return new RleHybridDecoder(in.take(width == 0 ? 0 : in.i32()), width);
+      return new RleHybridDecoder(in.take(width == 0 ? 0 : in.readInt()), width);
     }
     ParquetException.check(
         encoding == ParquetEncoding.BIT_PACKED, "levels have an invalid encoding");
@@ -212,14 +214,14 @@ final class ColumnChunkReader {
 
   /// In version 2 the levels precede the values uncompressed.
   private void openV2(ThriftStruct header, MemorySegment stored, MemorySegment page) {
-    leftInPage = header.count(PAGE_VALUES);
+    leftInPage = header.nonNegativeInt(PAGE_VALUES);
     ByteCursor in = new ByteCursor(page);
     repetitions =
         new RleHybridDecoder(
-            in.take(header.count(V2_REPETITION_BYTES)), width(leaf.repetitionLevel));
+            in.take(header.nonNegativeInt(V2_REPETITION_BYTES)), bitWidth(leaf.repetitionLevel));
     definitions =
         new RleHybridDecoder(
-            in.take(header.count(V2_DEFINITION_BYTES)), width(leaf.definitionLevel));
+            in.take(header.nonNegativeInt(V2_DEFINITION_BYTES)), bitWidth(leaf.definitionLevel));
     page.copyFrom(stored.asSlice(0, in.position()));
     ParquetCodec used = header.isFalse(V2_IS_COMPRESSED) ? ParquetCodec.UNCOMPRESSED : codec;
     used.decompress(stored.asSlice(in.position()), in.rest(), workspace);
@@ -231,7 +233,7 @@ final class ColumnChunkReader {
   }
 
   /// Returns the number of bits needed for levels up to `maxLevel`.
-  private static int width(int maxLevel) {
+  private static int bitWidth(int maxLevel) {
     return Integer.SIZE - Integer.numberOfLeadingZeros(maxLevel);
   }
 }

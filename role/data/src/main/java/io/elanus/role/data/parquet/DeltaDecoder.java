@@ -29,19 +29,19 @@ final class DeltaDecoder implements LongSupplier {
 
   DeltaDecoder(MemorySegment encoded) {
     in = new ByteCursor(encoded);
-    int blockValues = in.count();
-    miniblocks = in.count();
+    int blockValues = in.readCount();
+    miniblocks = in.readCount();
     // A miniblock must have a multiple of 8 values, so that it ends on a byte boundary.
     ParquetException.check(
         miniblocks > 0 && blockValues > 0 && blockValues % (8L * miniblocks) == 0,
         "a delta block has an invalid size");
     miniblockValues = blockValues / miniblocks;
-    total = in.count();
-    value = in.zigzag();
+    total = in.readCount();
+    value = in.readZigzag();
   }
 
   /// Returns the bytes that follow the integers at the start of `encoded`.
-  static MemorySegment after(MemorySegment encoded) {
+  static MemorySegment bytesAfter(MemorySegment encoded) {
     DeltaDecoder skipping = new DeltaDecoder(encoded);
     for (long seen = 1; seen < skipping.total; seen += skipping.miniblockValues) {
       skipping.nextMiniblock();
@@ -65,7 +65,7 @@ final class DeltaDecoder implements LongSupplier {
 
   private void nextMiniblock() {
     if (miniblock == widths.byteSize()) {
-      minDelta = in.zigzag();
+      minDelta = in.readZigzag();
       widths = in.take(miniblocks);
       miniblock = 0;
     }

@@ -66,7 +66,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
           case INT32, FLOAT -> 4;
           case INT64, DOUBLE -> 8;
           case INT96 -> 12;
-          case FIXED_LEN_BYTE_ARRAY -> element.count(TYPE_LENGTH);
+          case FIXED_LEN_BYTE_ARRAY -> element.nonNegativeInt(TYPE_LENGTH);
         };
     LeafType plain = new LeafType(physical, width, Logical.NONE, /* scale= */ 0);
     // INT96 is the legacy timestamp type, with nanosecond precision.
@@ -74,9 +74,9 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       return plain.withLogical(Logical.TIMESTAMP, /* newScale= */ 9);
     }
     if (element.has(LOGICAL_TYPE)) {
-      return plain.annotated(element.struct(LOGICAL_TYPE));
+      return plain.applyLogicalType(element.struct(LOGICAL_TYPE));
     }
-    return element.has(CONVERTED_TYPE) ? plain.converted(element) : plain;
+    return element.has(CONVERTED_TYPE) ? plain.applyConvertedType(element) : plain;
   }
 
   private LeafType withLogical(Logical annotation, int newScale) {
@@ -84,13 +84,13 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
   }
 
   /// Applies a LogicalType annotation. The numbers are field ids in `parquet.thrift`.
-  private LeafType annotated(ThriftStruct union) {
+  private LeafType applyLogicalType(ThriftStruct union) {
     int id = union.unionId();
     return switch (id) {
       // STRING, ENUM and JSON.
       case 1, 4, 12 -> withLogical(Logical.STRING, /* newScale= */ 0);
       // DECIMAL: field 1 is the scale.
-      case 5 -> withLogical(Logical.DECIMAL, union.struct(id).count(1));
+      case 5 -> withLogical(Logical.DECIMAL, union.struct(id).nonNegativeInt(1));
       // TIMESTAMP: field 1 is isAdjustedToUTC, field 2 the unit (1 millis, 2 micros, 3 nanos).
       case 8 ->
           withLogical(
@@ -108,10 +108,11 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
 
   /// Applies a ConvertedType annotation, which older writers use. The numbers are the values of
   /// that enum in `parquet.thrift`.
-  private LeafType converted(ThriftStruct element) {
-    return switch (element.count(CONVERTED_TYPE)) {
+  private LeafType applyConvertedType(ThriftStruct element) {
+    return switch (element.nonNegativeInt(CONVERTED_TYPE)) {
       case 0, 4, 19 -> withLogical(Logical.STRING, /* newScale= */ 0); // UTF8, ENUM, JSON
-      case 5 -> withLogical(Logical.DECIMAL, element.has(SCALE) ? element.count(SCALE) : 0);
+      case 5 ->
+          withLogical(Logical.DECIMAL, element.has(SCALE) ? element.nonNegativeInt(SCALE) : 0);
       case 9 -> withLogical(Logical.TIMESTAMP, /* newScale= */ 3);
       case 10 -> withLogical(Logical.TIMESTAMP, /* newScale= */ 6);
       case 11, 12, 13, 14 -> withLogical(Logical.UNSIGNED, /* newScale= */ 0);

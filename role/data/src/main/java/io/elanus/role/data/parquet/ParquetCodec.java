@@ -50,7 +50,9 @@ enum ParquetCodec {
             }
             // The native code trusts the length in the stream and would overrun a smaller target.
             case SNAPPY ->
-                new ByteCursor(source).varint() == out.capacity() ? Snappy.uncompress(in, out) : -1;
+                new ByteCursor(source).readVarint() == out.capacity()
+                    ? Snappy.uncompress(in, out)
+                    : -1;
             case GZIP ->
                 drain(
                     new GZIPInputStream(new ByteBufferBackedInputStream(in), STEP_BYTES),

@@ -88,8 +88,8 @@ public final class ParquetReader implements AutoCloseable {
   private static ThriftStruct footer(FileBuffers.Buffer buffer, long sizeBytes) {
     ParquetException.check(sizeBytes > TAIL_BYTES, "the file is too short");
     ByteCursor tail = new ByteCursor(buffer.read(sizeBytes - TAIL_BYTES, TAIL_BYTES));
-    int length = tail.i32();
-    int magic = tail.i32();
+    int length = tail.readInt();
+    int magic = tail.readInt();
     ParquetException.check(magic != ENCRYPTED_MAGIC, "encryption is not supported");
     ParquetException.check(magic == MAGIC, "the file does not end with PAR1");
     ParquetException.check(length <= MAX_FOOTER_BYTES, "it is larger than 128 MB");
@@ -155,7 +155,7 @@ public final class ParquetReader implements AutoCloseable {
 
   private void open(ThriftStruct group) {
     workspace.check();
-    leftInGroup = group.count(GROUP_ROWS);
+    leftInGroup = group.nonNegativeInt(GROUP_ROWS);
     if (leftInGroup == 0) {
       return; // The offsets of an empty group point nowhere.
     }

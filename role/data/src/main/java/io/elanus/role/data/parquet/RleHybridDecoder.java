@@ -39,7 +39,7 @@ final class RleHybridDecoder implements LongSupplier {
   /// Reads a run's header. If its lowest bit is 0, the other bits count the repeats of one value;
   /// otherwise they count bit-packed groups of eight values.
   private void nextRun() {
-    long header = in.varint();
+    long header = in.readVarint();
     ParquetException.check(header >>> Integer.SIZE == 0, "a run is too long");
     index = 0;
     if ((header & 1) == 0) {

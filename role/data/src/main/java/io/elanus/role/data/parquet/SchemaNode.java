@@ -78,7 +78,7 @@ public final class SchemaNode {
     definitionLevel =
         parent == null ? 0 : parent.definitionLevel + (repetition == Repetition.REQUIRED ? 0 : 1);
     repetitionLevel = parent == null ? 0 : parent.repetitionLevel + (repeated ? 1 : 0);
-    int count = element.has(NUM_CHILDREN) ? element.count(NUM_CHILDREN) : 0;
+    int count = element.has(NUM_CHILDREN) ? element.nonNegativeInt(NUM_CHILDREN) : 0;
     type = count == 0 && element.has(TYPE) ? LeafType.of(element) : null;
     annotatedList = count == 1 && isAnnotatedList(element);
     this.firstLeaf = firstLeaf;
@@ -105,7 +105,8 @@ public final class SchemaNode {
   private static boolean isAnnotatedList(ThriftStruct element) {
     return element.has(LeafType.LOGICAL_TYPE)
         ? element.struct(LeafType.LOGICAL_TYPE).has(LIST)
-        : element.has(LeafType.CONVERTED_TYPE) && element.count(LeafType.CONVERTED_TYPE) == LIST;
+        : element.has(LeafType.CONVERTED_TYPE)
+            && element.nonNegativeInt(LeafType.CONVERTED_TYPE) == LIST;
   }
 
   public String name() {

@@ -45,9 +45,9 @@ final class ThriftStruct {
     bytes = in.rest();
     long start = in.position();
     int id = 0;
-    for (int header = in.u8(); header != 0; header = in.u8()) {
+    for (int header = in.readUnsignedByte(); header != 0; header = in.readUnsignedByte()) {
       // The high nibble is the difference from the previous field id, or 0 if the id follows.
-      id = header >> 4 == 0 ? (int) in.zigzag() : id + (header >> 4);
+      id = header >> 4 == 0 ? (int) in.readZigzag() : id + (header >> 4);
       int type = header & 0xF;
       if (id >= 0 && id < FIELD_IDS) {
         types[id] = (byte) type;
@@ -62,19 +62,19 @@ final class ThriftStruct {
   private static void skip(ByteCursor in, int type, int depth) {
     ParquetException.check(depth <= MAX_DEPTH, "the metadata is nested too deeply");
     switch (type) {
-      case TRUE, FALSE, BYTE -> in.u8();
-      case I16, I32, I64 -> in.varint();
-      case DOUBLE -> in.i64();
-      case BINARY -> in.take(in.count());
+      case TRUE, FALSE, BYTE -> in.readUnsignedByte();
+      case I16, I32, I64 -> in.readVarint();
+      case DOUBLE -> in.readLong();
+      case BINARY -> in.take(in.readCount());
       case LIST, SET -> {
-        int header = in.u8();
+        int header = in.readUnsignedByte();
         for (int left = listSize(header, in); left > 0; left--) {
           skip(in, header & 0xF, depth + 1);
         }
       }
       case MAP -> {
-        int size = in.count();
-        int header = size == 0 ? 0 : in.u8();
+        int size = in.readCount();
+        int header = size == 0 ? 0 : in.readUnsignedByte();
         for (int i = 0; i < size; i++) {
           skip(in, header >> 4, depth + 1);
           skip(in, header & 0xF, depth + 1);
@@ -89,7 +89,7 @@ final class ThriftStruct {
 
   /// Returns a list's size: the high nibble of its header, or a following varint if that is 15.
   private static int listSize(int header, ByteCursor in) {
-    return header >> 4 == 0xF ? in.count() : header >> 4;
+    return header >> 4 == 0xF ? in.readCount() : header >> 4;
   }
 
   private ByteCursor field(int id, int type) {
@@ -112,11 +112,11 @@ final class ThriftStruct {
 
   /// Returns an integer field of type I16, I32 or I64, which are all encoded alike.
   long number(int id) {
-    return field(id, Math.clamp(types[id], I16, I64)).zigzag();
+    return field(id, Math.clamp(types[id], I16, I64)).readZigzag();
   }
 
   /// Returns a size or an enum value, which must fit a non-negative int.
-  int count(int id) {
+  int nonNegativeInt(int id) {
     long value = number(id);
     ParquetException.check(value >>> 31 == 0, "the metadata has a size out of range");
     return (int) value;
@@ -124,7 +124,7 @@ final class ThriftStruct {
 
   /// Decodes an enum field as an index into `values`.
   <E> E enumValue(int id, E[] values, String description) {
-    int index = count(id);
+    int index = nonNegativeInt(id);
     if (index >= values.length) {
       throw new ParquetException(description + " " + index + " is not supported");
     }
@@ -133,7 +133,7 @@ final class ThriftStruct {
 
   MemorySegment binary(int id) {
     ByteCursor in = field(id, BINARY);
-    return in.take(in.count());
+    return in.take(in.readCount());
   }
 
   ThriftStruct struct(int id) {
@@ -143,6 +143,8 @@ final class ThriftStruct {
   /// Returns the elements of a list field, which are decoded as the iterator advances.
   Iterator<ThriftStruct> structs(int id) {
     ByteCursor in = field(id, LIST);
-    return IntStream.range(0, listSize(in.u8(), in)).mapToObj(_ -> new ThriftStruct(in)).iterator();
+    return IntStream.range(0, listSize(in.readUnsignedByte(), in))
+        .mapToObj(_ -> new ThriftStruct(in))
+        .iterator();
   }
 }

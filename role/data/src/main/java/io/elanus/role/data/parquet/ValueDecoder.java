@@ -54,7 +54,7 @@ final class ValueDecoder {
       ByteCursor in = new ByteCursor(entries);
       for (int i = 0; i < size; i++) {
         dictionaryOffsets.setAtIndex(ValueLayout.JAVA_INT, i, (int) in.position());
-        in.take(in.i32());
+        in.take(in.readInt());
       }
     }
   }
@@ -80,13 +80,13 @@ final class ValueDecoder {
       case PLAIN ->
           bool ? numbers(() -> ByteCursor.unpack(page, index++, /* width= */ 1)) : () -> plain(in);
       case PLAIN_DICTIONARY, RLE_DICTIONARY -> {
-        int width = in.u8();
+        int width = in.readUnsignedByte();
         RleHybridDecoder indexes = new RleHybridDecoder(in.rest(), width);
         yield () -> lookUp(indexes.getAsLong());
       }
       case RLE -> {
         require(bool);
-        yield numbers(new RleHybridDecoder(in.take(in.i32()), /* width= */ 1));
+        yield numbers(new RleHybridDecoder(in.take(in.readInt()), /* width= */ 1));
       }
       case DELTA_BINARY_PACKED -> {
         require(
@@ -100,7 +100,7 @@ final class ValueDecoder {
       }
       case DELTA_BYTE_ARRAY -> {
         DeltaDecoder prefixes = new DeltaDecoder(page);
-        Supplier<MemorySegment> suffixes = lengthPrefixed(DeltaDecoder.after(page));
+        Supplier<MemorySegment> suffixes = lengthPrefixed(DeltaDecoder.bytesAfter(page));
         yield () -> incremental((int) prefixes.getAsLong(), suffixes.get());
       }
       case BYTE_STREAM_SPLIT -> {
@@ -127,9 +127,9 @@ final class ValueDecoder {
 
   private JsonNode plain(ByteCursor in) {
     return switch (type.physical()) {
-      case INT32, FLOAT -> type.toJson(in.i32());
-      case INT64, DOUBLE -> type.toJson(in.i64());
-      case BYTE_ARRAY -> binary(in.take(in.i32()));
+      case INT32, FLOAT -> type.toJson(in.readInt());
+      case INT64, DOUBLE -> type.toJson(in.readLong());
+      case BYTE_ARRAY -> binary(in.take(in.readInt()));
       case INT96, FIXED_LEN_BYTE_ARRAY -> binary(in.take(type.widthBytes()));
       case BOOLEAN -> throw mismatch();
     };
@@ -157,7 +157,7 @@ final class ValueDecoder {
   private Supplier<MemorySegment> lengthPrefixed(MemorySegment encoded) {
     require(type.isBinary());
     DeltaDecoder lengths = new DeltaDecoder(encoded);
-    ByteCursor data = new ByteCursor(DeltaDecoder.after(encoded));
+    ByteCursor data = new ByteCursor(DeltaDecoder.bytesAfter(encoded));
     return () -> {
       int length = (int) lengths.getAsLong();
       return data.take(length);

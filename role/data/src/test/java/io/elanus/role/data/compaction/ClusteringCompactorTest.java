@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class ClusteringCompactorTest {
   private static final FieldId PK = new FieldId(100);
   private static final FieldId VECTOR = new FieldId(101);
-  private static final FieldId SORT = new FieldId(102);
+  private static final FieldId CLUSTERING_KEY = new FieldId(102);
   private static final VChannel CHANNEL = new VChannel("by-dev-rootcoord-dml_0_1v0");
   private static final SegmentMeta.Location LOCATION =
       new SegmentMeta.Location(new CollectionId(1), new PartitionId(7), CHANNEL);
@@ -84,7 +84,7 @@ class ClusteringCompactorTest {
         FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
             .withFlags(nullable)
             .withTypeParams(Map.of("dim", "2"));
-    FieldSchema sort = FieldSchema.of(SORT.value(), "sort", type).withFlags(nullable);
+    FieldSchema sort = FieldSchema.of(CLUSTERING_KEY.value(), "sort", type).withFlags(nullable);
     return new CollectionMeta(
         new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(1)),
         new CollectionSchema(
@@ -144,7 +144,7 @@ class ClusteringCompactorTest {
     columns.put(PK, keys.build());
     columns.put(VECTOR, vectors.build());
     if (!lacksSortColumn) {
-      columns.put(SORT, values.build());
+      columns.put(CLUSTERING_KEY, values.build());
     }
     String path = "segments/1/7/" + id;
     SegmentWriter writer = new SegmentWriter(store, path, collection().schema());
@@ -158,7 +158,7 @@ class ClusteringCompactorTest {
       segment.verifyAll();
       Column keys = Objects.requireNonNull(segment.column(PK));
       Column vectors = Objects.requireNonNull(segment.column(VECTOR));
-      Column values = Objects.requireNonNull(segment.column(SORT));
+      Column values = Objects.requireNonNull(segment.column(CLUSTERING_KEY));
       List<Row> rows = new ArrayList<>();
       for (int i = 0; i < segment.rows(); i++) {
         long key = keys.longAt(i);
@@ -185,7 +185,7 @@ class ClusteringCompactorTest {
               new SegmentId(90 + i), "segments/1/7/" + (90 + i), new HybridTs(1000)));
     }
     return new Compactor(store, Workspace.UNTRACKED)
-        .run(new Compact(collection(), inputs, deltas, into, SORT));
+        .run(new Compact(collection(), inputs, deltas, into, CLUSTERING_KEY));
   }
 
   @Test
