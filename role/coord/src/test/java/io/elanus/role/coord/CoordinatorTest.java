@@ -38,6 +38,13 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
 /// Tests startup, failover, channel assignment and DDL on a complete coordinator.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash. The fixture's collections have the primary key `id`, the vector field `vec` and, by
+/// default, one shard.
+///
+/// There are 16 PChannels. A collection's DDL is appended to each shard and to the control channel,
+/// so two shards give three copies.
 class CoordinatorTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -220,6 +227,7 @@ class CoordinatorTest {
     instance.ddl(newCollection("c"));
   }
 
+  /// The proxy is evicted after 10 seconds without a response.
   @Test
   void unresponsiveProxyDelaysDdlForBoundedTime() {
     CoordinatorFixture.Instance instance = fixture.start();

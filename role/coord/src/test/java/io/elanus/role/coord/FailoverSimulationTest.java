@@ -43,6 +43,9 @@ import org.junit.jupiter.api.Test;
 /// per-channel lag and duplicates, while the secondary's coordinator crashes, also during its force
 /// promotion. The promoted catalog must equal a prefix of the primary's history, and retries of
 /// that prefix must be deduplicated.
+///
+/// The primary is the cluster `p`, and the secondary is `s`. PChannel 0 of each carries the control
+/// channel.
 class FailoverSimulationTest {
   private static final int SEEDS = 30;
   private static final int CHANNELS = 3;
@@ -191,6 +194,8 @@ class FailoverSimulationTest {
       secondary.fixture.wal.failAfter(_ -> faults.nextInt(odds) == 0);
     }
 
+    /// Takes one random step on the secondary: replicates or consumes a message, advances time or
+    /// runs a task. One step in 200 also crashes its coordinator.
     private void step() {
       int channel = rng.nextInt(CHANNELS);
       boolean due = rng.nextInt(10) < pace[channel];
@@ -229,6 +234,7 @@ class FailoverSimulationTest {
       CallContext context = new CallContext(Deadline.NONE, "sim", key);
       CompletableFuture<DdlResponse> response =
           primary.instance.coordinator.catalog().ddl(context, request);
+      // catalogs also holds the initial state, so equal sizes mean that one more DDL was logged.
       boolean changed = primary.runUntilDone(response) && ddlOf(primary).size() == catalogs.size();
       if (changed) {
         catalogs.add(describeCatalog(primary));
@@ -295,6 +301,8 @@ class FailoverSimulationTest {
       return new VChannel(vchannel.name().replaceFirst("^p-", "s-"));
     }
 
+    /// Rewrites a message of the primary for the secondary's channels and adds the replicate
+    /// header.
     private static WalMessage toReplicated(WalMessage message) {
       MessageHeader header = message.header();
       BroadcastHeader broadcast = header.broadcast();

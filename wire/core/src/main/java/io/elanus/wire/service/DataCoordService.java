@@ -64,8 +64,8 @@ public interface DataCoordService {
   /// Registers a delta log whose file is in the object store. Idempotent.
   CompletableFuture<Done> reportDelta(CallContext context, DeltaLogMeta delta);
 
-  /// Advances a shard's checkpoint, which never moves backwards. If `truncatedTo` advances, the
-  /// persisted rows up to that tick are dropped.
+  /// Advances a shard's checkpoint, which never moves backwards. If `truncationTick` advances, the
+  /// collection was truncated, and the persisted rows up to that tick are dropped.
   CompletableFuture<Done> reportCheckpoint(CallContext context, ChannelCheckpoint checkpoint);
 
   /// Returns the state from which a consumer recovers a shard. Fails with `COLLECTION_NOT_FOUND` if
@@ -225,7 +225,8 @@ public interface DataCoordService {
       this(vchannel, position, tick, HybridTs.ZERO);
     }
 
-    /// Returns this checkpoint with `truncatedTo` and `emptiedTo` no lower than the given ticks.
+    /// Returns this checkpoint with `truncationTick` at least `truncated` and `emptyCompactionTick`
+    /// at least `emptied`.
     public ChannelCheckpoint withTicksAtLeast(HybridTs truncated, HybridTs emptied) {
       return new ChannelCheckpoint(
           vchannel,

@@ -41,6 +41,8 @@ import org.slf4j.LoggerFactory;
 
 /// Assigns each PChannel to the StreamingNode with the fewest channels (rules W-01, W-02).
 ///
+/// A channel's *term* is the epoch of its assignment, like Kafka's leader epoch.
+///
 /// | from | to | when |
 /// | --- | --- | --- |
 /// | UNINITIALIZED | ASSIGNED | its owner under the previous coordinator still serves it |
@@ -50,7 +52,7 @@ import org.slf4j.LoggerFactory;
 /// | ASSIGNED | UNAVAILABLE | the node leaves or stops serving the channel |
 ///
 /// A new term is published to the TSO, then persisted, and only then sent to the node. The previous
-/// owner therefore gets no more TimeTicks by the time the new owner can write.
+/// owner therefore gets no more time ticks by the time the new owner can write.
 ///
 /// Thread-safe: state is confined to the `coord/balance` event loop; other threads read only
 /// `owners` and `ready`.
@@ -205,7 +207,7 @@ public final class ChannelAssigner implements AutoCloseable {
     return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new)).thenApply(_ -> served);
   }
 
-  /// Returns the last TimeTick of `channel`, or null if it is not served under that term.
+  /// Returns the last time tick of `channel`, or null if it is not served under that term.
   private static @Nullable HybridTs lastTick(
       @Nullable List<ServedChannel> served, OpenChannel channel) {
     for (ServedChannel candidate : served == null ? List.<ServedChannel>of() : served) {
@@ -257,6 +259,7 @@ public final class ChannelAssigner implements AutoCloseable {
     ownersChanged = listener;
   }
 
+  /// Assigns the channels in batches, waiting for a StreamingNode if none is alive.
   private void assign(List<Channel> unassigned) {
     if (closed || unassigned.isEmpty()) {
       return;
@@ -327,6 +330,7 @@ public final class ChannelAssigner implements AutoCloseable {
     return keepsPrevious && previous != null ? previous : best;
   }
 
+  /// Instructs the channel's owner to open the WAL. The assignment must be durable already.
   private void open(Channel channel) {
     NodeId node = channel.node;
     if (closed || node == null) {
@@ -370,6 +374,7 @@ public final class ChannelAssigner implements AutoCloseable {
     ownersChanged.run();
   }
 
+  /// Retries with the same term, or makes a new assignment if the node rejected the term or left.
   private void onOpenFailed(Channel channel, NodeId node, Throwable cause) {
     if (closed) {
       return;

@@ -11,6 +11,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param node the owner, or null while the channel is being assigned
 /// @param term the latest assignment term
-/// @param lastTick the owner's latest TimeTick, or null if it did not respond in time
+/// @param lastTick the owner's latest time tick, or null if it did not respond in time
 public record ChannelView(
     PChannel pchannel, @Nullable NodeId node, long term, @Nullable HybridTs lastTick) {}

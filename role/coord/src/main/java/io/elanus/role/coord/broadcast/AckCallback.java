@@ -14,7 +14,7 @@ public interface AckCallback<M extends Message.Broadcast> {
   /// Computes the effect of `message` on the current catalog without changing any state. If this
   /// method throws, it is retried with backoff.
   ///
-  /// @param acked the WAL positions and TimeTicks of the message's copies
+  /// @param acked the WAL positions and time ticks of the message's copies
   Effect apply(M message, AckedBroadcast acked);
 
   /// A change that is first persisted and then made visible.

@@ -66,7 +66,7 @@ final class AckTracker {
     return recordAck(task, message.vchannel(), position, message.timeTick());
   }
 
-  /// Records an acknowledgement that carries no message, and hence no position or TimeTick.
+  /// Records an acknowledgement that carries no message, and hence no position or time tick.
   ///
   /// @throws IllegalArgumentException if the broadcast does not target `vchannel`
   CompletableFuture<Done> legacyAck(BroadcastId id, VChannel vchannel) {

@@ -9,18 +9,21 @@ import java.util.List;
 
 /// A broadcast that every target has acknowledged.
 ///
+/// A [Copy] is the broadcast's message on one target VChannel. One target is always the control
+/// channel, the VChannel that orders all DDL.
+///
 /// Immutable.
 ///
 /// @param copies one per target, in target order
 public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Copy> copies) {
-  /// The WAL position and TimeTick of the message on one VChannel.
+  /// The WAL position and time tick of the message on one VChannel.
   public record Copy(VChannel vchannel, MessageId position, HybridTs tick) {}
 
   public AckedBroadcast {
     copies = List.copyOf(copies);
   }
 
-  /// Returns the TimeTick on the control channel, which orders callbacks and dates the change.
+  /// Returns the time tick on the control channel, which orders callbacks and dates the change.
   public HybridTs controlTick() {
     for (Copy copy : copies) {
       if (copy.vchannel().isControlChannel()) {
@@ -30,7 +33,7 @@ public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Cop
     throw new IllegalStateException("broadcast " + id + " has no control channel");
   }
 
-  /// Returns the largest TimeTick of all copies (rule C-04).
+  /// Returns the largest time tick of all copies (rule C-04).
   public HybridTs largestTick() {
     HybridTs largest = HybridTs.ZERO;
     for (Copy copy : copies) {
@@ -40,7 +43,7 @@ public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Cop
   }
 
   /// Returns `timestamp`, or [#controlTick] if it is zero. Messages carry a zero creation time for
-  /// new entities because the TimeTick is not known until the append.
+  /// new entities because the time tick is not known until the append.
   public HybridTs orControlTick(HybridTs timestamp) {
     return timestamp.equals(HybridTs.ZERO) ? controlTick() : timestamp;
   }

@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
 /// retried with exponential backoff. Retrying after a lost response is safe because the WAL
 /// deduplicates by broadcast id and returns the original position.
 ///
+/// A *copy* is the broadcast's message on one of its target VChannels.
+///
 /// Confined to the broadcaster's event loop.
 final class AppendScheduler {
   private static final Logger log = LoggerFactory.getLogger(AppendScheduler.class);
@@ -38,7 +40,10 @@ final class AppendScheduler {
   private final int parallelTasks;
   private final Consumer<BroadcastTask> onAppended;
   private final ArrayDeque<BroadcastTask> waiting = new ArrayDeque<>();
+
+  /// The number of tasks with appends in flight; at most `parallelTasks`.
   private int running;
+
   private boolean stopped;
 
   /// Creates a scheduler that calls `onAppended` once all copies of a task are in the WAL.
@@ -138,6 +143,8 @@ final class AppendScheduler {
     copy.appended = true;
   }
 
+  /// Counts one append of an attempt as finished. The last one frees the task's slot and either
+  /// reports the task as appended or schedules a retry.
   private void countDown(BroadcastTask task, int[] outstanding) {
     if (--outstanding[0] > 0) {
       return;
@@ -159,6 +166,7 @@ final class AppendScheduler {
     Duration delay = BACKOFF.jitteredDelay(task.appendAttempts, deps.rng());
     task.appendAttempts++;
     deps.telemetry().metrics().appendRetried();
+    // Log the first failure and every tenth after it.
     if (task.appendAttempts % 10 == 1) {
       log.atWarn()
           .addKeyValue("broadcast", task.id())

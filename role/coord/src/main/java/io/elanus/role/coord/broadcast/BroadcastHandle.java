@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: the first call of `broadcast` or `close` wins.
 public final class BroadcastHandle implements AutoCloseable {
   private final Broadcaster broadcaster;
+
+  /// The resource locks that this handle holds.
   private final ResourceLockTable.Request guard;
+
   private final CallContext context;
   private final AtomicBoolean used = new AtomicBoolean();
 

@@ -15,6 +15,8 @@ import org.slf4j.LoggerFactory;
 /// Rebuilds the task table, locks, tombstones and idempotency index from the metadata store (rule
 /// B-30). An instance is used once.
 ///
+/// A *tombstone* is the record of a finished broadcast, kept to recognize retries.
+///
 /// Confined to the broadcaster's event loop.
 final class BroadcastRecovery {
   private static final Logger log = LoggerFactory.getLogger(BroadcastRecovery.class);
@@ -28,7 +30,7 @@ final class BroadcastRecovery {
 
   /// The work that the previous coordinator left behind.
   ///
-  /// @param unfinished tasks to resume, in control channel TimeTick order
+  /// @param unfinished tasks to resume, in control channel time tick order
   /// @param recentTombstones finished broadcasts for which the WAL may still hold deduplication
   ///   entries, oldest first
   record Backlog(

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The result of a finished broadcast.
 ///
+/// A *copy* is the broadcast's message on one of its target VChannels.
+///
 /// Immutable.
 ///
 /// @param copies the WAL position of each copy, in target order
@@ -18,7 +20,7 @@ public record BroadcastResult(
     copies = List.copyOf(copies);
   }
 
-  /// Returns the largest TimeTick of all copies.
+  /// Returns the largest time tick of all copies.
   public HybridTs largestTick() {
     HybridTs largest = HybridTs.ZERO;
     for (AckedBroadcast.Copy copy : copies) {

@@ -65,8 +65,8 @@ final class BroadcastTask {
     HybridTs tick = HybridTs.ZERO;
     boolean appended;
 
-    /// The consumer's acknowledgement has arrived. [#acked] is set once that is durable, or by
-    /// FastAck.
+    /// The consumer's acknowledgment has arrived. [#acked] is set once that is durable, or by
+    /// [AckTracker#fastAck] if the broadcast does not wait for consumers.
     boolean ackReceived;
 
     boolean acked;
@@ -126,6 +126,7 @@ final class BroadcastTask {
 
   /// Creates the task of a replicated broadcast from whichever `copy` arrives first.
   static BroadcastTask replicated(WalMessage copy) {
+    // This temporary task only serves to find the control channel among the targets.
     BroadcastTask task = new BroadcastTask(State.REPLICATED, copy);
     MessageHeader header =
         copy.header()

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Encodes a broadcast task, which is stored under `broadcast/task/<id, 20 digits>`.
 ///
+/// A *copy* is the broadcast's message on one target VChannel; a *tombstone* is a finished task.
+///
 /// | field | encoding |
 /// | --- | --- |
 /// | version | u8 = 2 |
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// | kind | u8: [TombstoneKeeper.Kind] |
 /// | content | blob, see below |
 /// | copy count | varint |
-/// | each copy | VChannel string, u8 flags (1 appended, 2 acked), i64 position, i64 TimeTick |
+/// | each copy | VChannel string, u8 flags (1 appended, 2 acked), i64 position, i64 time tick |
 ///
 /// The content of an unfinished task is the control channel's copy in [MessageCodec] format. The
 /// content of a tombstone is its [IdempotencyIndex] key, or empty.
@@ -82,6 +84,7 @@ final class BroadcastTaskCodec {
 
   /// Encodes `task` as if it were in `state`.
   static byte[] encode(BroadcastTask task, BroadcastTask.State state) {
+    // Initial capacities only; the writer grows.
     ByteWriter out = new ByteWriter(state == BroadcastTask.State.TOMBSTONE ? 256 : 1024);
     out.u8(VERSION).u8(state.number()).u8(task.tombstoneKind().number());
     if (state == BroadcastTask.State.TOMBSTONE) {

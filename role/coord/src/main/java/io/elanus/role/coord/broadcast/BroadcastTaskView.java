@@ -9,6 +9,8 @@ import java.util.List;
 
 /// The progress of an unfinished broadcast, as shown on the management port.
 ///
+/// A *copy* is the broadcast's message on one of its target VChannels.
+///
 /// Immutable.
 ///
 /// @param request the lock owner's name in [LockView]; empty for a replicated task

@@ -36,6 +36,10 @@ import org.slf4j.LoggerFactory;
 /// Appends a DDL or DCL message to all its VChannels, then applies it to the catalog. Once
 /// persisted, a broadcast completes even if the coordinator crashes.
 ///
+/// A *copy* is the message on one target VChannel. *FastAck* treats a copy as acknowledged once it
+/// is appended; a broadcast with the *AckSyncUp* flag waits for the WAL's consumers instead. A
+/// *tombstone* is the record of a finished broadcast, kept to recognize retries.
+///
 /// | phase | class | rule |
 /// | --- | --- | --- |
 /// | Lock | [LockAcquirer] | B-10 |
@@ -116,6 +120,7 @@ public final class Broadcaster implements AutoCloseable {
     return open(context, List.of(ResourceKey.exclusiveCluster()), ClusterRole.SECONDARY);
   }
 
+  /// Admits a request against [#MAX_ACTIVE], waits until DDL may run, and then acquires the locks.
   private CompletableFuture<BroadcastHandle> open(
       CallContext context, List<ResourceKey> keys, ClusterRole requiredRole) {
     if (active.incrementAndGet() > MAX_ACTIVE) {
@@ -334,6 +339,8 @@ public final class Broadcaster implements AutoCloseable {
     return response;
   }
 
+  /// Passes a task with new acknowledgments to the callback scheduler. A force promotion first
+  /// completes the partially replicated broadcasts.
   private void onAcked(BroadcastTask task) {
     if (!task.isPromotion()) {
       callbacks.onAcked(task);
@@ -364,6 +371,7 @@ public final class Broadcaster implements AutoCloseable {
         .thenRunAsync(tombstones::start, loop);
   }
 
+  /// Continues each recovered task in the phase that its stored state calls for.
   private void resume(BroadcastRecovery.Backlog backlog) {
     for (BroadcastTaskCodec.Tombstone tombstone : backlog.recentTombstones()) {
       appends.forget(

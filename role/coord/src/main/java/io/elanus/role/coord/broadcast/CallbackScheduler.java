@@ -21,9 +21,12 @@ import org.slf4j.LoggerFactory;
 
 /// The AckCallback phase (rules B-14, B-15).
 ///
+/// Runs the [AckCallback] that applies each broadcast to the catalog. A *copy* is the broadcast's
+/// message on one target VChannel; a *tombstone* is the record of a finished broadcast.
+///
 /// A task is queued when its control channel copy is acknowledged. It runs when all copies are
 /// acknowledged and its keys conflict with neither a running task nor a queued task with a smaller
-/// control channel TimeTick. The scheduler has its own lock table, because local tasks still hold
+/// control channel time tick. The scheduler has its own lock table, because local tasks still hold
 /// their Lock phase keys and replicated tasks hold none.
 ///
 /// The callback's change and the tombstone are committed in one fenced transaction, or in the last
@@ -42,7 +45,10 @@ final class CallbackScheduler {
   private final AckCallbacks callbacks;
   private final Consumer<BroadcastTask> onFinished;
   private final Runnable onDeposed;
+
+  /// The tasks whose callback has not started, by their time tick on the control channel.
   private final TreeMap<HybridTs, BroadcastTask> queue = new TreeMap<>();
+
   private final ResourceLockTable running = new ResourceLockTable();
   private boolean stopped;
 
@@ -84,8 +90,8 @@ final class CallbackScheduler {
     run(task);
   }
 
-  /// Starts the queued tasks that may run, in TimeTick order. A task that must wait also holds back
-  /// the later tasks that conflict with it.
+  /// Starts the queued tasks that may run, in time tick order. A task that must wait also holds
+  /// back the later tasks that conflict with it.
   private void startReady() {
     if (stopped || queue.isEmpty()) {
       return;
@@ -117,6 +123,7 @@ final class CallbackScheduler {
     started.forEach(this::run);
   }
 
+  /// Computes the callback's effect, commits it with the tombstone, and then publishes it.
   private void run(BroadcastTask task) {
     if (stopped) {
       return;
@@ -143,6 +150,7 @@ final class CallbackScheduler {
         loop);
   }
 
+  /// Runs the in-memory part of a committed effect. A failure repeats only this part.
   private void publish(BroadcastTask task, Supplier<CompletableFuture<Void>> afterDurable) {
     if (stopped) {
       return;
@@ -190,6 +198,7 @@ final class CallbackScheduler {
     Duration delay = BACKOFF.jitteredDelay(task.callbackAttempts, deps.rng());
     task.callbackAttempts++;
     deps.telemetry().metrics().callbackRetried();
+    // Log the first two failures and then every tenth.
     if (task.callbackAttempts < 3 || task.callbackAttempts % 10 == 0) {
       log.atWarn()
           .addKeyValue("broadcast", task.id())

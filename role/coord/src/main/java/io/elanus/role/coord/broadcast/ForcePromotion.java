@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /// Completes partially replicated broadcasts before the callback of a force promotion runs (rule
 /// B-32).
 ///
+/// A *force promotion* makes a secondary cluster primary without the cooperation of its former
+/// primary. A *copy* is a broadcast's message on one target VChannel.
+///
 /// The work starts when every channel has acknowledged the promotion. By then the WAL rejects
 /// messages of the former primary, and all earlier copies have been reported. Missing copies are
 /// appended locally, so every broadcast ends up complete or absent. A partial AlterReplicateConfig

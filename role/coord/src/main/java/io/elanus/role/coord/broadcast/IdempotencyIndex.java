@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// B-21, B-26). The index key is `<type>@<user>/<key>`, or `<type>/<key>` without a user, so
 /// different operations and users never collide.
 ///
+/// A *tombstone* is the stored record of a finished broadcast; see [TombstoneKeeper].
+///
 /// There may be a million tombstones, so only their keys and ids are kept in memory. A retry reads
 /// the rest from the metadata store.
 ///

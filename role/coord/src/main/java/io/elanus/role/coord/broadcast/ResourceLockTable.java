@@ -34,7 +34,10 @@ final class ResourceLockTable {
     private final List<ResourceKey> keys;
     private final String owner;
     private final Runnable onGranted;
+
+    /// The number of leading `keys` that are held, and hence the index of the next one to acquire.
     private int held;
+
     private boolean released;
 
     private Request(List<ResourceKey> keys, String owner, Runnable onGranted) {
@@ -82,7 +85,10 @@ final class ResourceLockTable {
   }
 
   private final Map<Name, Entry> entries = new HashMap<>();
+
+  /// Keys that lost a holder or waiter and whose queues [#grantWaiters] has yet to examine.
   private final ArrayDeque<Name> freed = new ArrayDeque<>();
+
   private boolean granting;
 
   private static Name name(ResourceKey key) {
@@ -112,6 +118,8 @@ final class ResourceLockTable {
     return request;
   }
 
+  /// Acquires the request's remaining keys until one is unavailable, and queues the request there.
+  /// Runs its callback once it holds all.
   private void advance(Request request) {
     while (request.held < request.keys.size()) {
       ResourceKey key = request.keys.get(request.held);

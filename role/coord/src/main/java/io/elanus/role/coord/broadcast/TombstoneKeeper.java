@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Evicts tombstones by age and by count (rule B-15). Above the count limit, the oldest tombstones
-/// without an idempotency key are evicted first. Keyed tombstones are counted per user, so one user
-/// cannot evict another's keys. Recovery resets a tombstone's age (rule B-25).
+/// Evicts *tombstones*, the records of finished broadcasts, by age and by count (rule B-15). Above
+/// the count limit, the oldest tombstones without an idempotency key are evicted first. Keyed
+/// tombstones are counted per user, so one user cannot evict another's keys. Recovery resets a
+/// tombstone's age (rule B-25).
 ///
 /// Tombstones of replicated broadcasts are evicted by age only. A restarted consumer acknowledges
 /// old copies again, and without the tombstone these would look like a new broadcast.
@@ -134,6 +135,7 @@ final class TombstoneKeeper {
 
   /// Evicts plain tombstones in batches, so that a steady stream of DDL needs few transactions.
   private void evictExcess() {
+    // A sixteenth of the limit, so that a small limit does not lose all tombstones at once.
     int batch = Math.min(BATCH_SIZE, Math.max(1, config.tombstoneMaxCount() / 16));
     for (int i = 0; i < batch && !plain.isEmpty(); i++) {
       pendingDeletes.add(plain.poll());
@@ -177,6 +179,7 @@ final class TombstoneKeeper {
     }
   }
 
+  /// Deletes the evicted tombstones from the metadata store, one transaction at a time.
   private void deleteEvicted() {
     deps.telemetry().metrics().setTombstoneCount(size());
     if (deleteInFlight || pendingDeletes.isEmpty()) {

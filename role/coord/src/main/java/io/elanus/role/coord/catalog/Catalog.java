@@ -223,6 +223,7 @@ public final class Catalog implements CatalogView {
     return found;
   }
 
+  /// Returns a view of one database's entries. The empty name sorts before all others.
   private static <V> Map<Name, V> inDatabase(
       ConcurrentSkipListMap<Name, V> map, DatabaseMeta database) {
     Name from = new Name(database.id(), "");

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 ///
 /// Thread-safe, but listeners must be notified on the broadcaster's event loop.
 final class CatalogNotifier {
+  /// The placeholder id in the invalidation of a whole database.
   private static final CollectionId NO_COLLECTION = new CollectionId(0);
 
   private final Catalog catalog;

@@ -15,6 +15,9 @@ import java.util.List;
 /// Applies cluster-wide broadcasts to the catalog: resource groups, file resources and the
 /// replication topology. FlushAll takes effect in the WAL only.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class ClusterCallbacks {
   private final Catalog catalog;
@@ -42,6 +45,7 @@ final class ClusterCallbacks {
       groups.add(group);
       txn.put(CatalogKeys.resourceGroup(group.name()), WireJson.write(group));
     }
+    // Passed as a bulk change, because the groups may not fit in one transaction.
     return Effect.of(txn, Txn.builder(), () -> catalog.putResourceGroups(groups));
   }
 

@@ -21,6 +21,9 @@ import java.util.function.Supplier;
 
 /// Applies collection broadcasts to the catalog, including their effects on indexes and grants.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class CollectionCallbacks {
   private final Catalog catalog;
@@ -53,6 +56,8 @@ final class CollectionCallbacks {
         .on(Message.TruncateCollection.class, this::truncateCollection);
   }
 
+  /// Stores the collection and the WAL position at which each shard starts. A snapshot restore also
+  /// stores its indexes and its job.
   private Effect createCollection(Message.CreateCollection message, AckedBroadcast acked) {
     CollectionMeta draft = message.collection();
     List<PartitionMeta> partitions = new ArrayList<>(draft.partitions().size());
@@ -88,6 +93,7 @@ final class CollectionCallbacks {
     return new Effect(
         txn,
         () -> {
+          // This step may be repeated; count the channels only once.
           if (catalog.collection(meta.id()) == null) {
             placer.add(meta);
           }
@@ -131,6 +137,7 @@ final class CollectionCallbacks {
     if (before == null) {
       return Effect.none();
     }
+    // updateTs is a lower bound for later reads, so that they observe the new schema.
     HybridTs updateTs = message.schemaChanged() ? acked.largestTick() : before.updateTs();
     CollectionMeta after = message.after().withTimes(before.createdTs(), updateTs);
     boolean isRenamed =

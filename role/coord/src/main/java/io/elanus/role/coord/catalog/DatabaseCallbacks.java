@@ -14,6 +14,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Applies database and alias broadcasts to the catalog.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class DatabaseCallbacks {
   private final Catalog catalog;

@@ -14,6 +14,9 @@ import java.util.function.Predicate;
 
 /// Applies changes of index definitions to the catalog.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class IndexCallbacks {
   private final Catalog catalog;
@@ -40,6 +43,8 @@ final class IndexCallbacks {
         index, () -> notifier.notifyListeners(listener -> listener.indexCreated(index)));
   }
 
+  /// Dates a new index with its broadcast's time tick, which was unknown when the message was
+  /// built.
   static IndexMeta withCreatedTs(IndexMeta draft, AckedBroadcast acked) {
     return new IndexMeta(
         draft.id(),

@@ -11,6 +11,9 @@ import io.elanus.wire.meta.LoadMeta;
 
 /// Applies changes of load configurations to the catalog.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class LoadCallbacks {
   private final Catalog catalog;

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies partition broadcasts to the catalog.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class PartitionCallbacks {
   private final Catalog catalog;
@@ -62,6 +65,8 @@ final class PartitionCallbacks {
         });
   }
 
+  /// Dates a new partition with its broadcast's time tick, which was unknown when the message was
+  /// built.
   static PartitionMeta withCreatedTs(PartitionMeta partition, AckedBroadcast acked) {
     return new PartitionMeta(
         partition.id(), partition.name(), acked.orControlTick(partition.createdTs()));

@@ -8,6 +8,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Applies changes of users, roles, grants and privilege groups to the catalog.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class RbacCallbacks {
   private final Catalog catalog;
@@ -22,6 +25,7 @@ final class RbacCallbacks {
     registry.on(Message.AlterAccess.class, (m, _) -> alterAccess(m));
   }
 
+  /// Passes all writes as a bulk change, because they may not fit in one transaction.
   private Effect alterAccess(Message.AlterAccess message) {
     return new Effect(writesOf(message), Txn.builder(), () -> apply(message));
   }

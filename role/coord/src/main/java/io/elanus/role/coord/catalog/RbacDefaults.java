@@ -87,6 +87,7 @@ public final class RbacDefaults {
   AlterAccess missingDefaults(RbacMeta current) {
     List<UserMeta> users =
         current.users().containsKey(UserMeta.ROOT) ? List.of() : List.of(root.get());
+    // The public role cannot be dropped, so it shows that the default roles were created.
     if (current.roles().containsKey(RoleMeta.PUBLIC)) {
       return AlterAccess.of(new ChangeSet<>(users, List.of()));
     }

@@ -11,6 +11,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Applies snapshot broadcasts to the catalog. Proxies do not cache snapshots.
 ///
+/// Each callback returns an [Effect]: the writes to the metadata store, and the action to run once
+/// they are durable.
+///
 /// Confined to the broadcaster's event loop.
 final class SnapshotCallbacks {
   private final Catalog catalog;

@@ -46,6 +46,7 @@ record CompactionJob(
     steps = List.copyOf(steps);
   }
 
+  /// Returns a copy whose steps are `plans`, all executing.
   CompactionJob with(List<CompactionPlan> plans) {
     List<Step> planned =
         plans.stream()
@@ -54,6 +55,7 @@ record CompactionJob(
     return new CompactionJob(id, collectionId, planned, sortedBy);
   }
 
+  /// Returns a copy in which the step at index `step` has the outputs `target` and a new state.
   CompactionJob with(int step, List<SegmentId> target, State state) {
     return replace(step, new Step(steps.get(step).inputs(), target, state, /* reason= */ null));
   }
@@ -73,6 +75,8 @@ record CompactionJob(
     return new CompactionJob(id, collectionId, changed, sortedBy);
   }
 
+  /// Returns false while a clustering job has only placeholder steps. It is planned once the
+  /// collection's running compactions have finished.
   boolean isPlanned() {
     return steps.stream().noneMatch(step -> step.inputs().isEmpty());
   }

@@ -125,6 +125,7 @@ public final class CompactionJobs {
     return response;
   }
 
+  /// Plans the job again, because the segments may have changed while its id was allocated.
   private void persistNew(
       long id, CollectionId collection, CompletableFuture<CompactionStarted> response) {
     List<CompactionPlan> plans = scheduler.manualPlans(collection, /* sortedBy= */ null);
@@ -181,6 +182,7 @@ public final class CompactionJobs {
             new CompactionStarted(job.id(), job.steps().size()));
       }
     }
+    // A location is a shard and partition. Each gets a placeholder step until the job is planned.
     long groups =
         segments.of(collection).live().stream().map(r -> r.meta().location()).distinct().count();
     if (groups == 0) {
@@ -206,6 +208,7 @@ public final class CompactionJobs {
     submit(planned, plans);
   }
 
+  /// Deletes the oldest finished jobs while there are more than [#MAX_FINISHED] jobs.
   private void prune() {
     for (CompactionJob job : List.copyOf(jobs.values())) {
       if (jobs.size() <= MAX_FINISHED) {

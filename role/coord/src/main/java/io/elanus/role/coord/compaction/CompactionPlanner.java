@@ -152,6 +152,7 @@ final class CompactionPlanner {
     return plans;
   }
 
+  /// Plans merges of the group's small segments, then single-segment rewrites among the rest.
   private void planGroup(List<SegmentMeta> group, List<CompactionPlan> plans) {
     List<SegmentMeta> unmerged = new ArrayList<>(group);
     Map<Integer, List<SegmentMeta>> tiers = new TreeMap<>();
@@ -190,6 +191,7 @@ final class CompactionPlanner {
     return HybridTs.min(state.checkpointTick(vchannel), horizon);
   }
 
+  /// Returns whether the segment is below half of the target size in both rows and bytes.
   private boolean isSmall(SegmentMeta segment) {
     return segment.stats().rows() * 2L < config.targetRows()
         && segment.stats().sizeBytes() * 2 < config.targetBytes();
@@ -246,6 +248,8 @@ final class CompactionPlanner {
             .anyMatch(function -> function.since() > segment.stats().schemaVersion());
   }
 
+  /// Returns whether deletes or expiry justify a rewrite now. Sets `hasDeferredWork` if they may
+  /// later.
   private boolean needsRewrite(SegmentMeta segment) {
     HybridTs deleteHorizon = deleteHorizon(segment.location().vchannel());
     if (needsRewrite(segment, deleteHorizon) || hasExpired(segment, deleteHorizon)) {
@@ -286,6 +290,8 @@ final class CompactionPlanner {
     return ratio > 0 && ratio >= config.deletedRatio();
   }
 
+  /// Returns whether the delta logs up to `deleteHorizon` justify a rewrite. If they delete almost
+  /// nothing, their number must exceed the square of `maxDeltas`.
   private boolean needsRewrite(SegmentMeta segment, HybridTs deleteHorizon) {
     List<DeltaLogMeta> applicable =
         state.deltasFor(segment).stream().filter(d -> deleteHorizon.isAtLeast(d.maxTs())).toList();

@@ -177,6 +177,8 @@ public final class CompactionScheduler {
     }
   }
 
+  /// Plans and submits automatic compactions for the collections in `toCheck`. A collection stays
+  /// there if the passing of time alone may create work for it.
   private void checkCollections() {
     checkTimer = null;
     List<CollectionId> due = List.copyOf(toCheck);
@@ -247,6 +249,7 @@ public final class CompactionScheduler {
     return ineligible;
   }
 
+  /// Returns a new set of the excluded segments and the inputs of queued or running compactions.
   private Set<SegmentId> reservedSegments() {
     Set<SegmentId> reserved = new TreeSet<>(excluded.get());
     tasks.forEach(task -> reserved.addAll(task.plan.inputs()));
@@ -417,6 +420,8 @@ public final class CompactionScheduler {
         });
   }
 
+  /// Replaces the inputs by the `written` segments in one transaction, provided that all inputs are
+  /// still live.
   private void swap(Task task, List<Compact.Output> outputs, List<SegmentMeta> written) {
     CompactionPlan plan = task.plan;
     List<SegmentId> ids = written.stream().map(SegmentMeta::id).toList();
@@ -441,6 +446,7 @@ public final class CompactionScheduler {
               }
               written.forEach(segment -> change.put(SegmentRecord.live(segment)));
               ChannelCheckpoint checkpoint = state.checkpoint(plan.location().vchannel());
+              // Without an output segment, the checkpoint must record how far deletes were applied.
               if (written.isEmpty() && checkpoint != null) {
                 change.put(checkpoint.withTicksAtLeast(HybridTs.ZERO, plan.readTs()));
               }
@@ -490,6 +496,7 @@ public final class CompactionScheduler {
         error,
         () -> {
           attempts.prune();
+          // A DataNode reports RATE_LIMIT while other tasks hold the memory that this one needs.
           if (error.code() == ErrorCode.RATE_LIMIT && ++task.memoryWaits <= MAX_MEMORY_WAITS) {
             slots.release(node);
             loop.schedule(BACKOFF.delayAfterFailures(task.memoryWaits), () -> enqueue(task));

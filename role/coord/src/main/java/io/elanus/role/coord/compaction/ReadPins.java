@@ -34,6 +34,8 @@ final class ReadPins {
     this.nanoTime = nanoTime;
   }
 
+  /// Protects `readTs` for the idle timeout. This supersedes the pins at or after it, which expire
+  /// sooner.
   void pin(CollectionId collection, HybridTs readTs) {
     while (!byCollection.isEmpty() && isExpired(byCollection.firstEntry().getValue().getLast())) {
       byCollection.pollFirstEntry();

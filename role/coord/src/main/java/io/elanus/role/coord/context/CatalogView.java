@@ -36,7 +36,7 @@ public interface CatalogView {
   /// Returns all load configurations in collection id order.
   List<LoadMeta> loads();
 
-  /// Returns the position and TimeTick of the CreateCollection message on each VChannel, in shard
+  /// Returns the position and time tick of the CreateCollection message on each VChannel, in shard
   /// order. A consumer without a checkpoint starts there. Empty for an unknown collection.
   List<ChannelCheckpoint> startPositions(CollectionId id);
 }

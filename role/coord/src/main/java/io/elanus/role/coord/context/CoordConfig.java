@@ -131,6 +131,7 @@ public record CoordConfig(
               doc = "Concurrent broadcast appends per CPU. The total is at least 256.")
           int concurrencyRatio,
       @Key(
+              // The misspelling is Milvus's.
               value = "streaming.walBroadcaster.tombstone.checkInternal",
               unit = "s",
               defaultValue = "5m",

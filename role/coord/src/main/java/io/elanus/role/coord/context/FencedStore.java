@@ -18,6 +18,9 @@ import java.util.concurrent.Executor;
 /// A view of the metadata store in which every write is conditional on the coordinator's term, so a
 /// deposed coordinator cannot write (rules R-20, B-33). Reads are not fenced.
 ///
+/// The *term* is an epoch that each new coordinator increments; it is 0 until acquired. A
+/// coordinator is *deposed* once a higher term is stored.
+///
 /// Thread-safe. [#acquireTerm] must complete before the first write.
 public final class FencedStore {
   static final String TERM_KEY = "coord/term";

@@ -47,6 +47,8 @@ import java.util.function.Supplier;
 /// The coordinator's service for flushed data: segments, flushes, index builds, compaction and
 /// garbage collection.
 ///
+/// A segment is *live* until a compaction *replaces* it or it is *dropped*; see [SegmentRecord].
+///
 /// Reports from workers are idempotent, and durable before they are acknowledged. Background work
 /// is derived from the persisted state, so it resumes after a restart.
 ///
@@ -141,6 +143,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         .thenAccept(_ -> {});
   }
 
+  /// Derives the pending index builds, drops and compactions from the recovered state.
   private void resumeBackgroundWork() {
     started = true;
     for (CollectionSegments state : List.copyOf(segments.all())) {

@@ -125,6 +125,8 @@ final class FlushReportHandler {
         segments.change(
             id,
             (state, change) -> {
+              // A report may lack earlier truncations and never knows of compactions, so the stored
+              // ticks of both are carried over.
               ChannelCheckpoint previous = state.checkpoint(checkpoint.vchannel());
               if (previous != null && !isAhead(checkpoint, previous)) {
                 return false;

@@ -112,6 +112,8 @@ final class SegmentQueries {
     return null;
   }
 
+  /// Returns whether every shard's checkpoint has reached the request's `flushTs`. If that is zero,
+  /// checks that the listed segments have been reported instead.
   private boolean isFlushed(CollectionMeta collection, FindFlushState request) {
     CollectionSegments state = segments.of(collection.id());
     for (VChannel vchannel : collection.vchannels()) {

@@ -102,6 +102,8 @@ final class SegmentRetirement {
         });
   }
 
+  /// Returns whether a collection truncation covers all rows of the segment, or its partition was
+  /// dropped.
   private boolean isObsolete(CollectionSegments state, SegmentMeta segment) {
     if (state.truncationTick(segment.location().vchannel()).isAtLeast(segment.stats().maxTs())) {
       return true;

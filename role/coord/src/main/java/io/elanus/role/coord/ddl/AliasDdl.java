@@ -18,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
 /// Creates, alters and drops aliases. Each operation locks the database exclusively, so a name
 /// cannot concurrently become both a collection and an alias.
 ///
+/// [DdlRunner] validates each request under its locks by calling back into this class, and
+/// broadcasts the resulting [DdlPlan].
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class AliasDdl {
   private final Catalog catalog;
@@ -59,6 +62,8 @@ final class AliasDdl {
     }
   }
 
+  /// Plans to point the alias at `target`. Creating and altering share one message type; the zero
+  /// creation time is filled in when it is applied.
   private DdlPlan planAlias(DatabaseMeta database, String alias, CollectionMeta target) {
     AliasMeta meta = new AliasMeta(database.id(), alias, target.id(), HybridTs.ZERO);
     return DdlPlan.change(runner.route(new Message.AlterAlias(meta)));

@@ -31,6 +31,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Alters collection and field properties, and adds fields.
 ///
+/// [DdlRunner] validates each request under its locks by calling back into this class, and
+/// broadcasts the resulting [DdlPlan].
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
@@ -103,6 +106,8 @@ final class AlterCollectionDdl {
     return changeProperties(meta, request);
   }
 
+  /// Plans the property changes. The description and consistency level arrive as properties but are
+  /// stored separately; an unknown level is ignored.
   private DdlPlan changeProperties(CollectionMeta meta, AlterCollection request) {
     Map<String, String> properties = new TreeMap<>(meta.options().properties());
     CollectionSchema schema = meta.schema();
@@ -204,6 +209,8 @@ final class AlterCollectionDdl {
     return params;
   }
 
+  /// Returns a mutable copy in which the alternative spelling of the mmap key is replaced by the
+  /// standard one.
   private static Map<String, String> normalizeKeys(Map<String, String> params) {
     Map<String, String> normalized = new TreeMap<>(params);
     String mmap = normalized.remove(PropertyKeys.MMAP_ALIAS);
@@ -229,6 +236,7 @@ final class AlterCollectionDdl {
       }
     }
     if (request.set().containsKey(PropertyKeys.WARMUP)) {
+      // Parsed only to reject an unknown warm-up policy.
       WarmupPolicy.of(String.valueOf(request.set().get(PropertyKeys.WARMUP)));
     }
     for (String key : request.deleteKeys()) {

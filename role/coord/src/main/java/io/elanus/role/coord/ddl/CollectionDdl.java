@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates, drops, truncates and renames collections.
 ///
+/// [DdlRunner] validates each request under its locks by calling back into this class, and
+/// broadcasts the resulting [DdlPlan].
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation and reservations are confined to the broadcaster's event loop.
@@ -251,6 +254,7 @@ final class CollectionDdl {
     }
   }
 
+  /// Plans the creation, reserving PChannels and a share of the limits until its broadcast ends.
   private DdlPlan reserve(Draft draft, CollectionMeta.Options options) {
     List<PChannel> pchannels = placer.reserve(draft.shards());
     long capacity = (long) draft.shards() * draft.partitions().size();
@@ -294,6 +298,7 @@ final class CollectionDdl {
     return runner.route(new Message.CreateCollection(meta, restore), meta);
   }
 
+  /// Describes a restore. Its job takes `firstId`, and its indexes take the following ids.
   private static Restore restore(Source source, CollectionId id, long firstId) {
     SnapshotMeta snapshot = source.snapshot();
     List<IndexMeta> indexes = new ArrayList<>();

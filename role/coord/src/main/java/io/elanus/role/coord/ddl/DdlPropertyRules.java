@@ -27,7 +27,8 @@ final class DdlPropertyRules {
 
   private DdlPropertyRules() {}
 
-  /// Checks the values of the alterable index properties.
+  /// Checks the values of the alterable index properties. The fallbacks `true` and `sync` are not
+  /// defaults; they only let an absent key pass.
   static void checkIndexProperties(Map<String, String> set) {
     for (String key : List.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE)) {
       String value = set.getOrDefault(key, "true");

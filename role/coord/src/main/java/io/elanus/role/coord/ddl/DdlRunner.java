@@ -117,6 +117,7 @@ final class DdlRunner {
       DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {}
 
+  /// Acquires the locks, and starts over if the names resolve to other keys once they are held.
   private CompletableFuture<DdlResponse> run(Ddl ddl, int relocks) {
     List<ResourceKey> keys = ddl.locks().resolve(catalog);
     return lock(ddl, keys)
@@ -143,6 +144,7 @@ final class DdlRunner {
         : broadcaster.withResourceKeys(ddl.context(), keys);
   }
 
+  /// Deduplicates, validates and broadcasts a request whose locks `handle` holds.
   private CompletableFuture<DdlResponse> execute(Ddl ddl, BroadcastHandle handle) {
     CallContext context = ddl.context();
     Map<String, String> properties = ddl.idempotency().properties(catalog, context, ddl.request());
@@ -202,6 +204,7 @@ final class DdlRunner {
         .thenApply(range -> new DdlResponse(range.first()));
   }
 
+  /// Allocates the ids that the change needs, then builds and broadcasts its message.
   private CompletableFuture<DdlResponse> broadcast(
       CallContext context,
       BroadcastHandle handle,

@@ -78,6 +78,7 @@ final class FileResourceDdl {
     };
   }
 
+  /// Copies the file before acquiring the cluster lock, so that the I/O does not block other DDL.
   private CompletableFuture<DdlResponse> add(CallContext context, AddFileResource request) {
     FileResourceMeta existing = catalog.fileResource(request.name());
     if (existing != null && existing.path().equals(request.path())) {
@@ -213,6 +214,7 @@ final class FileResourceDdl {
     return field.withFiles(files);
   }
 
+  /// Returns up to [#CHUNK_BYTES] of a stored copy, starting at the request's offset.
   CompletableFuture<FilePart> read(ReadFile request) {
     String content = request.contentPath();
     if (!content.startsWith(FileResourceMeta.DIRECTORY)) {

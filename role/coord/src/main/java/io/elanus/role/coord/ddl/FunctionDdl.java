@@ -82,6 +82,8 @@ final class FunctionDdl {
     }
   }
 
+  /// Validates a new function and gives it the next function id. These ids are independent of field
+  /// ids but, as in Milvus, start at the same number.
   private static FunctionSchema assignId(CollectionSchema schema, FunctionSchema added) {
     List<FunctionSchema> functions = schema.functions();
     if (findByName(functions, added.name()) != null) {
@@ -107,6 +109,7 @@ final class FunctionDdl {
     }
     FieldSchema field = add.field().withId(schema.nextFieldId());
     List<FunctionSchema> functions = new ArrayList<>(schema.functions());
+    // Segments of earlier schema versions lack the output, which is then computed for them.
     functions.add(function.since(schema.version() + 1));
     CollectionMeta after = before.withSchema(SchemaAssembler.withField(schema, field, functions));
     return DdlPlan.change(
@@ -137,6 +140,7 @@ final class FunctionDdl {
     return null;
   }
 
+  /// Plans to replace `old` by `added`. A null `old` adds a function, and a null `added` drops one.
   private DdlPlan planReplace(
       CollectionMeta before, @Nullable FunctionSchema old, @Nullable FunctionSchema added) {
     List<FunctionSchema> functions = new ArrayList<>(before.schema().functions());

@@ -23,6 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Starts, commits and aborts imports. The collection name (rule B-23) and the job limit (rule
 /// B-24) are checked before deduplication, so both can reject a retry.
 ///
+/// Requests are passed to [DdlIdempotency] with empty database and collection names, so that a
+/// retry still matches after a rename.
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
@@ -47,6 +50,7 @@ final class ImportDdl {
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
+    // Stays 0 if the request is a retry, which receives the original job's id.
     AtomicLong createdJobId = new AtomicLong();
     return run(context, request, createdJobId)
         .whenComplete((response, failure) -> {
@@ -132,6 +136,8 @@ final class ImportDdl {
         });
   }
 
+  /// Returns the target partition, or `HASHED` if the partition key distributes the rows. An empty
+  /// name means the default partition.
   private static PartitionId resolvePartition(CollectionMeta meta, String name) {
     if (SchemaAssembler.hasPartitionKey(meta.schema())) {
       if (!name.isEmpty()) {

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// Creates, alters and drops index definitions. A field has at most one index, except that a JSON
 /// field may have one per path.
 ///
+/// Requests are passed to [DdlIdempotency] with empty database and collection names, so that a
+/// retry still matches after a rename.
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
@@ -125,6 +128,8 @@ final class IndexDdl {
     return field.type() == DataType.JSON ? params.getOrDefault(IndexParamKeys.JSON_PATH, "") : "";
   }
 
+  /// Names an unnamed index. It takes the name of an existing index on the same field and path, so
+  /// that an identical request is a no-op.
   private static String defaultName(List<IndexMeta> existing, FieldSchema field, String path) {
     for (IndexMeta index : existing) {
       if (index.fieldId().equals(field.id()) && pathOf(field, index.buildParams()).equals(path)) {
@@ -248,6 +253,7 @@ final class IndexDdl {
         }
       }
     }
+    // An empty name matches every index, and is accepted only if there is just one.
     if (matching.size() > 1) {
       throw DbException.withFields(ErrorCode.INDEX_DUPLICATE, "indexName", name);
     }

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// Validates load and release requests and records the load configuration. QueryCoord loads the
 /// segments asynchronously.
 ///
+/// [DdlRunner] validates each request under its locks by calling back into this class, and
+/// broadcasts the resulting [DdlPlan].
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
@@ -173,7 +176,8 @@ final class LoadDdl {
       requested = value == null ? List.of() : List.of(value.strip().split("\\s*,\\s*"));
     }
     try {
-      return groups.placeReplicas(Math.max(1, replicas), requested, current == null);
+      return groups.placeReplicas(
+          Math.max(1, replicas), requested, /* checkCapacity= */ current == null);
     } catch (DbException e) {
       throw request.partitions().isEmpty()
           ? e.inContext("call query coordinator LoadCollection")

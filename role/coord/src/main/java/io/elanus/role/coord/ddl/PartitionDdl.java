@@ -18,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Creates and drops partitions.
 ///
+/// [DdlRunner] validates each request under its locks by calling back into this class, and
+/// broadcasts the resulting [DdlPlan].
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
@@ -65,6 +68,7 @@ final class PartitionDdl {
               + "), collection: "
               + meta.name());
     }
+    // Capacity counts shard-partition pairs, of which a new partition adds one per shard.
     CollectionDdl.checkCapacity(catalog, config, meta.shards());
     return DdlPlan.change(
         /* idCount= */ 1,

@@ -12,6 +12,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Changes the replication topology, including force promotion. See docs/internals/replication.md.
 ///
+/// A *force promotion* makes a secondary cluster primary on its own. It first advances the id
+/// allocator past the ids that the former primary may have used.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class ReplicationDdl {
   private final Catalog catalog;

@@ -23,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Creates, updates and drops resource groups, and transfers nodes and replicas between them.
 ///
+/// A group's `requests` and `limits` are its minimum and maximum number of QueryNodes.
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
@@ -165,6 +167,8 @@ final class ResourceGroupDdl {
     }
   }
 
+  /// Expresses a node transfer as new `requests` and `limits` for both groups.
+  /// [ResourceGroupManager] then moves the nodes.
   private DdlPlan checkTransfer(DdlRequest.TransferNode transfer) {
     checkDistinct(transfer.source(), transfer.target());
     int count = transfer.nodes();

@@ -56,6 +56,8 @@ final class SchemaAssembler {
         assignIds(requested.functions()));
   }
 
+  /// Numbers the functions. Their ids are independent of field ids but, as in Milvus, start at the
+  /// same number.
   private static List<FunctionSchema> assignIds(List<FunctionSchema> requested) {
     List<FunctionSchema> functions = new ArrayList<>(requested.size());
     for (FunctionSchema function : requested) {

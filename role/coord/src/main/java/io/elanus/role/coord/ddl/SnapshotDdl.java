@@ -40,6 +40,9 @@ import java.util.function.Supplier;
 
 /// Creates, drops, exports and restores collection snapshots.
 ///
+/// Requests are passed to [DdlIdempotency] with empty database and collection names, so that a
+/// retry still matches after a rename.
+///
 /// Capturing a snapshot requires a flush, so it happens before any lock is acquired; one broadcast
 /// then adds the snapshot to the catalog. A restore creates the collection, its indexes and the job
 /// that copies its rows in one broadcast.
@@ -106,6 +109,7 @@ final class SnapshotDdl {
 
   private CompletableFuture<DdlResponse> create(CallContext context, CreateSnapshot request) {
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    // Fail before the flush, unless this may be a retry whose original took the name.
     if (context.idempotencyKey().isEmpty()) {
       checkNameUnused(collection, request.name());
     }
@@ -228,6 +232,7 @@ final class SnapshotDdl {
     return runBlocking(() -> SnapshotDirectory.ofUri(objects, request.uri()).read())
         .thenCompose(snapshot -> {
           checkSize(snapshot, MAX_RESTORED_BYTES);
+          // New auto-generated keys must exceed those that another cluster gave these rows.
           return tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot));
         });
   }

@@ -21,6 +21,9 @@ import java.util.concurrent.CompletableFuture;
 /// Pins and unpins snapshots. A pin prevents DropSnapshot while a client reads the files. Expired
 /// pins are removed lazily by the next pin or unpin.
 ///
+/// Requests are passed to [DdlIdempotency] with empty database and collection names, so that a
+/// retry still matches after a rename.
+///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class SnapshotPinDdl {
   /// Bounded because pins are stored in the snapshot's catalog entry.
@@ -65,6 +68,7 @@ final class SnapshotPinDdl {
                 "snapshot " + snapshot.name() + " has " + MAX_PINS + " pins already");
           }
           long ttlMs = request.ttlSeconds() * 1000;
+          // Zero means that the pin never expires.
           long untilMs = ttlMs == 0 ? 0 : clock.wallMs() + ttlMs;
           return DdlPlan.change(
               /* idCount= */ 1,

@@ -36,6 +36,8 @@ import org.slf4j.LoggerFactory;
 /// Deletes the files of dropped segments, collections and indexes, obsolete delta logs, and
 /// orphans, which are objects that no catalog entry references.
 ///
+/// Deletions wait for the *drop tolerance*, the setting `dataCoord.gc.dropTolerance`.
+///
 /// Files that a snapshot references are kept, with their segment records, until it is dropped.
 ///
 /// A delta log is obsolete when both of these hold:
@@ -152,6 +154,8 @@ public final class GarbageCollector {
     }
   }
 
+  /// Deletes the `keys` and everything under the `prefixes` off the loop, retrying failures, and
+  /// then runs `onDeleted`.
   private void delete(List<String> prefixes, List<String> keys, Runnable onDeleted) {
     loop.runBlocking(
         () -> {
@@ -204,6 +208,8 @@ public final class GarbageCollector {
     }
   }
 
+  /// Deletes a dropped segment's data and index files, unless a snapshot or a node still needs
+  /// them.
   private void removeFiles(CollectionId collection, SegmentId segment) {
     SegmentRecord record = segments.of(collection).record(segment);
     if (closed || record == null) {
@@ -344,6 +350,8 @@ public final class GarbageCollector {
     }
   }
 
+  /// Lists the data in the object store, removes the orphans that are due, and schedules the next
+  /// scan.
   private void scan() {
     loop.runBlocking(
         () -> {
@@ -384,6 +392,8 @@ public final class GarbageCollector {
     return key.substring(0, slash + 1);
   }
 
+  /// Deletes the listed paths that have been unreferenced for `missingTolerance`. Each ends in a
+  /// slash but may denote a single object, so it is deleted both as a prefix and as a key.
   private void removeOrphans(Set<String> listed) {
     Set<String> referenced = referencedPaths();
     long now = loop.nanoTime();

@@ -19,7 +19,10 @@ final class FileAttempts {
   /// A timeout counts as this many attempts, because a retry is unlikely to be faster.
   static final int TIMEOUT_WEIGHT = 5;
 
+  /// The failures that count toward [#MAX_ATTEMPTS], by the file's index in the request.
   private final Map<Integer, Integer> countedFailures = new TreeMap<>();
+
+  /// The failures of any kind, by file index. They determine the backoff.
   private final Map<Integer, Integer> allFailures = new TreeMap<>();
 
   /// Records an error as `weight` attempts and returns whether the file has failed permanently.

@@ -71,7 +71,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// snapshots are omitted.
   private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
 
+  /// The number of unfinished jobs plus that of admitted requests; see [#acquireAdmission].
   private final AtomicInteger unfinished = new AtomicInteger();
+
   private boolean started;
 
   /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
@@ -288,6 +290,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private void onJobFinished(ImportRun run) {
     unfinished.decrementAndGet();
     restoring.remove(run.job().id());
+    // Registered segments belong to the collection and must not be deleted.
     if (run.job().registered() == 0) {
       run.discardAll();
     }
@@ -469,6 +472,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         source == null ? "" : source.name());
   }
 
+  /// Returns the matching restore or import jobs. A job id of 0, a null collection and an empty
+  /// database each match all.
   private List<ImportRun> findRuns(
       FindImports request, boolean restoreJobs, String notFoundMessage) {
     CollectionId collectionId = request.collectionId();

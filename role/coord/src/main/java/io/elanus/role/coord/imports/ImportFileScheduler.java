@@ -39,12 +39,19 @@ import org.slf4j.LoggerFactory;
 /// Runs the per-file tasks of one import job on DataNodes, retries them, and persists their
 /// results. Each file has at most one task in flight.
 ///
+/// A file is identified by its `index` in the request. In a snapshot restore, each segment of the
+/// snapshot counts as a file.
+///
 /// Confined to the coordinator's data loop.
 final class ImportFileScheduler {
   private static final Logger log = LoggerFactory.getLogger(ImportFileScheduler.class);
   private static final Duration TASK_TIMEOUT = Duration.ofHours(3);
   private static final Duration ID_TIMEOUT = Duration.ofSeconds(10);
+
+  /// The number of segment ids reserved for one attempt to write a file.
   private static final int SEGMENTS_PER_FILE = 4096;
+
+  /// Keeps the size of a file's id range, one id per row plus the segment ids, within an `int`.
   private static final long MAX_ROWS_PER_FILE = 1L << 30;
 
   /// The number of coordinator restarts during one task that fails the job. The file may be the
@@ -125,6 +132,8 @@ final class ImportFileScheduler {
         index -> progress.isStamped(index, job.get().ts()), index -> stamp(collection, index));
   }
 
+  /// Starts a task for each file that is neither done nor in flight, and returns whether all are
+  /// done.
   private boolean ensure(IntPredicate isDone, IntConsumer start) {
     boolean allDone = true;
     for (int index = 0; index < job.get().fileCount(); index++) {
@@ -304,6 +313,7 @@ final class ImportFileScheduler {
     if (cancellation.isCancelled()) {
       return;
     }
+    // A committed job must complete, so its tasks are retried indefinitely.
     if (attempts.recordFailure(index, error, weight) && !job.get().isCommitted()) {
       failure = failure == null ? String.valueOf(error.getMessage()) : failure;
       onChange.run();

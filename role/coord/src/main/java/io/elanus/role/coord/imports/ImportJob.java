@@ -79,6 +79,7 @@ record ImportJob(
     return request.files().size();
   }
 
+  /// Returns entry `index` of the request's files: the paths that are read together as one file.
   FileUnit unit(int index) {
     return new FileUnit(request.files().get(index), request.options());
   }

@@ -14,6 +14,7 @@ import java.util.function.Predicate;
 ///
 /// Not thread-safe.
 final class ImportProgress {
+  /// The results by the file's index in the request.
   private final TreeMap<Integer, ImportedFile> files = new TreeMap<>();
 
   void put(ImportedFile file) {

@@ -48,6 +48,7 @@ public final class ImportRequestValidator {
         throw rejection("imports with option " + kind + " are not supported yet");
       }
     }
+    // The file types and options are parsed only to reject invalid ones.
     files.forEach(ImportFileFormat::of);
     CsvOptions.of(options);
     String autoCommit = options.getOrDefault(AUTO_COMMIT, "true");

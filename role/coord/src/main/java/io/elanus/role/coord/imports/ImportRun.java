@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /// The state machine of one import job; see [ImportPhase] for its states.
 ///
+/// A *manual* job has `auto_commit=false` and waits for the client to commit or abort it.
+///
 /// Each step is durable before the next begins, so a restart resumes after the last one. Output of
 /// an interrupted step is left unreferenced. [ImportFileScheduler] does the per-file work.
 ///
@@ -300,6 +302,7 @@ final class ImportRun {
     return saved;
   }
 
+  /// Blocks [#step] until [#endSave], and returns the future that the latter completes.
   private CompletableFuture<Void> beginSave() {
     if (pendingSave == null) {
       pendingSave = new CompletableFuture<>();
@@ -378,6 +381,8 @@ final class ImportRun {
             outcome -> endSave(next, outcome));
   }
 
+  /// Admits the segments to query views once all are indexed and loaded, and completes the job once
+  /// the views contain them. Polls until then.
   private void completeWhenServed() {
     if (!allSegmentsReady && segments().stream().allMatch(this::isReady)) {
       allSegmentsReady = true;

@@ -183,6 +183,7 @@ public final class IndexScheduler {
             record, index.value(), running.containsKey(new Task(collection, segment, index)));
   }
 
+  /// Starts due builds while nodes have free slots, then arms a timer for the remaining ones.
   private void dispatch() {
     if (closed) {
       return;
@@ -221,10 +222,12 @@ public final class IndexScheduler {
     return due.values().stream()
         .min(
             Comparator.comparingLong((Task task) -> runningCount(task.collection()))
+                // False sorts first, so the collections after lastServed take precedence.
                 .thenComparing(task -> task.collection().compareTo(lastServed) <= 0))
         .orElse(null);
   }
 
+  /// Returns the time until a pending build may start: zero for now, or [AttemptTracker#NEVER].
   private long delayNanos(Task task) {
     SegmentRecord record = segments.of(task.collection()).record(task.segment());
     if (record == null || requiredBuild(task) == null) {

@@ -134,6 +134,7 @@ final class CollectionLoad {
     context.loop.post(this::step);
   }
 
+  /// Lets every shard reconcile itself with the load configuration; see [ShardLoad#step].
   void step() {
     for (ShardLoad shard : List.copyOf(shards.values())) {
       shard.step();
@@ -269,6 +270,8 @@ final class CollectionLoad {
     return new ShardList(routes, List.copyOf(served), replicas());
   }
 
+  /// Describes the replicas. Those of one resource group list the same nodes, because nodes are not
+  /// divided among replicas: [SegmentPlacement] picks distinct nodes for each segment.
   private List<Replica> replicas() {
     Set<NodeId> serving = servingNodes();
     List<Replica> replicas = new ArrayList<>();

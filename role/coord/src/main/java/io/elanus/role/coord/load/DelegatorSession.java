@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /// Makes the calls to one shard's delegator and tracks the state that they leave it in.
 ///
+/// To *watch* a shard is to make a delegator consume its VChannel and serve it. A *view* is a query
+/// view: the sealed segments that the delegator reads, and their nodes.
+///
 /// At most one call is in flight. After a failure the caller must wait for [#backoffNanos].
 ///
 /// | state | event | next state |

@@ -25,7 +25,7 @@ import java.util.TreeSet;
 /// @param partitions the partitions that are served completely
 /// @param wholeCollection whether partitions created later are served too
 /// @param deltaTick the tick up to which all segments have every delete
-/// @param truncationTick the tick up to which rows were truncated
+/// @param truncationTick the time tick of the collection's last truncation, or zero
 record PlannedView(
     SortedMap<SegmentId, SortedSet<NodeId>> segments,
     SortedSet<SegmentId> replaced,
@@ -88,6 +88,8 @@ record PlannedView(
         truncationTick);
   }
 
+  /// Converts this view to its RPC form. `readableFrom` is the earliest timestamp at which it can
+  /// be read.
   QueryView toQueryView(long version, HybridTs readableFrom) {
     List<ViewSegment> located = new ArrayList<>();
     segments.forEach(

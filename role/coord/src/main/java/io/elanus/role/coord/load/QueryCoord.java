@@ -60,7 +60,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private final Leadership leadership;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
   private Timers.@Nullable Cancellable check;
+
+  /// A timestamp allocated when this coordinator started.
   private HybridTs startedTs = HybridTs.MAX;
+
   private int checks;
   private boolean started;
   private boolean closed;
@@ -123,6 +126,8 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
   }
 
+  /// Runs periodically. Steps the shards that are being released or are affected by a change of
+  /// nodes, and occasionally looks for stray segments.
   private void checkNodes() {
     List<NodeId> nodes = loadContext.queryNodes.nodes();
     for (CollectionLoad load : List.copyOf(loads.values())) {
@@ -158,6 +163,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         });
   }
 
+  /// Releases those of a node's `copies` of one shard's segments that no load needs.
   private void releaseStrays(NodeId node, VChannel vchannel, List<HeldSegment> copies) {
     List<SegmentId> segmentIds = copies.stream().map(HeldSegment::id).toList();
     CollectionId id = copies.getFirst().location().collectionId();

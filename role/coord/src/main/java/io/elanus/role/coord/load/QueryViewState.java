@@ -61,7 +61,8 @@ record QueryViewState(PlannedView acked, @Nullable PlannedView unacked) {
             || unacked.contains(segment, node));
   }
 
-  /// Returns the highest delta tick that the delegator may have received.
+  /// Returns the highest [delta tick][PlannedView#deltaTick] that the delegator may have received:
+  /// the tick up to which a view's segments have every delete.
   HybridTs deltaTick() {
     return unacked == null
         ? acked.deltaTick()

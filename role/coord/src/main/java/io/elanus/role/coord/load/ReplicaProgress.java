@@ -12,6 +12,8 @@ import java.util.function.Predicate;
 /// or per node if there are fewer nodes. A partition stays complete if a copy is lost or moves
 /// later.
 ///
+/// A *copy* is a sealed segment loaded on one QueryNode.
+///
 /// Confined to the coordinator's data loop.
 final class ReplicaProgress {
   private final SegmentLoadScheduler loader;

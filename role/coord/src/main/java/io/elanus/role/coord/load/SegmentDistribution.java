@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Tracks the copies of one shard's sealed segments on QueryNodes, based on their responses.
 ///
+/// A *copy* is a sealed segment loaded on one QueryNode.
+///
 /// Confined to the coordinator's data loop.
 final class SegmentDistribution {
   /// A loaded copy, with the row count and memory use that its node reported.

@@ -34,6 +34,9 @@ import org.slf4j.LoggerFactory;
 
 /// Loads and releases the sealed segments of one shard on QueryNodes.
 ///
+/// A *copy* is a sealed segment loaded on one QueryNode. The *view* is the shard's query view,
+/// which lists the copies that its delegator reads.
+///
 /// If a node's error names an unreadable index file, the segment is loaded without it and the index
 /// is rebuilt. Any other failure is reported and retried with backoff.
 ///
@@ -204,6 +207,7 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
         });
   }
 
+  /// Returns the mmap and warm-up settings with which to load a copy.
   private LoadModes modes(SegmentRecord record, CopyId copy) {
     CollectionMeta meta = loadContext.catalog.collection(collection);
     if (meta == null) {
@@ -212,7 +216,8 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
     List<IndexMeta> indexes = loadContext.catalog.indexes(collection);
     LoadModes modes = LoadModes.of(meta, indexes);
     LoadFailure failure = distribution.failures.get(copy);
-    // Fall back to mmap, because the growing copy uses unbounded memory until the load succeeds.
+    // Fall back to mmap: until the load succeeds, the delegator must keep the rows in a growing
+    // segment.
     return failure != null
             && failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
             && shard.serves(record.meta().location().partitionId())
@@ -254,6 +259,8 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
     loadContext.dataCoord.onIndexCorrupt(collection, segment, path);
   }
 
+  /// Records a failed load. After an unreadable index file the load is due again at once, without
+  /// that file; other failures back off.
   private void onLoadFailed(LoadSegment request, CopyId copy, DbException error) {
     LoadFailure previous = distribution.failures.get(copy);
     String reason = String.valueOf(error.getMessage());

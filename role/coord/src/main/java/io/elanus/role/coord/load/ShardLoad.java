@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// loads segments through the [SegmentLoadScheduler], and publishes views through the
 /// [DelegatorSession].
 ///
+/// A *copy* is a sealed segment loaded on one QueryNode.
+///
 /// | phase | condition | action |
 /// | --- | --- | --- |
 /// | not watched | all live segments loaded, collection not being altered | `watch` |
@@ -239,6 +241,8 @@ final class ShardLoad {
     return waitNanos > 0;
   }
 
+  /// Makes the delegator on `owner` consume and serve the shard, once all target segments are
+  /// loaded.
   private void tryWatch(@Nullable NodeId owner, Target target) {
     if (owner == null) {
       session.deferWatch("no node serves channel " + vchannel.pchannel());
@@ -277,6 +281,8 @@ final class ShardLoad {
         this::notifyUsageChanged);
   }
 
+  /// Sends the next query view if it has changed or lets the delegator trim its delete buffer. If
+  /// the delegator has not consumed enough of the WAL for it, polls its progress instead.
   private void tryUpdateView(Target target) {
     QueryViewPlanner planner = planner();
     PlannedView next =
@@ -306,6 +312,7 @@ final class ShardLoad {
         this::notifyUsageChanged);
   }
 
+  /// Releases the copies that neither the target nor a possibly installed query view needs.
   private void releaseUnneeded(Target target) {
     if (session.isCallInFlight()) {
       return;
@@ -341,6 +348,7 @@ final class ShardLoad {
     }
   }
 
+  /// Takes the next step of a release: unwatches the shard, then releases its copies, then closes.
   private void stepRelease() {
     if (session.isCallInFlight() || loader.distribution.isBusy()) {
       return;

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Validates privilege group requests and computes their changes. Invalid requests throw
 /// PARAMETER_INVALID.
 ///
+/// A privilege's *level* is the scope to which it applies: cluster, database or collection.
+///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
 /// Thread-safe: stateless.

@@ -105,9 +105,11 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     if (!current.users().containsKey(requested.grantor())) {
       throw DbException.invalid("the grantor user \"" + requested.grantor() + "\" does not exist");
     }
+    // The public role is the only predefined role whose grants may change.
     if (!requested.role().equals(RoleMeta.PUBLIC)) {
       checkMutable(requested.role(), "altered");
     }
+    // Only requests of Milvus's v1 API name an object type.
     if (request.typed()) {
       checkV1Grant(current, requested);
     } else {

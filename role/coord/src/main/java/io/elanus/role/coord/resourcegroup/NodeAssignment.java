@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Assigns QueryNodes to resource groups. A node moves only if its group exceeds its `limits` or
 /// another group is below its `requests`.
 ///
+/// `requests` and `limits` are a group's minimum and maximum number of nodes.
+///
 /// | case | the other group, in order of preference |
 /// | --- | --- |
 /// | new node | largest deficit, most headroom |

@@ -99,6 +99,7 @@ public final class AttemptTracker {
       NodeId node,
       DbException error,
       Runnable callback) {
+    // A call that broke after connecting may have crashed the node; a refused one never ran.
     boolean isLost =
         error.code() == ErrorCode.NODE_NOT_AVAILABLE
             && !(error.getCause() instanceof ConnectException);
@@ -126,6 +127,7 @@ public final class AttemptTracker {
     update(collection, inputs, task, outcome, _ -> callback.run());
   }
 
+  /// Returns whether the task cannot succeed with the current settings.
   private static boolean isRejection(DbException error) {
     return switch (error.code()) {
       case INDEX_NOT_SUPPORTED, UNIMPLEMENTED, MEMORY_LIMIT_EXCEEDED -> true;
@@ -133,6 +135,7 @@ public final class AttemptTracker {
     };
   }
 
+  /// Returns whether the task itself may have caused the error, which then uses up an attempt.
   private static boolean isCounted(DbException error) {
     return switch (error.code()) {
       case UNEXPECTED, SERVICE_INTERNAL, DATA_INTEGRITY, DISK_LIMIT_EXCEEDED, DEADLINE_EXCEEDED ->

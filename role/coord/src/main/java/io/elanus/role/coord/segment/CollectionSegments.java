@@ -67,13 +67,15 @@ public final class CollectionSegments {
     return checkpoint == null ? HybridTs.ZERO : checkpoint.tick();
   }
 
-  /// Returns the tick up to which the channel's rows were truncated, or zero.
+  /// Returns the time tick of the collection's last truncation on this channel, or zero. Rows up to
+  /// it are discarded.
   public HybridTs truncationTick(VChannel vchannel) {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
     return checkpoint == null ? HybridTs.ZERO : checkpoint.truncationTick();
   }
 
-  /// Returns the tick before which reads would miss rows, whichever segments they use.
+  /// Returns the tick before which reads would miss rows, whichever segments they use: that of the
+  /// last truncation, or of the last compaction that left no rows.
   public HybridTs readableFrom(VChannel vchannel) {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
     return checkpoint == null
@@ -139,6 +141,7 @@ public final class CollectionSegments {
     return liveSuccessors(segment, holders).isEmpty();
   }
 
+  /// Follows `replacedBy` from `segment` to the live segments, skipping successors among `holders`.
   private SortedSet<SegmentId> liveSuccessors(SegmentId segment, Set<SegmentId> holders) {
     SortedSet<SegmentId> live = new TreeSet<>();
     Set<SegmentId> seen = new TreeSet<>();

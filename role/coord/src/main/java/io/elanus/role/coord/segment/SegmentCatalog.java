@@ -40,6 +40,9 @@ public final class SegmentCatalog {
   private final FencedStore store;
   private final DataLoop loop;
   private final TreeMap<CollectionId, CollectionSegments> collections = new TreeMap<>();
+
+  /// The waiting changes by collection. An entry, even an empty one, means that a change is
+  /// running.
   private final TreeMap<CollectionId, Queue<Runnable>> queues = new TreeMap<>();
 
   public SegmentCatalog(FencedStore store, DataLoop loop) {
@@ -168,6 +171,7 @@ public final class SegmentCatalog {
     loop.whenComplete(
         store.commit(change.txn()),
         outcome -> {
+          // IO_FAILED leaves the outcome unknown, and no later error can settle it.
           if (!(outcome instanceof CallOutcome.Failure<Void>(var error))
               || store.isDeposed()
               || (failures == 0 && error.code() != ErrorCode.IO_FAILED)) {

@@ -77,6 +77,8 @@ public final class SnapshotCapturer {
         .thenCompose(sealed -> captureWhenFlushed(context, collection, sealed.tick()));
   }
 
+  /// Selects the contents as of `ts` once all checkpoints have reached it. Starts over if rows that
+  /// were visible at `ts` may have been removed.
   private CompletableFuture<SnapshotMeta.Contents> captureWhenFlushed(
       CallContext context, CollectionMeta collection, HybridTs ts) {
     return loop.submit(() -> {
@@ -142,6 +144,7 @@ public final class SnapshotCapturer {
     return new SnapshotMeta.Contents(ts, captured, deltas);
   }
 
+  /// Protects `contents` from garbage collection for [#HOLD_TIME].
   private SnapshotMeta.Contents hold(CollectionMeta collection, SnapshotMeta.Contents contents) {
     long id = ++lastCaptureId;
     held.put(id, new Capture(collection.id(), contents));

@@ -22,6 +22,7 @@ public final class IdPool {
   private final TsoService tso;
   private final DataLoop loop;
   private final Queue<Waiter> waiters = new ArrayDeque<>();
+  // The ids from next, inclusive, to end, exclusive, are unused.
   private long next;
   private long end;
   private boolean allocating;

@@ -5,7 +5,9 @@ import io.elanus.wire.service.TsoService.ChannelTerm;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// The highest term of each PChannel. A term is raised here before the new owner opens the channel,
-/// so all its timestamps are greater than the previous owner's last TimeTick (rule W-04).
+/// so all its timestamps are greater than the previous owner's last time tick (rule W-04).
+///
+/// A *term* is the epoch of a channel's assignment to a StreamingNode.
 ///
 /// Thread-safe.
 public final class ChannelTerms {

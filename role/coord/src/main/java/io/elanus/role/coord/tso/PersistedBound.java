@@ -39,6 +39,7 @@ final class PersistedBound {
   private final Object lock = new Object();
   private volatile long bound;
 
+  /// The waiters, by the bound that they need.
   @GuardedBy("lock")
   private final TreeMap<Long, CompletableFuture<Void>> waiting = new TreeMap<>();
 
@@ -92,6 +93,7 @@ final class PersistedBound {
     return future;
   }
 
+  /// Persists a bound that satisfies all current waiters, plus headroom.
   private void write() {
     long target;
     synchronized (lock) {

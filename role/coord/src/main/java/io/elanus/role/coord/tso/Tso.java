@@ -45,7 +45,10 @@ public final class Tso implements TsoService, AutoCloseable {
 
   private static final int MAILBOX_CAPACITY = 65_536;
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
+
+  /// The number of ids by which the persisted id bound is moved ahead.
   private static final long ID_RANGE = 1 << 20;
+
   private static final int MAX_COUNT = 1 << HybridTs.LOGICAL_BITS;
 
   private final Threads threads;
@@ -151,6 +154,7 @@ public final class Tso implements TsoService, AutoCloseable {
       return CompletableFuture.failedFuture(
           DbException.invalid("timestamp count", "1 to " + MAX_COUNT, count));
     }
+    // Set if a StreamingNode wants a time tick, which only the channel's current owner may get.
     ChannelTerm owner = request.tickFor();
     while (open) {
       long first = tryGrant(count);
@@ -184,6 +188,7 @@ public final class Tso implements TsoService, AutoCloseable {
         return -end;
       }
       if (lastTimestamp.compareAndSet(previous, end - 1)) {
+        // Extend in the background before the window runs out.
         if (bound - end < WINDOW / 3) {
           extendWindow();
         }

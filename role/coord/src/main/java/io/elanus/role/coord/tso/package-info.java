@@ -1,4 +1,4 @@
-/// Timestamp and id allocation. [Tso] is the entry point. [ChannelTerms] lets it deny TimeTicks to
+/// Timestamp and id allocation. [Tso] is the entry point. [ChannelTerms] lets it deny time ticks to
 /// the former owner of a PChannel.
 ///
 /// Timestamps increase strictly and ids are never reused, across restarts, failovers and clock

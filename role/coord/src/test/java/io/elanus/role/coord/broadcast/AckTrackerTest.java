@@ -13,13 +13,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests that a consumer's acknowledgment counts only once it is persisted.
+///
+/// In the [BroadcastFixture], `send("a", "7")` locks collection `a` and appends three copies of the
+/// message named 7: to the control channel and two shards. Its callback stores `effect/7` and adds
+/// the name to `applied`.
 final class AckTrackerTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
   private final BroadcastFixture.Instance instance = fixture.new Instance().recover();
 
   @BeforeEach
   void broadcastToThreeTargets() {
-    instance.send("a", BroadcastFixture.message("7", true));
+    instance.send("a", BroadcastFixture.message("7", /* ackSyncUp= */ true));
     instance.threads.pump();
   }
 

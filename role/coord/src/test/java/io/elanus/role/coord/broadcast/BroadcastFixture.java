@@ -69,7 +69,10 @@ final class BroadcastFixture {
   /// One coordinator process. It makes progress only while the test drives its `threads`.
   final class Instance {
     final TestThreads threads;
+
+    /// The names of the messages whose callbacks this instance has completed, in order.
     final List<String> applied = new ArrayList<>();
+
     final FencedStore store = new FencedStore(meta);
     final Broadcaster broadcaster;
     CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
@@ -167,6 +170,8 @@ final class BroadcastFixture {
     return message(name, /* ackSyncUp= */ false);
   }
 
+  /// Returns a DropPartition message for the control channel and two shards. Its collection id
+  /// carries the numeric `name`.
   static BroadcastMessage message(String name, boolean ackSyncUp) {
     long number = Long.parseLong(name);
     Message.Broadcast body =

@@ -17,6 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Broadcasts with disjoint keys share their durable writes (rule B-40).
+///
+/// In the [BroadcastFixture], `send("a", "7")` locks collection `a` and appends three copies of the
+/// message named 7: to the control channel and two shards. Its callback stores `effect/7` and adds
+/// the name to `applied`.
 class BroadcastGroupCommitTest {
   private static final int BROADCASTS = 64;
 
@@ -25,6 +29,7 @@ class BroadcastGroupCommitTest {
   private record SyncedWrites(MetaStore store, Set<Long> revisions) implements WatchListener {
     @Override
     public void onEvents(List<WatchEvent> events) {
+      // Reads an empty range only to learn the store's current revision.
       revisions.add(store.range(KeyRange.prefix("none/")).join().revision());
     }
 

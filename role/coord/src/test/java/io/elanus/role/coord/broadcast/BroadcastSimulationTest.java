@@ -22,6 +22,10 @@ import org.junit.jupiter.api.Test;
 /// Runs seeded random broadcasts under failed appends, lost store responses and crashes. Checks
 /// that successful broadcasts happened exactly once, that each is complete or absent, that
 /// conflicting callbacks ran in control channel order, and that no lock leaked.
+///
+/// In the [BroadcastFixture], `send("a", "7")` locks collection `a` and appends three copies of the
+/// message named 7: to the control channel and two shards. Its callback stores `effect/7` and adds
+/// the name to `applied`.
 class BroadcastSimulationTest {
   private static final int SEEDS = 60;
   private static final int COLLECTIONS = 4;
@@ -94,6 +98,7 @@ class BroadcastSimulationTest {
       sent.put(name, instance.send(collection, message(name)));
     }
 
+    /// Clears pending store faults and replaces the coordinator.
     private void crash() {
       fixture.meta.failNext(0, DbException.of(ErrorCode.IO_FAILED));
       applied.addAll(instance.applied);

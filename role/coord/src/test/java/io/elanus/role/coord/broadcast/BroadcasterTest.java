@@ -38,6 +38,13 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /// Tests the phases, recovery and idempotency of local broadcasts.
+///
+/// In the [BroadcastFixture], `send("a", "7")` locks collection `a` and appends three copies of the
+/// message named 7: to the control channel and two shards. Its callback stores `effect/7` and adds
+/// the name to `applied`.
+///
+/// Calling `start()` again simulates a failover. A final `send` without an assertion checks that no
+/// lock leaked.
 class BroadcasterTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
 
@@ -464,6 +471,7 @@ class BroadcasterTest {
     first.send("b", "2");
     first.threads.pump();
     List<KeyValue> stored = fixture.stored(BroadcastTaskCodec.PREFIX);
+    // Overwrite the second task with the first, so that both claim the same lock.
     fixture.backingStore.txn(Txn.put(stored.get(1).key(), stored.get(0).value())).join();
 
     BroadcastFixture.Instance second = fixture.new Instance();
@@ -642,6 +650,8 @@ class BroadcasterTest {
 
   // Idempotency keys.
 
+  /// Returns a message with a cluster-scoped idempotency key, which is encoded as
+  /// `1:0:<clientKey>`.
   private static BroadcastMessage keyed(String name, String clientKey) {
     return message(name).withIdempotencyKey(IdempotencyKey.inCluster(clientKey));
   }

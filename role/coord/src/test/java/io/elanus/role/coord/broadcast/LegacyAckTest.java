@@ -17,6 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests acknowledgement by broadcast id (rule B-01).
+///
+/// In the [BroadcastFixture], `send("a", "7")` locks collection `a` and appends three copies of the
+/// message named 7: to the control channel and two shards. Its callback stores `effect/7` and adds
+/// the name to `applied`.
 class LegacyAckTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
   private final BroadcastMessage message = message("7", /* ackSyncUp= */ true);

@@ -19,6 +19,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests replicated broadcasts on a secondary cluster and their repair by force promotion.
+///
+/// `primary.broadcast(5, "a", message("7"))` returns the three copies of broadcast 5, which locks
+/// collection `a`: copy 0 for the control channel and two for shards. `deliver` appends and
+/// acknowledges copies. Once the callback has run, `applied` contains "7", or "replication" for a
+/// topology change. See [FakePrimaryCluster].
 class ReplicatedBroadcastTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
   private final FakePrimaryCluster primary = new FakePrimaryCluster(fixture);

@@ -16,7 +16,8 @@ class CatalogTest {
     return ResourceGroupMeta.Config.EMPTY.withNodes(requests, limits);
   }
 
-  /// The list reads the catalog on every element access, like a concurrent reader.
+  /// Moves one requested node from group `a` to `b`; the total must always be 1. The list reads the
+  /// catalog on every element access, like a concurrent reader.
   @Test
   void updatesResourceGroupsAtomically() {
     Catalog catalog = new Catalog();

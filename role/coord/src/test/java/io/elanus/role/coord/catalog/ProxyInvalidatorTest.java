@@ -16,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests cache invalidation with slow, failing and new proxies (rule R-11).
+///
+/// A request times out after 3 seconds, and a proxy that has not confirmed after 10 seconds is
+/// evicted.
 class ProxyInvalidatorTest {
   private static final NodeId HEALTHY = new NodeId(1);
   private static final NodeId FAULTY = new NodeId(2);
@@ -24,7 +27,10 @@ class ProxyInvalidatorTest {
   private final FakeServiceRegistry<ProxyCacheService> proxies = new FakeServiceRegistry<>();
   private final ProxyInvalidator invalidator =
       new ProxyInvalidator(proxies, threads, threads.loop("test", 100));
+
+  /// The response of the [#FAULTY] proxy, which by default never arrives.
   private CompletableFuture<Done> response = new CompletableFuture<>();
+
   private int requests;
 
   private CompletableFuture<Void> invalidate() {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the cost of planning. [CompactionTest] covers the resulting plans.
 class CompactionPlannerTest {
+  /// More than half of the default target size, so that the segments are not merged.
   private static final int ROWS_PER_SEGMENT = 900_000;
 
   private final TestCollectionSegments state = new TestCollectionSegments(COLLECTION_ID);

@@ -33,6 +33,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests automatic, manual and clustering compaction, including crash recovery.
+///
+/// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
+/// * id` to `10 * id + 9`.
+///
+/// Four small segments trigger a merge after 5 seconds; `flushFourSmallSegments` flushes segments 1
+/// to 4 with 100 rows each. A segment is rewritten if over 20% of its rows are deleted. Files are
+/// removed a minute after their segment is dropped.
 class CompactionTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
@@ -370,6 +378,7 @@ class CompactionTest {
                 collection.options().consistency(), Map.of("ttl_field", "num"))));
     long start = fixture.threads.clock().wallMs();
     long day = Duration.ofDays(1).toMillis();
+    // In microseconds: a fifth of the rows expires after one day, another fifth after two.
     List<Long> expiryTimes = List.of((start + day) * 1000, (start + 2 * day) * 1000);
     SegmentMeta.Location location = new SegmentMeta.Location(COLLECTION_ID, PARTITION_1, SHARD_0);
     fixture.flush(

@@ -15,6 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /// Tests that iterators hold back compaction until their pins expire (rule C-08).
+///
+/// Each page pins the iterator's timestamp for 10 minutes. The rows that [DataCoordFixture] flushes
+/// here are older than [#SNAPSHOT], and the deletes are newer.
 final class ReadPinsTest {
   private static final HybridTs SNAPSHOT = new HybridTs(500);
 
@@ -72,6 +75,8 @@ final class ReadPinsTest {
     assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));
   }
 
+  /// Pins timestamp `t` at time `t` with a timeout of 1,000. Merging may prolong a pin by at most
+  /// 10%.
   @Test
   void mergedPinsNeverExpireEarlyAndOnlySlightlyLate() {
     AtomicLong now = new AtomicLong();

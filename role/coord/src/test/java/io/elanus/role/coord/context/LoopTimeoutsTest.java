@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 
 /// Tests which rejections the timer executor suppresses.
 class LoopTimeoutsTest {
+  /// A loop whose queue holds one task. It is never driven, so that task stays queued.
   private final Loop loop = new TestThreads().loop("narrow", 1);
+
   private final Executor executor = LoopTimeouts.unlessClosed(loop);
 
   @Test

@@ -37,7 +37,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests flush reports, index builds and garbage collection against fake nodes.
+///
+/// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
+/// * id` to `10 * id + 9`.
+///
+/// Segments below 1,024 rows need no index file, and the DataNode runs two builds at a time.
 class DataCoordTest {
+  // Values of Milvus's IndexState.
   private static final int IN_PROGRESS = 2;
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
@@ -126,6 +133,7 @@ class DataCoordTest {
 
     assertThat(response.sealed()).containsExactly(new SegmentId(4), new SegmentId(5));
     assertThat(response.flushed()).containsExactly(new SegmentId(1));
+    // The fake WAL gives the two shards the ticks 1010 and 1020; the smaller one counts.
     assertThat(response.flushTs()).isEqualTo(new HybridTs(1010));
     assertThat(isFlushed(response)).isFalse();
     fixture.flush(4, PARTITION_1, SHARD_1, /* rows= */ 10);
@@ -336,6 +344,8 @@ class DataCoordTest {
     assertThat(fixture.liveSegments().getFirst().indexes()).isEmpty();
   }
 
+  /// `replacedBy` used to be one number: 0 for a live segment, -1 if compaction left no rows, or
+  /// else the successor's id.
   @Test
   void segmentRecordsOfOlderCatalogsAreRead() {
     SegmentMeta meta = fixture.flush(1, /* rows= */ 100);
@@ -388,6 +398,7 @@ class DataCoordTest {
     assertThat(fixture.liveIds()).containsExactly(1L);
   }
 
+  /// The hourly scan deletes objects that have been unreferenced for 24 hours.
   @Test
   void removesOrphansAfterMissingTolerance() {
     fixture.flush(1, /* rows= */ 100);

@@ -29,6 +29,12 @@ import org.junit.jupiter.api.Test;
 
 /// Tests DDL of authenticated users: the name bindings from authorization, and per-user idempotency
 /// keys.
+///
+/// A *binding* records the id that a name had when the proxy authorized the request.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash. The fixture's collections have the primary key `id`, the vector field `vec` and, by
+/// default, one shard.
 final class CallerDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private Instance instance = fixture.start();
@@ -108,6 +114,7 @@ final class CallerDdlTest {
 
   @Test
   void usersDoNotShareKeysEvenAfterARestart() {
+    // The key contains both separators of the stored form, <type>@<user>/<key>.
     DdlResponse ann = ddl(context("ann", "k@/"), newCollection("a"));
     DdlResponse bob = ddl(context("bob", "k@/"), newCollection("b"));
     instance = fixture.start();

@@ -51,6 +51,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests the effects and errors of database, collection, alias, partition, index and load DDL.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash. The fixture's collections have the primary key `id`, the vector field `vec` and, by
+/// default, one shard.
 class DdlValidationTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final CoordinatorFixture.Instance instance = fixture.start();
@@ -123,6 +127,8 @@ class DdlValidationTest {
         "create duplicate collection with different parameters, collection: c");
   }
 
+  /// Eight collections of two shards fill the 16 PChannels in order, so dropping `c3` frees
+  /// channels 6 and 7.
   @Test
   void placesShardsOnLeastLoadedPChannels() {
     for (int i = 0; i < 8; i++) {
@@ -652,6 +658,7 @@ class DdlValidationTest {
         "duplicate field name: extra");
   }
 
+  /// With `id` and `vec`, 61 more fields leave room for exactly one within the limit of 64.
   @Test
   void dynamicFieldDoesNotCountTowardFieldLimit() {
     FieldSchema[] many =

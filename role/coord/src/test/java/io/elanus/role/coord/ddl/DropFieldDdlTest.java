@@ -32,6 +32,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests dropping fields, struct arrays and function outputs.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash. The fixture's collections have the primary key `id`, the vector field `vec` and, by
+/// default, one shard.
+///
+/// Requests use the placeholder field id 0; the coordinator assigns ids from 100.
 class DropFieldDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final Instance instance = fixture.start();

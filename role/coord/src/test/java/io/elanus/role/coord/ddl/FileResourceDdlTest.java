@@ -29,6 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests adding, referencing and removing analyzer file resources.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 class FileResourceDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -178,6 +181,7 @@ class FileResourceDdlTest {
         .hasMessageContaining("still in use");
   }
 
+  /// The file is five bytes longer than one chunk of 1 MiB.
   @Test
   void readsContentInChunks() {
     byte[] large = new byte[(1 << 20) + 5];

@@ -26,6 +26,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests adding, altering and dropping functions.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash. The fixture's collections have the primary key `id`, the vector field `vec` and, by
+/// default, one shard.
+///
+/// Requests use the placeholder id 0; the coordinator numbers both fields and functions from 100.
 class FunctionDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final Instance instance = fixture.start();

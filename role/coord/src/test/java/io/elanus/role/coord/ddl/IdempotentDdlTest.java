@@ -24,6 +24,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests that DDL with an idempotency key runs once, even after renames and drops (rule B-41).
+///
+/// `ddl(instance, "k", request)` sends the idempotency key `k`; `instance.ddl(request)` sends none.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 final class IdempotentDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 

@@ -30,6 +30,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests that the idempotency keys of imports are scoped to the collection id (rules B-23, B-24).
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 final class IdempotentImportTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 

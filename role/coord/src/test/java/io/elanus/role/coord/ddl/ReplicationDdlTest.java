@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 
 /// Tests topology validation, the secondary role and force promotion.
 class ReplicationDdlTest {
+  /// The cluster that [CoordinatorFixture] runs, with the default id and number of PChannels.
   private static final Cluster LOCAL = cluster("by-dev", /* channels= */ 16);
+
   private static final Cluster OTHER = cluster("other", /* channels= */ 16);
   private static final ReplicateConfig SECONDARY =
       new ReplicateConfig(List.of(OTHER, LOCAL), List.of(new Link("other", "by-dev")));
@@ -43,6 +45,7 @@ class ReplicationDdlTest {
         IntStream.range(0, channels).mapToObj(i -> PChannel.of(id + "-rootcoord-dml", i)).toList());
   }
 
+  /// Sends a topology and drives the WAL consumers, whose acknowledgments the change waits for.
   private CompletableFuture<DdlResponse> alter(ReplicateConfig config, boolean forcePromote) {
     CompletableFuture<DdlResponse> response =
         instance.send(new AlterReplication(config, forcePromote));

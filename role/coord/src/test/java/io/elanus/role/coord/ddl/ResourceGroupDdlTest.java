@@ -26,6 +26,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Tests resource group DDL and the placement of nodes and replicas.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 class ResourceGroupDdlTest {
   private static final String DEFAULT = ResourceGroupMeta.DEFAULT.name();
   private static final NodeId NODE_1 = new NodeId(1);
@@ -33,6 +36,7 @@ class ResourceGroupDdlTest {
 
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
+  /// Returns the configuration of a group with at least `requests` and at most `limits` nodes.
   private static ResourceGroupMeta.Config nodes(int requests, int limits) {
     return ResourceGroupMeta.Config.EMPTY.withNodes(requests, limits);
   }
@@ -48,6 +52,7 @@ class ResourceGroupDdlTest {
     return groups(instance, name).getFirst();
   }
 
+  /// A transaction holds at most 128 operations.
   @Test
   void updatesMoreGroupsThanFitInOneTransaction() {
     Instance instance = fixture.start();

@@ -44,6 +44,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /// Tests roles, grants, privilege groups and RBAC restore.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 class RoleDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -51,6 +54,7 @@ class RoleDdlTest {
     return instance.threads.await(instance.coordinator.catalog().access(CONTEXT, new FindAccess()));
   }
 
+  /// Returns a v2 request by which root grants a privilege to the role `reader`.
   private static OperatePrivilege grant(String privilege, String database, String object) {
     return new OperatePrivilege(
         new GrantMeta(
@@ -227,6 +231,7 @@ class RoleDdlTest {
         .hasMessageContaining("should be * for the cluster level privilege: ClusterAdmin");
     assertThat(instance.expectFailure(grant("DatabaseAdmin", "default", "c")))
         .hasMessageContaining("collectionName should be * for the database level");
+    // With admin, public and reader, these reach the default limit of 10 roles.
     for (int i = 0; i < 7; i++) {
       instance.ddl(new CreateRole("r" + i, ""));
     }
@@ -418,6 +423,7 @@ class RoleDdlTest {
   @Test
   void handlesMoreGrantsThanFitInOneTransaction() {
     long all = largeBackup().grants().size();
+    // A transaction holds at most 128 operations.
     assertThat(all).isGreaterThan(130);
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
@@ -452,6 +458,7 @@ class RoleDdlTest {
 
       int stored =
           fresh.backingStore.range(KeyRange.prefix("catalog/grant/r")).join().entries().size();
+      // A rename writes the new grants before it deletes the old ones.
       sawPartialWrite |= stored > all;
       Instance second = fresh.start();
       second.threads.advance(Duration.ofSeconds(1));

@@ -39,6 +39,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests creating, pinning, exporting and restoring snapshots.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 class SnapshotDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -154,6 +157,8 @@ class SnapshotDdlTest {
         .isEmpty();
   }
 
+  /// Pins a snapshot of collection `a`, forever if `ttlSeconds` is 0. Returns the pin's id, which
+  /// the response carries as `jobId`.
   private static long pin(Instance instance, String name, long ttlSeconds) {
     return instance.ddl(new DdlRequest.PinSnapshotData(DB, "a", name, ttlSeconds)).jobId();
   }

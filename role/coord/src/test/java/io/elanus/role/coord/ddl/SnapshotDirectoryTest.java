@@ -27,6 +27,8 @@ class SnapshotDirectoryTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 1);
   private final MemoryObjectStore objects = fixture.objects;
 
+  /// Returns a snapshot of one segment and one delta log, after writing their files. Ids and
+  /// timestamps are arbitrary.
   private SnapshotMeta snapshot() {
     SegmentMeta segment = fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
     objects.put(segment.path() + "/f100.col", new byte[] {1, 2, 3});

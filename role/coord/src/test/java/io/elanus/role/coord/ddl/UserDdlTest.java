@@ -25,6 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests creating, updating and deleting users.
+///
+/// Each call of [CoordinatorFixture#start] starts a new coordinator on the same stores, as after a
+/// crash.
 class UserDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 

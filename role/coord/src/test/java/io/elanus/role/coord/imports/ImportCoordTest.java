@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests the life cycle of import jobs against fake nodes, including crash recovery.
+///
+/// The [DataCoordFixture] has one collection with two shards. Each file takes two DataNode tasks, a
+/// validation and a write, and by default yields 100 rows in one segment per shard. Job timestamps
+/// are a few million, so deletes at tick 20 precede a job and those at 10 billion follow it.
 class ImportCoordTest {
   private static final long JOB = 77;
 
@@ -103,6 +107,7 @@ class ImportCoordTest {
 
     finishNextFileTask();
     assertThat(status().importedRows()).isEqualTo(100);
+    // Writing spans 40% to 70%, and half of the rows are written.
     assertThat(status().progress()).isEqualTo(55);
     assertThat(liveRows()).isZero();
 

@@ -31,6 +31,8 @@ class ImportProgressTest {
     return progress.status(job.withPhase(phase), TARGET, _ -> false);
   }
 
+  /// Validation spans 10% to 40%, so one of two files gives 25%. Writing spans 40% to 70%, so 10 of
+  /// 100 rows give 43%.
   @Test
   void measuresValidationByFilesAndWritingByRows() {
     progress.put(ImportedFile.checked(/* index= */ 0, /* sizeBytes= */ 900, /* rows= */ 90));

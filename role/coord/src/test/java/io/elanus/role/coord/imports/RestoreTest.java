@@ -33,6 +33,9 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /// Tests the jobs that restore a snapshot into a new collection.
+///
+/// The source is the collection of [DataCoordFixture], with two shards and the partitions
+/// `_default` (`PARTITION_1`) and `p2` (`PARTITION_2`).
 class RestoreTest {
   private static final long JOB = 77;
   private static final long SNAPSHOT = 7;

@@ -56,6 +56,9 @@ import org.junit.jupiter.api.Test;
 /// After every view change, each flushed row of a served partition must be present exactly once: in
 /// its own segment, in a compaction output, or in a growing copy. Once faults stop, the nodes must
 /// converge to the load in the catalog.
+///
+/// A *growing copy* is the growing segment from which the delegator serves flushed rows until a
+/// query view replaces it.
 class LoadSimulationTest {
   private static final int STEPS = 250;
   private static final NodeId SECOND_NODE = new NodeId(9);
@@ -95,13 +98,19 @@ class LoadSimulationTest {
     private final DataCoordFixture fixture;
     private final SimDelegator delegator = new SimDelegator();
     private final TreeMap<SegmentId, Original> originals = new TreeMap<>();
+
+    /// The segments whose flush report the coordinator has acknowledged.
     private final TreeSet<SegmentId> acked = new TreeSet<>();
 
     /// The contents of each compaction output.
     private final TreeMap<SegmentId, List<RowSlice>> compacted = new TreeMap<>();
 
     private final FakeQueryNode secondNode;
+
+    /// The next segment id, which is also the clock: segment `id` has the ticks `10 * id` to `10 *
+    /// id + 9`.
     private long nextId = 1;
+
     private long nextDelta = 1;
     private boolean faultsDisabled;
 
@@ -257,6 +266,8 @@ class LoadSimulationTest {
       }
     }
 
+    /// Reports a checkpoint just before the shard's first unacknowledged segment, or at the current
+    /// time if there is none.
     private void checkpoint(VChannel vchannel) {
       long tick = nextId * 10 - 1;
       for (Original original : originals.values()) {
@@ -326,6 +337,7 @@ class LoadSimulationTest {
       }
     }
 
+    /// Stops the faults, requests a load, lets all pending work finish and checks convergence.
     private void settle() {
       faultsDisabled = true;
       fixture.queryNode.autoComplete = true;

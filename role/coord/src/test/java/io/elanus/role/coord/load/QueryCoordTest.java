@@ -38,6 +38,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests loading, view changes and failure handling with a single replica.
+///
+/// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
+/// * id` to `10 * id + 9`.
+///
+/// Segments below 1,024 rows need no index file, and four small segments trigger a merge after 5
+/// seconds. The fake QueryNode treats an object that starts with a zero byte as corrupt.
 class QueryCoordTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 
@@ -95,6 +102,7 @@ class QueryCoordTest {
     assertThat(fixture.delegator.shards).containsKeys(SHARD_0, SHARD_1);
   }
 
+  /// Two segments and two channels count 25% each. The empty shard is served at once.
   @Test
   void progressCountsSegmentsAndChannels() {
     fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);

@@ -19,6 +19,11 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Tests the placement of replicas in resource groups and the release of stray copies.
+///
+/// A *copy* is a segment loaded on one QueryNode, and a *stray* is a copy that no load accounts
+/// for. [DataCoordFixture] starts with the single `QUERY_NODE`; `replicaNodes` stands in for the
+/// resource groups. The coordinator checks the nodes every second and looks for strays every 10
+/// seconds.
 class ReplicaLoadTest {
   private final DataCoordFixture fixture = new DataCoordFixture(/* shards= */ 2);
 

@@ -24,6 +24,8 @@ class NodeAssignmentTest {
     return LongStream.of(ids).mapToObj(NodeId::new).toList();
   }
 
+  /// Creates or updates a group with at least `requests` and at most `limits` nodes, and the lists
+  /// `transfer_from` and `transfer_to`.
   private void group(String name, int requests, int limits, List<String> from, List<String> to) {
     ResourceGroupMeta before = groups.get(name);
     HybridTs created = before == null ? new HybridTs(groups.size()) : before.createdTs();
@@ -35,6 +37,7 @@ class NodeAssignmentTest {
     group(name, requests, limits, List.of(), List.of());
   }
 
+  /// Updates `assignment` for the live nodes `ids`.
   private void rebalance(long... ids) {
     assignment = NodeAssignment.rebalance(List.copyOf(groups.values()), nodes(ids), assignment);
   }

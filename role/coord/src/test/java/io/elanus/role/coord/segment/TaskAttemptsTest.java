@@ -25,7 +25,12 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /// Tests the retry, quarantine, cancellation and fairness of index builds and compactions.
+///
+/// After five failures a task is *quarantined*: it gets one more attempt after 10 minutes and a
+/// last one after 6 hours. In the [DataCoordFixture], a segment of 2,000 rows needs an index build
+/// and one of 100 rows does not.
 class TaskAttemptsTest {
+  // Values of Milvus's IndexState.
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
@@ -38,6 +43,7 @@ class TaskAttemptsTest {
     return index;
   }
 
+  /// Restarts the coordinator `times` times, letting it run for `uptime` after each.
   private void crash(int times, Duration uptime) {
     for (int i = 0; i < times; i++) {
       fixture.restart();
@@ -215,6 +221,7 @@ class TaskAttemptsTest {
     assertCancelled(true, true);
   }
 
+  /// The first attempt times out after three hours; the second is still running.
   @Test
   void timeoutCancelsBuild() {
     startBuild();

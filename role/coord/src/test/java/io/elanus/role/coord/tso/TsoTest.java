@@ -30,6 +30,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /// Tests that timestamps and ids stay unique and monotonic (rule T-02).
+///
+/// The *window* is the range of timestamps below the persisted bound, which is about three seconds
+/// ahead of the clock.
 class TsoTest {
   private static final PChannel CHANNEL = PChannel.of("c", 0);
   private static final CallContext CONTEXT = CallContext.background("test");
@@ -39,6 +42,7 @@ class TsoTest {
       new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
   private final ChannelTerms terms = new ChannelTerms();
 
+  /// Starts an oracle under a new term, which deposes the previous one.
   private Tso open() {
     FencedStore store = new FencedStore(meta);
     threads.await(store.acquireTerm());
@@ -220,6 +224,7 @@ class TsoTest {
       store.acquireTerm().join();
       Tso tso = new Tso(system, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
       tso.start().join();
+      // The first and last timestamp of each allocation.
       List<long[]> ranges = new ArrayList<>();
       CountDownLatch ended = new CountDownLatch(4);
       var executor = system.blocking("caller");
