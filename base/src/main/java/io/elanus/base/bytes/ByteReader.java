@@ -105,8 +105,10 @@ public final class ByteReader {
     return value;
   }
 
+  /// Reads a varint length and checks that this many bytes remain.
   private int length() {
     long length = varint();
+    // A length that overflows an int is passed as -1, which always fails.
     requireRemaining(length > Integer.MAX_VALUE ? -1 : (int) length);
     return (int) length;
   }

@@ -22,6 +22,8 @@ import java.util.List;
 /// array of fixed-width elements has no bytes. The accessors expect the encoded array at
 /// `bytes[from, to)`.
 ///
+/// Elements are scalars, so the vector dimension passed to [DataType#widthBytes] is always 0.
+///
 /// Thread-safe: stateless.
 public final class ArrayRows {
   private static final VarHandle SHORT =
@@ -66,6 +68,7 @@ public final class ArrayRows {
   /// of `index + 1`, which may equal the element count.
   public static int stringOffset(byte[] bytes, int from, int index) {
     int count = (int) INT.get(bytes, from);
+    // The end offset of element index - 1, which follows the 4-byte count.
     int end = index == 0 ? 0 : (int) INT.get(bytes, from + 4 * index);
     return from + 4 + 4 * count + end;
   }
@@ -100,7 +103,10 @@ public final class ArrayRows {
     private final DataType element;
     private byte[] data = new byte[64];
     private int size;
+
+    /// The end offsets in `data` of the first `count` strings; unused for other element types.
     private int[] ends = new int[8];
+
     private int count;
 
     public Writer(DataType element) {

@@ -24,6 +24,8 @@ public final class ColumnBuilder {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
   private static final int MAX_INITIAL_VECTOR_BYTES = 1 << 20;
+
+  /// The factor by which the buffer grows until it reaches the expected size; it then doubles.
   private static final int VECTOR_GROWTH = 8;
 
   private final DataType type;
@@ -55,12 +57,14 @@ public final class ColumnBuilder {
     this.dim = dim;
     this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
     int hint = Math.max(1, expectedRows);
+    // The values, plus an int32 offset per row of a variable-width type.
     WorkScope.reserve(dataBytes + (width == 0 ? 4L * hint : 0));
     this.data = new byte[Math.toIntExact(dataBytes)];
     this.offsets = width == 0 ? new byte[4 * (hint + 1)] : new byte[0];
     this.validity = new byte[(hint + 7) / 8];
   }
 
+  /// Estimates the size of the values, assuming 16 bytes per variable-width value.
   private static long expectedBytes(DataType type, int dim, int rows) {
     return (long) Math.max(1, rows) * (type.isVariableWidth() ? 16 : type.widthBytes(dim));
   }
@@ -96,6 +100,7 @@ public final class ColumnBuilder {
     }
   }
 
+  /// Completes a row by recording its validity bit and, for a variable-width type, its end offset.
   private void endRow(boolean valid) {
     int offset = rows >> 3;
     if (offset >= validity.length) {
@@ -117,6 +122,7 @@ public final class ColumnBuilder {
   }
 
   public void addNull() {
+    // A null scalar is stored as zeros; a null vector takes no space.
     if (!type.isVector()) {
       ensureCapacity(width);
       size += width;

@@ -49,7 +49,7 @@ public final class ColumnCodec {
 
   /// Reads a column that [#write(Column, ByteWriter)] wrote at the start of an array.
   public static Column readColumn(ByteReader in) {
-    Column column = readBatch(in, 0).column(SINGLE_COLUMN_ID);
+    Column column = readBatch(in, /* origin= */ 0).column(SINGLE_COLUMN_ID);
     if (column == null) {
       throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, "expected a single column, found a batch");
@@ -62,6 +62,7 @@ public final class ColumnCodec {
     MemorySegment validity = column.validity();
     out.varint(id.value()).u8(column.type().number()).varint(column.dim());
     out.u8((offsets == null ? 0 : HAS_OFFSETS) | (validity == null ? 0 : HAS_VALIDITY));
+    // The first offset need not be 0, so the offsets are rebased below.
     int from = offsets == null ? 0 : column.offsetAt(0);
     int to = offsets == null ? (int) column.data().byteSize() : column.offsetAt(column.rows());
     out.varint(to - from).align(8).raw(column.data(), from, to - from);

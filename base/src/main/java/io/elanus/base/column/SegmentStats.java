@@ -46,6 +46,7 @@ public record SegmentStats(
       Arrays.sort(values);
       Long[] fifths = new Long[(int) ((long) values.length * PARTS / Math.max(1, rows))];
       for (int i = 0; i < fifths.length; i++) {
+        // The nearest-rank percentile: the value of rank ceil((i + 1) * rows / 5), counted from 1.
         fifths[i] = values[(int) (((i + 1L) * rows + PARTS - 1) / PARTS) - 1];
       }
       return new Quintiles(field, List.of(fifths));

@@ -77,12 +77,14 @@ public final class VectorOrdinals {
   /// constant time.
   public int ordinalOf(int row) {
     int word = row >> 6;
+    // Java shifts a long by the distance modulo 64, which is the row's bit within its word.
     long earlier = word(validity, word, rows) & ((1L << row) - 1);
     return ranks.get(INT, 4L * word) + Long.bitCount(earlier);
   }
 
   /// Returns the row of the vector with this ordinal. Takes logarithmic time.
   public int rowAt(int ordinal) {
+    // Find the last word with at most `ordinal` vectors before it, then the bit within that word.
     int low = 0;
     int high = (rows - 1) >> 6;
     while (low < high) {
@@ -108,6 +110,7 @@ public final class VectorOrdinals {
     int ordinal = 0;
     for (int word = 0; (word << 6) < rows; word++) {
       long present = word(validity, word, rows);
+      // Pack the bits of the non-null rows; they may straddle two words of the result.
       long selected = Long.compress(words[firstWord + word], present);
       int shift = ordinal & 63;
       if (selected != 0) {

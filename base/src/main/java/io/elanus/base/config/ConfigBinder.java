@@ -103,6 +103,7 @@ public final class ConfigBinder {
 
     private Object read(Settings settings) {
       if (type == Map.class) {
+        // The prefix is the key without its trailing '*'.
         return settings.withPrefixRemoved(key.value().substring(0, key.value().length() - 1));
       }
       @Nullable String text = settings.get(key.value());

@@ -39,6 +39,7 @@ public record VChannel(String name) implements Comparable<VChannel> {
   public PChannel pchannel() {
     int tail = name.lastIndexOf('_');
     String suffix = name.substring(tail + 1);
+    // A shard's suffix looks like "451v1", whereas a bare PChannel name ends in digits only.
     boolean virtual = suffix.equals("vcchan") || suffix.indexOf('v') > 0;
     return new PChannel(virtual ? name.substring(0, tail) : name);
   }

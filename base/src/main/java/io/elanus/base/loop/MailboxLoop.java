@@ -28,7 +28,10 @@ final class MailboxLoop implements Loop {
   private final Executor carrier;
   private final FaultHandler faults;
   private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
+
+  /// The number of tasks submitted, minus those of completed turns.
   private final AtomicInteger pending = new AtomicInteger();
+
   private volatile boolean closed;
   private volatile @Nullable Thread owner;
 
@@ -39,6 +42,7 @@ final class MailboxLoop implements Loop {
     this.faults = faults;
   }
 
+  /// Runs `task` and reports anything that it throws to `faults`.
   static void runReporting(String name, Runnable task, FaultHandler faults) {
     try {
       task.run();
@@ -76,6 +80,8 @@ final class MailboxLoop implements Loop {
     }
   }
 
+  /// Runs one *turn* of consecutive tasks on a carrier thread, and schedules another if tasks
+  /// remain.
   private void drain() {
     int done = 0;
     long startNanos = SystemClock.INSTANCE.nanoTime();

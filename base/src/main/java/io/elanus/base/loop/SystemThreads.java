@@ -120,6 +120,7 @@ public final class SystemThreads implements Threads {
     }
   }
 
+  /// Submits a due timer's task. A rejection is a fault unless the loop or the node is closed.
   private void dispatch(Executor executor, Runnable task) {
     try {
       executor.execute(task);

@@ -53,6 +53,7 @@ public record IntArray(MemorySegment memory) {
     return order;
   }
 
+  /// Sorts the elements `[from, to)`; `buffer` holds a copy of the left half during a merge.
   private void mergeSort(
       int from, int to, IntArray buffer, IntBinaryOperator comparator, Workspace workspace) {
     int half = (to - from) / 2;

@@ -14,6 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// starts. Small reservations bypass the queue and have headroom that large ones cannot take, which
 /// keeps ordinary requests fast while large ones wait.
 ///
+/// A pool has a *guaranteed share* and can borrow from the *common part* of its [MemoryRegion].
+///
 /// Thread-safe.
 public final class MemoryPool {
   private static final int MAX_WAITERS = 1024;
@@ -108,6 +110,8 @@ public final class MemoryPool {
     smallBytes += (isSmall(toBytes) ? toBytes : 0) - (isSmall(fromBytes) ? fromBytes : 0);
   }
 
+  /// Returns whether `reservation` can grow by `bytes` now. It may use the headroom only if it
+  /// stays small.
   boolean fits(Reservation reservation, long bytes) {
     if (bytes > limitBytes() || !isSmall(reservation.bytes() + bytes)) {
       return bytes <= availableBytes();
@@ -213,6 +217,7 @@ public final class MemoryPool {
   /// Counts and returns the error for a reservation that cannot grow by `bytes`.
   DbException rejection(Reservation reservation, long bytes) {
     rejected.incrementAndGet();
+    // The cap keeps the sum from overflowing.
     long neededMb =
         Math.ceilDiv(Math.min(bytes, Long.MAX_VALUE / 2) + reservation.bytes(), 1 << 20);
     if (canNeverFit(reservation, bytes)) {

@@ -15,6 +15,8 @@ final class MemoryRegion {
   private final List<MemoryPool> pools = new ArrayList<>();
   private final Queue<Runnable> completions = new ArrayDeque<>();
   private long commonBytes;
+
+  /// Whether a thread is running the queued `completions`.
   private boolean completing;
 
   MemoryRegion(long capacityBytes) {

@@ -138,6 +138,7 @@ public final class Reservation implements AutoCloseable {
   @Override
   public void close() {
     synchronized (region) {
+      // The shared UNTRACKED instance must stay usable.
       closed = !equals(UNTRACKED);
       add(-heldBytes);
     }

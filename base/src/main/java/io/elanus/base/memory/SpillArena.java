@@ -23,7 +23,7 @@ public final class SpillArena implements Arena {
   private final Path directory;
   private final Cancellation cancellation;
 
-  /// The unused part of the current slab.
+  /// The unused part of the current *slab*, a spill file that small allocations share.
   private MemorySegment slab = MemorySegment.NULL;
 
   private long spilledBytes;

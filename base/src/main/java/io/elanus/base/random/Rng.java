@@ -19,6 +19,7 @@ public final class Rng {
   /// draws do not affect another's. Recorded simulation seeds reproduce their runs only as long as
   /// this derivation and the names stay the same.
   public Rng split(String name) {
+    // The constants are the 64-bit golden ratio and the 64-bit FNV prime.
     long h = seed ^ 0x9E3779B97F4A7C15L;
     for (int i = 0; i < name.length(); i++) {
       h = (h ^ name.charAt(i)) * 0x100000001B3L;

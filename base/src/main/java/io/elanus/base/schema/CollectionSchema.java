@@ -193,6 +193,7 @@ public record CollectionSchema(
       List<FieldSchema> newFields,
       List<StructSchema> newStructs,
       List<FunctionSchema> newFunctions) {
+    // The highest id assigned so far. It becomes lastDropped unless a remaining field reaches it.
     FieldId last = new FieldId(nextFieldId().value() - 1);
     return new CollectionSchema(
         name,

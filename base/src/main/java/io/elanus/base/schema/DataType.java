@@ -114,6 +114,7 @@ public enum DataType {
 
   /// Returns whether this is a dense vector, a sparse vector or an embedding list.
   public boolean isVector() {
+    // BINARY_VECTOR to ARRAY_OF_VECTOR.
     return number >= 100 && number <= 106;
   }
 

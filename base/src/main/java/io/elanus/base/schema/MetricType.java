@@ -18,6 +18,7 @@ public enum MetricType {
   JACCARD(false),
   SUBSTRUCTURE(false),
   SUPERSTRUCTURE(false),
+  /// Jaccard similarity of MinHash signatures, larger is better.
   MHJACCARD(true),
   BM25(true),
   MAX_SIM(true),

@@ -31,19 +31,19 @@ public final class PropertyKeys {
   /// Milvus's lazy loading switch. Cannot be changed while the collection is loaded.
   public static final String LAZY_LOAD = "lazyload.enabled";
 
-  /// The warmup policy of one field or index: `sync`, `async` or `disable`.
+  /// The warm-up policy of one field or index: `sync`, `async` or `disable`.
   public static final String WARMUP = "warmup";
 
-  /// The default warmup policy of a collection's scalar fields.
+  /// The default warm-up policy of a collection's scalar fields.
   public static final String WARMUP_SCALAR_FIELD = "warmup.scalarField";
 
-  /// The default warmup policy of a collection's scalar indexes.
+  /// The default warm-up policy of a collection's scalar indexes.
   public static final String WARMUP_SCALAR_INDEX = "warmup.scalarIndex";
 
-  /// The default warmup policy of a collection's vector fields.
+  /// The default warm-up policy of a collection's vector fields.
   public static final String WARMUP_VECTOR_FIELD = "warmup.vectorField";
 
-  /// The default warmup policy of a collection's vector indexes.
+  /// The default warm-up policy of a collection's vector indexes.
   public static final String WARMUP_VECTOR_INDEX = "warmup.vectorIndex";
 
   /// Whether every search must filter on a single partition key value.

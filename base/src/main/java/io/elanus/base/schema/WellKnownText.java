@@ -16,6 +16,7 @@ public final class WellKnownText {
 
   /// Estimates the heap needed to parse `text`, in bytes.
   public static long parsedBytes(String text) {
+    // Every point follows a comma or an opening parenthesis.
     return POINT_BYTES * text.chars().filter(c -> c == ',' || c == '(').count();
   }
 

@@ -68,6 +68,7 @@ public final class TimestampText {
     return Integer.parseInt(matcher.group(group));
   }
 
+  /// Parses an `offset` of the form `Z`, `±hh` or `±hh:mm`; `text` is used in the error message.
   private static ZoneOffset offset(String text, String offset) {
     if (offset.equals("Z")) {
       return ZoneOffset.UTC;

@@ -73,12 +73,12 @@ public final class Execution {
   /// Runs a step in this execution's scope: on the calling thread if `expectedBytes` are free,
   /// otherwise on the pool once they are. The future completes outside the scope.
   public <T> CompletableFuture<T> run(long expectedBytes, Supplier<T> step) {
-    return schedule(expectedBytes, step, true);
+    return schedule(expectedBytes, step, /* inline= */ true);
   }
 
   /// Like [#run], but always on the pool. Fails with `TOO_MANY_REQUESTS` if the queue is full.
   public <T> CompletableFuture<T> submit(long expectedBytes, Supplier<T> step) {
-    return schedule(expectedBytes, step, false);
+    return schedule(expectedBytes, step, /* inline= */ false);
   }
 
   private <T> CompletableFuture<T> schedule(long expectedBytes, Supplier<T> step, boolean inline) {
@@ -150,6 +150,7 @@ public final class Execution {
   synchronized void charge(long bytes) {
     long missing = missingBytes(bytes);
     if (missing > 0) {
+      // The second condition bounds the overdraft of a request with many executions.
       if (usedBytes + bytes <= OVERDRAFT_BYTES && memory.bytes() <= 2 * OVERDRAFT_BYTES) {
         memory.force(missing);
       } else {
@@ -165,6 +166,8 @@ public final class Execution {
     return usedBytes;
   }
 
+  /// Adjusts this execution's share of the request's reservation to `resultBytes` and leaves that
+  /// share to the request.
   private void finish(long resultBytes) {
     long surplus;
     synchronized (this) {
@@ -190,6 +193,7 @@ public final class Execution {
           finish(sizeBytes.applyAsLong(value));
         }
       } finally {
+        // Releases everything after a failure; does nothing if the call above succeeded.
         finish(0);
       }
     });

@@ -145,6 +145,7 @@ public final class FairPool implements AutoCloseable {
     }
   }
 
+  /// Runs `first` and then queued tasks on the current thread until none is eligible.
   private void drain(Workers workers, Task first) {
     Task task = first;
     try {
@@ -186,6 +187,7 @@ public final class FairPool implements AutoCloseable {
     return task;
   }
 
+  /// Returns a lane with queued tasks but no running task, or null.
   private @Nullable Lane findStarvedLane() {
     for (Lane lane : waiting) {
       if (lane.running == 0) {

@@ -28,19 +28,20 @@ public final class WorkScope implements AutoCloseable {
   }
 
   static WorkScope of(Execution execution) {
-    return new WorkScope(execution, CURRENT.get(), false).bind();
+    return new WorkScope(execution, CURRENT.get(), /* temporary= */ false).bind();
   }
 
   /// Opens a scope for short-lived allocations: closing it releases what was reserved inside.
   public static WorkScope temporary() {
     WorkScope outer = CURRENT.get();
-    return new WorkScope(outer == null ? null : outer.execution, outer, true).bind();
+    return new WorkScope(outer == null ? null : outer.execution, outer, /* temporary= */ true)
+        .bind();
   }
 
   /// Opens a scope outside any execution, for building shared state that must not fail with the
   /// request that happens to need it first.
   public static WorkScope detached() {
-    return new WorkScope(null, CURRENT.get(), false).bind();
+    return new WorkScope(null, CURRENT.get(), /* temporary= */ false).bind();
   }
 
   /// Returns the cancellation of the current execution, for loops to poll.

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the binary encoding of batches and primary keys.
 class ColumnCodecTest {
+  /// Returns 20 rows of an integer (field 100), a string that is null in every third row (101) and
+  /// a vector (102).
   private static ColumnBatch batch() {
     ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 1);
     ColumnBuilder words = new ColumnBuilder(DataType.VARCHAR, 0, 1);
@@ -86,6 +88,7 @@ class ColumnCodecTest {
 
   @Test
   void ordersStringKeysByUtf8Bytes() {
+    // U+FFFD precedes U+1F600 in UTF-8, but follows its surrogate pair in UTF-16.
     PrimaryKeys keys = PrimaryKeys.of("\uFFFD", "\uD83D\uDE00");
 
     assertThat(PrimaryKeys.compare(keys, 0, keys, 1)).isNegative();

@@ -21,6 +21,7 @@ class ColumnsTest {
     for (DataType type : List.of(DataType.VARCHAR, DataType.INT64, DataType.FLOAT_VECTOR)) {
       ColumnBuilder builder = new ColumnBuilder(type, type.isVector() ? 2 : 0, 150);
       for (int row = 0; row < 150; row++) {
+        // Both an INT64 and a vector of two floats take 8 bytes.
         byte[] value = new byte[type.isVariableWidth() ? row % 5 : 8];
         Arrays.fill(value, (byte) row);
         if (row % 7 == 3) {
@@ -40,6 +41,7 @@ class ColumnsTest {
 
   @Test
   void builderAllocatesVectorsLazily() {
+    // Allocating the expected million rows up front would take 131 GB.
     ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT_VECTOR, 32_768, 1_000_000);
     for (int row = 0; row < 20; row++) {
       builder.addFloatVector(new float[32_768], 0);

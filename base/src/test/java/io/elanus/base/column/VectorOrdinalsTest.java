@@ -59,6 +59,7 @@ final class VectorOrdinalsTest {
     List<Integer> present = new ArrayList<>();
     int rows = 777;
     VectorOrdinals ordinals = Objects.requireNonNull(column(random, rows, 6, present).ordinals());
+    // The column's bits start at word 2, to exercise the firstWord parameter.
     long[] rowBits = new long[2 + (rows + 63) / 64];
     for (int row = 0; row < rows; row++) {
       rowBits[2 + (row >> 6)] |= (random.nextInt(3) == 0 ? 1L : 0) << row;

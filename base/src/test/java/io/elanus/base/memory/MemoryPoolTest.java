@@ -15,7 +15,8 @@ class MemoryPoolTest {
 
   private final MemoryBudget budget = new MemoryBudget(100 * MB, 100 * MB);
 
-  /// Guaranteed 30 MB, of which 5 MB are headroom; 45 MB more can be borrowed.
+  /// Guaranteed 30 MB, of which 5 MB are headroom for small reservations; 45 MB more can be
+  /// borrowed. Large reservations can therefore total 70 MB.
   private final MemoryPool requests = budget.pool(MemoryUse.REQUESTS);
 
   private Reservation holding(long megabytes) {
@@ -126,6 +127,7 @@ class MemoryPoolTest {
     holding(70);
     budget.pool(MemoryUse.WAL).open("an append").force(40 * MB);
 
+    // Twenty quarters of a megabyte fill the 5 MB of headroom.
     for (int i = 0; i < 20; i++) {
       assertThat(holding(0).tryGrow(MB / 4)).isTrue();
     }

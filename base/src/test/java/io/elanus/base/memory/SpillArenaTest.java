@@ -21,6 +21,7 @@ class SpillArenaTest {
     List<MemorySegment> segments = new ArrayList<>();
     try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
       for (int i = 0; i < 100; i++) {
+        // The odd size forces padding, and the 3 MB allocation gets a spill file of its own.
         MemorySegment segment = arena.allocate(i == 50 ? 3 << 20 : 30_001, 64);
         assertThat(segment.address() % 64).isZero();
         assertThat(segment.mismatch(MemorySegment.ofArray(new byte[(int) segment.byteSize()])))

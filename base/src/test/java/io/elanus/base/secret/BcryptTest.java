@@ -50,6 +50,7 @@ class BcryptTest {
   @Test
   void rejectsMalformedHashes() {
     assertThat(Bcrypt.matches("", "")).isFalse();
+    // A cost that is too high, a cost that is too low, and a character outside the alphabet.
     assertThat(Bcrypt.isHash("$2a$31$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9JC")).isFalse();
     assertThat(Bcrypt.isHash("$2a$03$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9JC")).isFalse();
     assertThat(Bcrypt.isHash("$2a$04$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9J!")).isFalse();

@@ -36,6 +36,7 @@ class RecordedSpanTest {
     read.failed(new IllegalStateException("no")).end();
     nanos = 99_000;
 
+    // Each step has its start, relative to the root, and its duration, both in microseconds.
     assertThat(read.snapshot())
         .isEqualTo(
             new RecordedSpan.Step(

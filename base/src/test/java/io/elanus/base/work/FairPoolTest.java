@@ -21,7 +21,7 @@ class FairPoolTest {
 
   private final CompletableFuture<Throwable> fault = new CompletableFuture<>();
   private final SystemThreads threads = new SystemThreads("test", (_, e) -> fault.complete(e));
-  private final FairPool pool = new FairPool(threads, "pool", 1, 3);
+  private final FairPool pool = new FairPool(threads, "pool", /* size= */ 1, /* queueBound= */ 3);
   private final CompletableFuture<Boolean> end = new CompletableFuture<>();
 
   @AfterEach
@@ -30,6 +30,7 @@ class FairPoolTest {
     threads.close();
   }
 
+  /// Submits a task that blocks until `end` completes.
   private void occupy(Object key) {
     pool.execute(key, Cancellation.NONE, end::join);
   }

@@ -28,6 +28,7 @@ final class ClientEpoch implements AutoCloseable {
   @GuardedBy("lock")
   private @Nullable ActiveLease activeLease;
 
+  /// The key's mod revision, or 0 if the key must be written before the next request.
   @GuardedBy("lock")
   private long revision;
 

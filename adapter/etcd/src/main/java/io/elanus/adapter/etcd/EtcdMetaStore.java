@@ -137,6 +137,8 @@ public final class EtcdMetaStore implements MetaStore {
     return readPages(range, limit, new ArrayList<>(), 0);
   }
 
+  /// Appends the pages of `rest` to `found`. A `revision` of 0 reads the latest one, which the
+  /// later pages then reuse.
   private CompletableFuture<RangeResult> readPages(
       KeyRange rest, int limit, List<KeyValue> found, long revision) {
     int size = Math.min(PAGE_SIZE, limit - found.size());
@@ -190,6 +192,7 @@ public final class EtcdMetaStore implements MetaStore {
                     .watch(keys.rangeStart(range), option.withRevision(revision).build(), attempt));
     CompletableFuture<Watch> started =
         sendWithTimeout(() -> {
+          // Revision 0 means the current one.
           watch.start(0);
           return watch.started();
         });
@@ -206,6 +209,7 @@ public final class EtcdMetaStore implements MetaStore {
     if (ttl.isNegative() || ttl.isZero()) {
       return CompletableFuture.failedFuture(DbException.invalid("lease time", "above zero", ttl));
     }
+    // Rounds up to whole seconds.
     long seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
     return translateErrors(sendWithTimeout(() -> client.getLeaseClient().grant(seconds)))
         .thenApply(grant -> new LeaseId(grant.getID()));

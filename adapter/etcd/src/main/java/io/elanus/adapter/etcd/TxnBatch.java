@@ -45,6 +45,7 @@ final class TxnBatch {
   boolean tryAdd(Txn txn) {
     long size = sizeOf(txn);
     int newMaxOperations = Math.max(maxOperations, operations(txn));
+    // etcd counts the nested transactions plus the operations of the largest one.
     boolean fits = txns.size() + 1 + newMaxOperations <= MAX_NESTED && bytes + size <= MAX_BYTES;
     if (!txns.isEmpty() && (!fits || conflictsWith(txn))) {
       return false;
@@ -71,6 +72,7 @@ final class TxnBatch {
     for (Compare compare : txn.compares()) {
       size += 64 + compare.key().length();
     }
+    // A deleted range has two keys.
     return size + 128L * txn.deletes().size();
   }
 
@@ -118,6 +120,8 @@ final class TxnBatch {
     return Op.txn(compares.toArray(new Cmp[0]), then.toArray(new Op[0]), new Op[0]);
   }
 
+  /// Translates a condition to etcd compares. A missing key has version and revisions 0, so
+  /// revision conditions also test for existence.
   private void addTo(List<Cmp> compares, Compare compare) {
     switch (compare) {
       case Compare.Absent(String key) ->

@@ -79,6 +79,7 @@ final class TxnPipeline {
     return call.result;
   }
 
+  /// Sends the next batch of queued transactions, unless a request is in flight.
   private void sendNext() {
     List<PendingTxn> calls = new ArrayList<>();
     TxnBatch batch = new TxnBatch(keys);
@@ -139,7 +140,7 @@ final class TxnPipeline {
     if (response != null) {
       // The epoch's lease expired, so nothing was applied.
       epoch.invalidate();
-      requeue(calls, 0);
+      requeue(calls, /* unbatched= */ 0);
       return () -> {};
     }
     Throwable cause = failure == null ? EtcdErrors.closed() : failure;

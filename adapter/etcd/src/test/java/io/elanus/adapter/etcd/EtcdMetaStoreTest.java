@@ -154,6 +154,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   @Test
   void readsRangesAcrossPages() {
     List<CompletableFuture<TxnResult>> puts = new ArrayList<>();
+    // The store reads 1,000 entries per page.
     for (int i = 0; i < 2500; i++) {
       puts.add(store.txn(Txn.put(String.format("k/%05d", i), bytes("v" + i))));
     }
@@ -167,6 +168,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   @Test
   void rejectsTransactionWithTooManyOperations() {
     Txn.Builder txn = Txn.builder();
+    // etcd allows 128 operations by default.
     for (int i = 0; i < 129; i++) {
       txn.put("k" + i, bytes("1"));
     }
@@ -214,6 +216,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
       }
     }
 
+    // The two writes during the outages fail, and a few more may while the client reconnects.
     assertThat(failed).isBetween(2, 20);
     List<String> stored =
         await(quick.range(KeyRange.prefix("w/"))).entries().stream()

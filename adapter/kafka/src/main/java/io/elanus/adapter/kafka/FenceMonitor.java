@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
 /// epoch markers to their writers. A record that is read before the marker of a later epoch is
 /// permanently valid and can be acknowledged.
 ///
+/// Each writer starts its [WriterEpoch] with a *marker* record. A record is *valid* if it belongs
+/// to the epoch in effect at its offset.
+///
 /// Thread-safe: the consumer is confined to the loop, and `lock` guards the listeners.
 final class FenceMonitor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FenceMonitor.class);
@@ -110,6 +113,8 @@ final class FenceMonitor implements AutoCloseable {
     consumer.close();
   }
 
+  /// Polls and notifies the listeners. Returns false if the caller should pause before polling
+  /// again.
   private boolean pollOnce() {
     try {
       Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
@@ -127,6 +132,8 @@ final class FenceMonitor implements AutoCloseable {
     }
   }
 
+  /// Assigns the consumer to the monitored partitions, keeping the positions of those that it
+  /// already reads.
   private void assign(Map<TopicPartition, List<Listener>> snapshot) {
     Set<TopicPartition> before = new HashSet<>(consumer.assignment());
     if (before.equals(snapshot.keySet())) {

@@ -136,6 +136,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
   }
 
+  /// One append: `offsets[i]` is the Kafka offset of record `i` once its send has completed.
   private static final class Batch {
     final long[] offsets;
     final long bytes;
@@ -213,7 +214,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       byte[] value = new byte[record.remaining()];
       record.duplicate().get(value);
       ProducerRecord<byte[], byte[]> producerRecord =
-          new ProducerRecord<>(partition.topic(), 0, null, value);
+          new ProducerRecord<>(partition.topic(), /* partition= */ 0, /* key= */ null, value);
       ownEpoch.addRecordHeaders(producerRecord.headers(), nextSequence++, lastOffset());
       try {
         deps.producer.send(
@@ -386,6 +387,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     return new OffsetFinder(deps.clients, pchannel, epochs);
   }
 
+  /// Catches up with the end of the topic first, so that a fenced writer notices and deletes
+  /// nothing.
   @Override
   public CompletableFuture<Void> truncate(MessageId before) {
     return CompletableFuture.supplyAsync(this::endOffset, blocking)

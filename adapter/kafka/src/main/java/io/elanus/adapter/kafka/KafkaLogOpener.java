@@ -114,6 +114,7 @@ final class KafkaLogOpener {
     RecordMetadata markerMetadata =
         producer.send(marker).get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
     if (!epochs.isEmpty()) {
+      // If a send of the previous writer failed, invalidate the records that followed it.
       long gap = new OffsetFinder(clients, pchannel, epochs).findGap(markerMetadata.offset());
       if (gap >= 0) {
         epochs.add(epochs.getLast().truncatedAt(gap));

@@ -17,6 +17,9 @@ import org.apache.kafka.common.TopicPartition;
 
 /// Reads the valid records of a Kafka log, up to the last one that its writer has acknowledged.
 ///
+/// Each writer starts its [WriterEpoch] with a *marker* record. A record is *valid* if it belongs
+/// to the epoch in effect at its offset.
+///
 /// Not thread-safe.
 final class KafkaReader implements WalReader {
   private final KafkaClientFactory clients;

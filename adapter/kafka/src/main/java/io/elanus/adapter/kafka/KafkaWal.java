@@ -96,6 +96,8 @@ public final class KafkaWal implements WalBackend {
         () -> openNow(pchannel, term, options), threads.blocking("kafka/open/" + pchannel));
   }
 
+  /// Commits a new [WriterEpoch], finds the first and last valid offsets (-1 if there are none) and
+  /// checks for data loss. Blocks.
   private WalLog openNow(PChannel pchannel, long term, WalOpenOptions options) {
     Connection open = connection();
     List<WriterEpoch> epochs =
@@ -111,6 +113,7 @@ public final class KafkaWal implements WalBackend {
       if (options.highWater().value() > lastKnown) {
         throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.highWater());
       }
+      // Loads the topic's metadata, which the first append would otherwise wait for.
       open.producer.partitionsFor(pchannel.name());
       return register(
           new KafkaLog(

@@ -12,6 +12,9 @@ import org.apache.kafka.common.TopicPartition;
 /// Locates valid records in a Kafka log, skipping epoch markers, control records and the records of
 /// fenced writers. All methods block.
 ///
+/// Each writer starts its [WriterEpoch] with a *marker* record. A record is *valid* if it belongs
+/// to the epoch in effect at its offset.
+///
 /// Not thread-safe.
 final class OffsetFinder {
   /// The initial window of a backward search. It is small because records can be large and the last
@@ -59,6 +62,7 @@ final class OffsetFinder {
   }
 
   private long findLast(KafkaConsumer<byte[], byte[]> consumer, long begin, long end) {
+    // Kafka reads only forwards, so scan windows of growing size back from the end.
     long to = end;
     for (long step = FIRST_STEP_BACK; to > begin; step *= 8) {
       long from = Math.max(begin, to - step);
@@ -91,6 +95,7 @@ final class OffsetFinder {
           WriterEpoch.acknowledgedBefore(
               clients.pollOrTimeOut(consumer, partition).iterator().next().headers());
       long from = Math.max(begin, acknowledged);
+      // An epoch's first record has sequence 0; elsewhere the first sequence is unknown.
       return findGap(consumer, from, last, from == start ? 0 : NONE);
     });
   }

@@ -41,6 +41,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Runs the WAL contract and fencing scenarios against a real broker.
+///
+/// The inherited `log(term)` opens the test's log at that term.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class KafkaWalTest extends PersistentWalBackendContract {
@@ -262,6 +264,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
     List<CompletableFuture<?>> completions = new ArrayList<>();
     WalLog first = await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT));
     WalLog second = await(limited.open(channel(1), 1, WalOpenOptions.DEFAULT));
+    // The two logs send 400 MB through a shared producer buffer of about 66 MB.
     byte[] record = new byte[1_000_000];
 
     for (int i = 0; i < RECORDS; i++) {

@@ -147,10 +147,12 @@ public final class S3ObjectStore implements ObjectStore {
     }
   }
 
+  /// Returns the HTTP status, or 0 for a client-side failure.
   private static int statusOf(SdkException e) {
     return e instanceof SdkServiceException service ? service.statusCode() : 0;
   }
 
+  /// Returns an IO_FAILED error that is retriable unless the status is 4xx.
   private DbException ioFailed(String operation, SdkException e) {
     boolean rejected = statusOf(e) >= 400 && statusOf(e) < 500;
     String reason =
@@ -267,6 +269,7 @@ public final class S3ObjectStore implements ObjectStore {
   public void readInto(String key, long offset, MemorySegment target) {
     String s3Key = keyOf(key);
     long length = target.byteSize();
+    // An HTTP range can express neither case, so only the bounds are checked.
     if (length == 0 || offset < 0) {
       long size = size(key).orElseThrow(() -> ObjectKeys.notFound(key));
       if (offset < 0 || offset > size) {
@@ -354,6 +357,7 @@ public final class S3ObjectStore implements ObjectStore {
   @Override
   public boolean delete(String key) {
     String s3Key = keyOf(key);
+    // DeleteObject does not report whether the object existed.
     if (size(key).isEmpty()) {
       return false;
     }

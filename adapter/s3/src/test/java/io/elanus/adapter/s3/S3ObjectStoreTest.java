@@ -85,6 +85,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @Test
   void deletesOrphanedTempFilesOnOpen() throws IOException {
+    // Leftovers of a dead process: a partial file and its owner's lock file, which is not locked.
     Path half = Files.write(temp().resolve("17.1"), new byte[1]);
     Path lock = Files.createFile(temp().resolve("17.lock"));
 
@@ -96,6 +97,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @Test
   void uploadsLargeObjectsInParts() {
+    // Eight pieces make 80 MB, which is three parts of at most 32 MB.
     byte[] piece = Seeds.bytes(new Rng(3), 10 << 20);
 
     store.put(
@@ -116,6 +118,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @Test
   void listsAcrossPages() {
+    // S3 lists at most 1,000 keys per page.
     for (int i = 0; i < 1100; i++) {
       store.put("many/" + i, new byte[] {1});
     }

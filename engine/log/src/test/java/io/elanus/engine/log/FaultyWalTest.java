@@ -11,6 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests fault injection, and that the decorator otherwise satisfies the WAL contract.
+///
+/// The inherited `log(term)` opens the test's log at that term.
 class FaultyWalTest extends WalBackendContract {
   private final DbException failure =
       DbException.withMessagePrefix(ErrorCode.IO_FAILED, "injected");

@@ -9,6 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Extends the contract for WAL backends that retain their data when reopened.
+///
+/// The inherited `log(term)` opens the test's log at that term.
 public abstract class PersistentWalBackendContract extends WalBackendContract {
   @Test
   void recordsSurviveReopen() {

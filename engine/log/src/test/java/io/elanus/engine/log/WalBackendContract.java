@@ -216,6 +216,8 @@ public abstract class WalBackendContract {
     WalLog log = log(1);
     Rng rng = new Rng(7);
     List<byte[]> payloads = new ArrayList<>();
+    // Includes sizes around the embedded WAL's 24-byte record header, 64 KB read chunk and 256 KB
+    // write buffer.
     for (int size : new int[] {0, 1, 23, 24, 25, 1000, 65_536, 262_120, 262_144, 1_000_000}) {
       payloads.add(Seeds.bytes(rng, size));
     }

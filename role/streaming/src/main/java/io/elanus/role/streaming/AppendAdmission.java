@@ -121,6 +121,8 @@ final class AppendAdmission {
           Deadline.after(threads.clock(), maxWait.compareTo(MAX_WAIT) < 0 ? maxWait : MAX_WAIT);
     }
 
+    /// Queues for memory once the backlog allows it, and polls again until the append is admitted,
+    /// is cancelled or times out.
     void poll() {
       if (permit == null && !isBacklogged(request)) {
         permit = (holdsLock(request) ? memory.retries() : memory.appends()).acquire(bytes);

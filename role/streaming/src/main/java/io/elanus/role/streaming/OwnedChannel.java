@@ -70,11 +70,13 @@ final class OwnedChannel {
             new RecoveryCheckpointer.Deps(log, sequencer, tail, flusher, store),
             storedPosition,
             storedPosition.equals(end),
-            threads.blockingLoop("streaming/checkpoint/" + log.pchannel(), 1024),
+            threads.blockingLoop(
+                "streaming/checkpoint/" + log.pchannel(), /* mailboxBound= */ 1024),
             threads.timers(),
             node.config().recovery());
   }
 
+  /// The persisted checkpoint, and the state after replaying the log on top of it.
   private record Recovered(Checkpoint stored, ChannelState state) {}
 
   static CompletableFuture<OwnedChannel> open(ChannelDeps node, PChannel pchannel, long term) {

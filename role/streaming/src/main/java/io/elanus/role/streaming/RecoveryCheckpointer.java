@@ -31,7 +31,11 @@ final class RecoveryCheckpointer {
   private final RecoveryStore store;
   private final Loop loop;
   private final Timers.Cancellable timer;
+
+  /// The sequencer's state version that was last persisted. Versions start at 0, so -1 forces a
+  /// write.
   private long persistedVersion;
+
   private MessageId persistedPosition;
   private MessageId truncatedBefore = MessageId.NONE;
   private @Nullable CompletableFuture<Void> running;

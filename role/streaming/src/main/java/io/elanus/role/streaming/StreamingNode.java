@@ -93,6 +93,8 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     return new ChannelOpened(pchannel, channel.lastTick());
   }
 
+  /// Starts serving a recovered channel, unless recovery failed or the assignment changed
+  /// meanwhile, and completes `opening`.
   private void finishOpening(
       OpenChannel request,
       CompletableFuture<OwnedChannel> opening,
@@ -154,6 +156,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     }
   }
 
+  /// Closes the slot's channel once it has finished opening, ignoring failures of either step.
   private CompletableFuture<?> closeSlot(@Nullable Slot slot, String reason) {
     if (slot == null) {
       return CompletableFuture.completedFuture(null);

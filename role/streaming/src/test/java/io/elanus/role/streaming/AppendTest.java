@@ -36,6 +36,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests the ordering, batching, validation and failure handling of appends.
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class AppendTest {
   private final StreamingHarness harness = new StreamingHarness();
 
@@ -90,7 +94,8 @@ final class AppendTest {
     harness.log.holdCompletions();
 
     CompletableFuture<AppendResponse> response =
-        harness.node.append(context, new AppendRequest(vchannel(1), List.of(message), false));
+        harness.node.append(
+            context, new AppendRequest(vchannel(1), List.of(message), /* atomic= */ false));
     harness.threads.pump();
 
     RecordedTraces.RecordedSpan write = traces.named("wal.appendimpl").getFirst();
@@ -170,7 +175,8 @@ final class AppendTest {
     CompletableFuture<AppendResponse> noPartition =
         harness.append(/* atomic= */ false, insert(1, new PartitionId(99), 1, 1, 1));
     CompletableFuture<AppendResponse> oldSchema =
-        harness.append(/* atomic= */ false, insert(1, StreamingFixtures.PARTITION, 7, 1, 1));
+        harness.append(
+            /* atomic= */ false, insert(1, StreamingFixtures.PARTITION, /* version= */ 7, 1, 1));
     CompletableFuture<AppendResponse> systemMessage =
         harness.append(/* atomic= */ false, WalMessage.of(vchannel(1), new Message.TimeTick()));
     harness.threads.pump();
@@ -291,7 +297,7 @@ final class AppendTest {
   void fencedOwnerStopsAndClosesReaders() {
     harness.open().createCollection(1);
     RecordingReader reader = harness.readAll(1);
-    harness.wal.open(PCHANNEL, 9, WalOpenOptions.DEFAULT).join();
+    harness.wal.open(PCHANNEL, /* term= */ 9, WalOpenOptions.DEFAULT).join();
 
     CompletableFuture<AppendResponse> response =
         harness.append(/* atomic= */ false, insert(1, 1, 1));
@@ -369,7 +375,7 @@ final class AppendTest {
   void manualFlushSealsAndNamesSegmentsWithRows() {
     harness.open().createCollection(1);
     harness.appendOne(insert(1, 1, 1));
-    harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 2, 1));
+    harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 2, 1));
 
     AppendResult flush = harness.appendOne(manualFlush(1));
     harness.appendOne(insert(1, 3, 1));
@@ -413,14 +419,16 @@ final class AppendTest {
   @Test
   void rejectsInsertIntoDroppedPartition() {
     harness.open().createCollection(1);
-    harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 2, 1));
+    harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 2, 1));
     harness.appendOne(
         WalMessage.of(
             vchannel(1),
             new Message.DropPartition(new CollectionId(1), StreamingFixtures.OTHER_PARTITION)));
 
     CompletableFuture<AppendResponse> response =
-        harness.append(/* atomic= */ false, insert(1, StreamingFixtures.OTHER_PARTITION, 1, 3, 1));
+        harness.append(
+            /* atomic= */ false,
+            insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 3, 1));
     harness.threads.pump();
 
     assertThat(codeOf(response)).isEqualTo(ErrorCode.PARTITION_NOT_FOUND);

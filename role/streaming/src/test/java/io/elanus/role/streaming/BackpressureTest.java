@@ -19,6 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests the admission of writes when memory is short or the flusher lags.
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class BackpressureTest {
   private static final int ROWS = 10_000;
 
@@ -47,6 +51,8 @@ final class BackpressureTest {
         .thenRun(() -> acknowledged += ROWS);
   }
 
+  /// Stalls the flusher with a full disk, writes to collection 1 and returns the first write that
+  /// waits.
   private CompletableFuture<?> writeUntilBlocked() {
     disk.full = true;
     for (int i = 0; i < 100; i++) {
@@ -84,6 +90,7 @@ final class BackpressureTest {
   @Test
   void blockedWriteTimesOutRetriablyWithoutWriting() {
     CompletableFuture<?> blocked = writeUntilBlocked();
+    // A write waits at most 60 seconds for admission.
     harness.threads.advance(Duration.ofSeconds(61));
 
     assertThat(errorOf(blocked).code()).isEqualTo(ErrorCode.RATE_LIMIT);

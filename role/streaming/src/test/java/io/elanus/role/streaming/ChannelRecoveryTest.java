@@ -40,6 +40,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /// Tests the recovery of a PChannel from its checkpoint and log (rule W-10).
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class ChannelRecoveryTest {
   /// Opens the log at `term`, which fences its owner, and returns all payloads.
   private static List<byte[]> records(MemoryWal wal, long term) {
@@ -75,6 +79,7 @@ final class ChannelRecoveryTest {
     return new String(WireJson.write(state.snapshot()), StandardCharsets.UTF_8);
   }
 
+  /// Appends `count` random operations on three collections, creating each when it does not exist.
   private static void randomWork(StreamingHarness harness, Rng rng, int count) {
     TreeSet<Long> alive = new TreeSet<>();
     for (int i = 0; i < count; i++) {
@@ -144,7 +149,7 @@ final class ChannelRecoveryTest {
         rng -> {
           MemoryWal wal = new MemoryWal();
           List<byte[]> records;
-          try (StreamingHarness harness = new StreamingHarness(wal, null)) {
+          try (StreamingHarness harness = new StreamingHarness(wal, /* rng= */ null)) {
             harness.open();
             randomWork(harness, rng, 60);
             records = records(wal, /* term= */ 50);
@@ -162,6 +167,7 @@ final class ChannelRecoveryTest {
         });
   }
 
+  /// Returns whether the first `end` records are not empty and leave no transaction open.
   private static boolean endsAUnit(List<byte[]> records, int end) {
     if (end == 0) {
       return false;
@@ -176,7 +182,7 @@ final class ChannelRecoveryTest {
   void partialTransactionIsNeverVisible() {
     MemoryWal wal = new MemoryWal();
     List<byte[]> records;
-    try (StreamingHarness harness = new StreamingHarness(wal, null)) {
+    try (StreamingHarness harness = new StreamingHarness(wal, /* rng= */ null)) {
       harness.open().createCollection(1);
       harness.appendOne(insert(1, 1, 1));
       harness.appendTxn(insert(1, 2, 1), insert(1, 3, 1), insert(1, 4, 1));
@@ -244,9 +250,10 @@ final class ChannelRecoveryTest {
   @Test
   void failsToOpenLogThatLostRecords() {
     MemoryWal wal = new MemoryWal();
-    StreamingHarness harness = new StreamingHarness(wal, null).open();
+    StreamingHarness harness = new StreamingHarness(wal, /* rng= */ null).open();
     harness.createCollection(1);
     harness.appendOne(insert(1, 1, 1));
+    // Lets the checkpoint, taken every 10 seconds, record the end of the log.
     harness.threads.advance(Duration.ofSeconds(15));
     List<byte[]> records = records(wal, /* term= */ 50);
     StreamingNode node =

@@ -28,6 +28,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests appends with a precondition and the key locks that guarantee their progress (rule W-13).
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class ConditionalAppendTest {
   private static final Duration LEASE = Duration.ofSeconds(2);
 
@@ -46,7 +50,7 @@ final class ConditionalAppendTest {
   }
 
   private static WriteHeader header(long writer) {
-    return new WriteHeader(writer, 1, 1);
+    return new WriteHeader(writer, /* sequence= */ 1, /* settled= */ 1);
   }
 
   private HybridTs currentReadTs() {
@@ -68,7 +72,7 @@ final class ConditionalAppendTest {
             new AppendRequest(
                 vchannel(1),
                 messages,
-                true,
+                /* atomic= */ true,
                 new Precondition(readTs, LEASE.toMillis(), !attempted.add(writer))));
     harness.threads.pump();
     return response;
@@ -152,6 +156,7 @@ final class ConditionalAppendTest {
     assertThat(update(1, second, 1, 1)).isCompleted();
   }
 
+  /// Writes 80,000 unrelated keys, more than the 32,768 that the sequencer remembers.
   private void evictRecentWrites(long firstWriter) {
     for (int i = 0; i < 4; i++) {
       assertThat(

@@ -20,8 +20,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests the flusher's acknowledgment of AckSyncUp broadcasts (rule B-13).
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 class ConsumerAckTest {
   private static final VChannel CONTROL = PCHANNEL.controlChannel();
+  private static final int BROADCAST_ID = 5;
 
   @Test
   void acknowledgesTruncateAfterCheckpointPassesIt() {
@@ -31,7 +36,7 @@ class ConsumerAckTest {
       harness.appendOne(delete(1, 2));
       harness.coord.failNext(3);
 
-      AppendResult truncated = harness.appendOne(truncate(5, vchannel(1), 1));
+      AppendResult truncated = harness.appendOne(truncate(BROADCAST_ID, vchannel(1), 1));
       assertThat(harness.coord.acks).isEmpty();
       harness.threads.advance(Duration.ofSeconds(5));
 
@@ -55,8 +60,8 @@ class ConsumerAckTest {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
       harness.coord.acknowledges = false;
-      harness.appendOne(truncate(5, CONTROL, 1));
-      harness.appendOne(truncate(5, vchannel(1), 1));
+      harness.appendOne(truncate(BROADCAST_ID, CONTROL, 1));
+      harness.appendOne(truncate(BROADCAST_ID, vchannel(1), 1));
       harness.threads.advance(Duration.ofMinutes(3));
 
       harness.crash();
@@ -76,7 +81,7 @@ class ConsumerAckTest {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
       harness.coord.acknowledges = false;
-      AppendResult truncated = harness.appendOne(truncate(5, vchannel(1), 1));
+      AppendResult truncated = harness.appendOne(truncate(BROADCAST_ID, vchannel(1), 1));
       harness.threads.advance(Duration.ofMinutes(1)); // Lets log truncation run.
       HybridTs stored = harness.coord.checkpoint(vchannel(1)).truncationTick();
       assertThat(stored).isEqualTo(truncated.timeTick());
@@ -93,12 +98,12 @@ class ConsumerAckTest {
   void doesNotAckForgottenBroadcastAgain() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
-      harness.appendOne(truncate(5, vchannel(1), 1));
+      harness.appendOne(truncate(BROADCAST_ID, vchannel(1), 1));
       harness.threads.pump();
       harness.threads.await(
           harness.node.forgetBroadcast(
               StreamingHarness.CONTEXT,
-              new ForgetBroadcast(new BroadcastId(5), List.of(vchannel(1)))));
+              new ForgetBroadcast(new BroadcastId(BROADCAST_ID), List.of(vchannel(1)))));
       harness.threads.advance(Duration.ofMinutes(3));
 
       harness.crash();

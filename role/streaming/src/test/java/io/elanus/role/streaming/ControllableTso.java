@@ -40,6 +40,7 @@ public final class ControllableTso implements TsoService {
     lastId = first - 1;
   }
 
+  /// Delays the responses to timestamp requests until [#release].
   public synchronized void hold() {
     holding = true;
   }
@@ -67,6 +68,7 @@ public final class ControllableTso implements TsoService {
     backwards = ticks;
   }
 
+  /// Simulates a reassignment: time tick requests of lower terms fail from now on.
   public synchronized void raiseTerm(PChannel pchannel, long term) {
     terms.merge(pchannel, term, Math::max);
   }

@@ -85,6 +85,7 @@ public final class FakeDataCoord implements DataCoordService, BroadcastService {
         DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", path));
   }
 
+  /// Applies `change`, unless a failure is injected or the channel is unknown.
   private CompletableFuture<Done> respond(VChannel vchannel, Runnable change) {
     if (failures > 0) {
       failures--;

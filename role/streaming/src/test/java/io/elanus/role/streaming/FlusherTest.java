@@ -48,6 +48,13 @@ import org.junit.jupiter.api.Test;
 
 /// Tests sealing, flushing and checkpoints through a whole node, including crashes and storage
 /// failures.
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
+///
+/// By default, flush checkpoints are saved every 60 seconds and the channel state every 10 seconds;
+/// buffered deletes and idle segments are due after 10 minutes. A row takes 24 bytes.
 final class FlusherTest {
   /// An object store whose puts fail while `full` is set.
   static final class FullDisk implements ObjectStore {
@@ -212,7 +219,8 @@ final class FlusherTest {
   void checkpointStaysBeforeGrowingRows() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
-      AppendResult old = harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1, 1));
+      AppendResult old =
+          harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1, 1));
       harness.appendOne(delete(1, 9));
       harness.threads.advance(Duration.ofMinutes(15));
 
@@ -233,7 +241,7 @@ final class FlusherTest {
       AppendResult flush = harness.appendOne(manualFlush(1));
       harness.threads.advance(Duration.ofSeconds(90));
 
-      var log = harness.wal.open(PCHANNEL, 99, WalOpenOptions.DEFAULT).join();
+      var log = harness.wal.open(PCHANNEL, /* term= */ 99, WalOpenOptions.DEFAULT).join();
       assertThat(log.firstId().isNone() || log.firstId().isAfter(flush.id())).isTrue();
     }
   }
@@ -242,7 +250,7 @@ final class FlusherTest {
   void doesNotFlushTwiceAfterCrash() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
-      harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1, 1));
+      harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1, 1));
       harness.appendOne(insert(1, 2, 1));
       harness.appendOne(delete(1, 7));
       harness.appendOne(manualFlush(1));
@@ -407,9 +415,12 @@ final class FlusherTest {
       harness.appendOne(
           WalMessage.of(
               vchannel(1),
-              new Message.AlterCollection(StreamingFixtures.collection(1, 2), "c1", true)));
+              new Message.AlterCollection(
+                  StreamingFixtures.collection(1, /* version= */ 2),
+                  "c1",
+                  /* schemaChanged= */ true)));
       harness.crash();
-      harness.appendOne(insert(1, StreamingFixtures.PARTITION, 2, 3, 4));
+      harness.appendOne(insert(1, StreamingFixtures.PARTITION, /* version= */ 2, 3, 4));
       harness.appendOne(manualFlush(1));
       harness.threads.pump();
 
@@ -480,6 +491,7 @@ final class FlusherTest {
         new StreamingHarness().withMemory(/* heapMb= */ 4096, /* offHeapMb= */ 120).open()) {
       harness.createCollection(1);
       harness.createCollection(2);
+      // Together, 38 MB here and 7 MB in collection 2 exceed the growing budget of about 41 MB.
       for (int i = 0; i < 4; i++) {
         harness.appendOne(insert(1, 400_000L * i, 400_000));
       }
@@ -547,7 +559,7 @@ final class FlusherTest {
                 case 5 -> {
                   harness.appendTxn(
                       insert(1, i, 2),
-                      insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1000 + i, 1));
+                      insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 1000 + i, 1));
                   rows += 3;
                 }
                 default -> {

@@ -19,6 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests the deduplication of writes that a proxy retries after an unknown outcome (rule W-12).
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class IdempotentWriteTest {
   private static final WriteHeader FIRST =
       new WriteHeader(/* writer= */ 7, /* sequence= */ 1, /* settled= */ 1);
@@ -74,6 +78,7 @@ final class IdempotentWriteTest {
   void nextOwnerDeduplicatesFromCheckpoint() {
     harness.open().createCollection(1);
     List<AppendResult> first = harness.appendTxn(upsert(FIRST, 1));
+    // The channel state is checkpointed every 10 seconds.
     harness.threads.advance(Duration.ofSeconds(15));
 
     harness.crash();
@@ -98,6 +103,7 @@ final class IdempotentWriteTest {
   void rejectsRetryOfSettledWrite() {
     harness.open().createCollection(1);
     harness.appendTxn(upsert(FIRST, 1));
+    // Writer 7 declares its sequences below 3 settled, which does not affect writer 8.
     harness.appendTxn(upsert(new WriteHeader(7, 3, 3), 3));
     harness.appendTxn(upsert(new WriteHeader(8, 1, 1), 4));
 

@@ -37,6 +37,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
   private final EmbeddedWal wal;
 
   OnDiskStreamingNode(Path directory, Map<String, String> settings) {
+    // The oracle is not persistent, so ids follow the clock to stay unique across restarts.
     tso.idsFrom(threads.clock().wallMs() * 1000);
     meta = RocksMetaStore.open(directory.resolve("meta"), threads);
     wal =

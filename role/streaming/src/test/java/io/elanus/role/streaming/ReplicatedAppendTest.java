@@ -20,6 +20,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests appends to a secondary cluster's channel, before and after its promotion.
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; inserts read `insert(collection, firstKey, count)`.
 final class ReplicatedAppendTest {
   private static final Cluster OTHER = cluster("other", new PChannel("other-rootcoord-dml_0"));
   private static final Cluster OWN = cluster("by-dev", PCHANNEL);
@@ -39,9 +42,12 @@ final class ReplicatedAppendTest {
   }
 
   private static WalMessage alter(ReplicateConfig after) {
-    return WalMessage.of(PCHANNEL.controlChannel(), new Message.AlterReplicateConfig(after, true));
+    return WalMessage.of(
+        PCHANNEL.controlChannel(),
+        new Message.AlterReplicateConfig(after, /* forcePromote= */ true));
   }
 
+  /// Marks `message` as replicated from `cluster`, where it had the time tick `tick`.
   private static WalMessage replicated(WalMessage message, String cluster, long tick) {
     ReplicateHeader source =
         new ReplicateHeader(

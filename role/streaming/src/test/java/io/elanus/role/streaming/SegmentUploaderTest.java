@@ -16,6 +16,7 @@ final class SegmentUploaderTest {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.coord.loseFilesOfNextReports(1);
       flushDeletes(harness);
+      // The fake coordinator only claims that the first file is gone, so both remain.
       assertThat(harness.objects.list("")).hasSize(2);
     }
   }

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests concurrent writers and channel opening with real threads and files.
+///
+/// All writes go to collection 1; inserts read `insert(collection, firstKey, count)`.
 @Timeout(120)
 final class StreamingConcurrencyTest {
   @TempDir Path directory;
@@ -112,6 +114,7 @@ final class StreamingConcurrencyTest {
               .getFirst()
               .sealed()
               .getFirst();
+      // Polls for the flush; the read only serves as a delay.
       for (int i = 0; i < 3000 && !node.coord.isStored(sealed); i++) {
         keysOf(node);
       }

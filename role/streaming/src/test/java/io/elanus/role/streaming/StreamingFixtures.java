@@ -28,6 +28,9 @@ import java.util.Map;
 /// Builds collections and WAL messages for tests. Every collection has one shard on [#PCHANNEL] and
 /// is identified by a plain number, so `insert(1, 5, 2)` inserts the keys 5 and 6 into collection
 /// 1.
+///
+/// A collection has an INT64 primary key, a four-dimensional vector and two partitions. `version`
+/// is the schema version, 1 by default.
 public final class StreamingFixtures {
   static final PChannel PCHANNEL = new PChannel("by-dev-rootcoord-dml_0");
   static final PartitionId PARTITION = new PartitionId(11);

@@ -56,6 +56,7 @@ final class StreamingHarness implements AutoCloseable {
     this(new MemoryWal(), null);
   }
 
+  /// Creates a harness over `wal`; a non-null `rng` randomizes the interleaving of tasks.
   StreamingHarness(WalBackend wal, @Nullable Rng rng) {
     this.rng = rng;
     this.wal = wal;
@@ -114,6 +115,7 @@ final class StreamingHarness implements AutoCloseable {
     ControllableTso before = tso;
     tso = new ControllableTso(threads.clock());
     tso.idsAfter(before);
+    // The new node has a new clock, which must overtake the old oracle's timestamps.
     while (!tso.now().isAfter(before.now())) {
       threads.clock().advance(Duration.ofMillis(1));
     }

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Repeatedly kills a node that writes two-row transactions, seals segments and checkpoints
 /// frequently. Every acknowledged transaction must survive completely and exactly once.
+///
+/// All writes go to collection 1; inserts read `insert(collection, firstKey, count)`.
 @Timeout(300)
 @Tag("full")
 final class StreamingKillIT {
@@ -57,6 +59,8 @@ final class StreamingKillIT {
     }
   }
 
+  /// Runs a writer, kills it after `killAfter` acknowledgments and returns how many it printed in
+  /// total.
   private int runAndKill(long term, int killAfter) throws Exception {
     Process process =
         new ProcessBuilder(
@@ -91,6 +95,7 @@ final class StreamingKillIT {
     int kills = 3;
     int acknowledged = 0;
     for (int term = 1; term <= kills; term++) {
+      // Each kill falls at a different point of the writer's 25-transaction flush cycle.
       acknowledged += runAndKill(term, 40 + 17 * term);
     }
 
@@ -105,6 +110,7 @@ final class StreamingKillIT {
               .getFirst()
               .sealed()
               .getFirst();
+      // Polls for the flush. The empty insert is rejected and adds no rows.
       while (!node.coord.isStored(last)) {
         node.append(/* atomic= */ false, insert(1, 1, 0))
             .handle((_, _) -> true)

@@ -31,6 +31,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /// Tests the ordering and publication of time ticks (rules W-03 to W-05).
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class TimeTickTest {
   @Test
   void demandedTickNeedsNoAppendOrTimer() {
@@ -61,6 +65,7 @@ final class TimeTickTest {
 
       harness.threads.advance(Duration.ofSeconds(2));
 
+      // Two seconds at the default interval of 200 ms.
       assertThat(interval.count() - before).isBetween(9L, 11L);
       assertThat(interval.max(TimeUnit.MILLISECONDS)).isBetween(200.0, 400.0);
     }
@@ -205,6 +210,7 @@ final class TimeTickTest {
     }
   }
 
+  /// Performs one random action. The step number `i` keeps the inserted keys unique.
   private static void act(StreamingHarness harness, Rng rng, int i, List<Sent> sent) {
     long collectionId = 1L + rng.nextInt(3);
     switch (rng.nextInt(17)) {
@@ -218,7 +224,7 @@ final class TimeTickTest {
           send(
               harness,
               sent,
-              true,
+              /* atomic= */ true,
               delete(collectionId, i),
               insert(collectionId, 1000L * i, 2),
               insert(collectionId, 1000L * i + 2, 1));
@@ -243,6 +249,8 @@ final class TimeTickTest {
     }
   }
 
+  /// Checks that the reader received exactly the acknowledged inserts, each while its segment was
+  /// growing.
   private static void check(
       long collectionId, RecordingReader reader, List<Sent> sent, HybridTs now) {
     assertThat(reader.tick).isGreaterThan(now);

@@ -42,6 +42,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Tests multi-call transactions (rule W-07) and the last confirmed position in message headers
 /// (rule W-06).
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
+/// `delete(collection, keys...)`.
 final class TxnTest {
   private final StreamingHarness harness = new StreamingHarness();
 
@@ -50,6 +54,8 @@ final class TxnTest {
     harness.close();
   }
 
+  /// Begins a transaction on collection 1 and returns its id; a zero `keepalive` selects the
+  /// default.
   private long begin(Duration keepalive) {
     return harness
         .threads
@@ -254,6 +260,7 @@ final class TxnTest {
   void boundsMemoryOfOpenTransactions() {
     harness.withMemory(/* heapMb= */ 4, /* offHeapMb= */ 64).open().createCollection(1);
     long txn = begin();
+    // About 0.5 MB; this heap allows open transactions about 1.1 MB.
     WalMessage large = insert(1, PARTITION, 1, 0, 20_000);
     harness.threads.await(add(txn, large));
 

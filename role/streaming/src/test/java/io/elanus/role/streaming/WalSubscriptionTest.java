@@ -19,6 +19,9 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests subscriptions to a VChannel: start positions, filtering, catch-up and cancellation.
+///
+/// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
+/// numbered and share one PChannel; inserts read `insert(collection, firstKey, count)`.
 final class WalSubscriptionTest {
   @Test
   void lateReaderCatchesUpFromLog() {
@@ -124,6 +127,7 @@ final class WalSubscriptionTest {
       harness.createCollection(1);
       AppendResult first = harness.appendOne(insert(1, 1, 1));
       harness.appendOne(manualFlush(1));
+      // Lets the periodic checkpoints run and truncate the log.
       harness.threads.advance(Duration.ofSeconds(90));
 
       RecordingReader reader = harness.read(1, first.id());

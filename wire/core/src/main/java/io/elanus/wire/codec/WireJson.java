@@ -78,7 +78,10 @@ public final class WireJson {
     registerAsString(values, PChannel.class, PChannel::name, PChannel::new);
     registerAsString(values, VChannel.class, VChannel::name, VChannel::new);
     registerAsBytes(
-        values, ColumnBatch.class, ColumnCodec::write, in -> ColumnCodec.readBatch(in, 0));
+        values,
+        ColumnBatch.class,
+        ColumnCodec::write,
+        in -> ColumnCodec.readBatch(in, /* origin= */ 0));
     registerAsBytes(values, Column.class, ColumnCodec::write, ColumnCodec::readColumn);
     registerAsBytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
     return JsonMapper.builder()

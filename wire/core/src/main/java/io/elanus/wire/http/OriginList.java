@@ -45,6 +45,8 @@ public final class OriginList {
     return anyPort ? prefix(uri) + ANY : origin(uri);
   }
 
+  /// Returns null unless `text` is a URI with a host, no user information and at most `/` as its
+  /// path.
   private static @Nullable URI parseOrigin(String text) {
     try {
       URI uri = new URI(text);
@@ -79,6 +81,7 @@ public final class OriginList {
     return uri.getScheme() != null && uri.getHost() != null && uri.getRawUserInfo() == null;
   }
 
+  /// Returns `scheme://host:` in lower case.
   private static String prefix(URI uri) {
     return (uri.getScheme() + "://" + uri.getHost() + ":").toLowerCase(Locale.ROOT);
   }

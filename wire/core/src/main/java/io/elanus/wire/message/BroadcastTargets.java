@@ -29,6 +29,7 @@ public enum BroadcastTargets {
   public boolean matches(List<VChannel> channels) {
     TreeSet<PChannel> physical = new TreeSet<>();
     int control = 0;
+    // The number of channels that address a whole PChannel.
     int bare = 0;
     for (VChannel channel : channels) {
       physical.add(channel.pchannel());

@@ -9,6 +9,8 @@ import java.util.TreeSet;
 /// The combination of [ResourceKey]s that a kind of broadcast locks. Every broadcast also holds the
 /// shared cluster key, unless it holds the exclusive one.
 ///
+/// The empty names in the constants are placeholders that [#of] fills in.
+///
 /// Immutable.
 public enum LockPattern {
   /// Changes to one collection.

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// DDL bodies carry the complete new state of their object, so applying them is idempotent.
 /// Timestamps that are zero in a body are set from the message's time tick when it is applied.
 ///
+/// The *sequencer* is the single writer of a PChannel, which orders its appends and assigns their
+/// time ticks.
+///
 /// Immutable.
 public sealed interface Message {
   /// Returns the entry of the message table that describes this body.

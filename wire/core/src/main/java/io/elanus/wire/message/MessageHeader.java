@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The header of every WAL message (rule W-06).
 ///
+/// The *sequencer* is the single writer of a PChannel, which orders its appends and assigns their
+/// time ticks.
+///
 /// Immutable.
 ///
 /// @param vchannel the channel that the message is appended to

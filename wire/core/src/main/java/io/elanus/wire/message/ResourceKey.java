@@ -33,28 +33,28 @@ public record ResourceKey(Domain domain, String key, boolean shared)
   }
 
   public static ResourceKey sharedCluster() {
-    return new ResourceKey(Domain.CLUSTER, "", true);
+    return new ResourceKey(Domain.CLUSTER, "", /* shared= */ true);
   }
 
   public static ResourceKey exclusiveCluster() {
-    return new ResourceKey(Domain.CLUSTER, "", false);
+    return new ResourceKey(Domain.CLUSTER, "", /* shared= */ false);
   }
 
   public static ResourceKey sharedDatabase(String name) {
-    return new ResourceKey(Domain.DB_NAME, name, true);
+    return new ResourceKey(Domain.DB_NAME, name, /* shared= */ true);
   }
 
   public static ResourceKey exclusiveDatabase(String name) {
-    return new ResourceKey(Domain.DB_NAME, name, false);
+    return new ResourceKey(Domain.DB_NAME, name, /* shared= */ false);
   }
 
   public static ResourceKey exclusivePrivilege() {
-    return new ResourceKey(Domain.PRIVILEGE, "", false);
+    return new ResourceKey(Domain.PRIVILEGE, "", /* shared= */ false);
   }
 
   /// Returns the exclusive key of a collection, qualified by its database.
   public static ResourceKey exclusiveCollection(String database, String name) {
-    return new ResourceKey(Domain.COLLECTION_NAME, database + "/" + name, false);
+    return new ResourceKey(Domain.COLLECTION_NAME, database + "/" + name, /* shared= */ false);
   }
 
   /// Returns the lock mode and domain in Milvus's notation, for example `SharedDBName`.

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// Immutable, apart from that lazily filled, thread-safe cache.
 public final class WalMessage {
   private static final byte[] NO_BYTES = {};
+  private static final int HEADER_HEAP_BYTES = 256;
+  private static final int DEFAULT_BODY_HEAP_BYTES = 1024;
 
   private final MessageHeader header;
   private final Message body;
@@ -83,12 +85,12 @@ public final class WalMessage {
 
   /// Returns an estimate of the size on the heap, which also covers the encoded form of rows.
   public long heapBytes() {
-    return 256
+    return HEADER_HEAP_BYTES
         + switch (body) {
           case Message.Insert insert -> insert.rows().heapBytes();
           case Message.Delete delete -> delete.keys().heapBytes();
           case Message.Flush _, Message.CreateSegment _ -> 0;
-          default -> 1024;
+          default -> DEFAULT_BODY_HEAP_BYTES;
         };
   }
 

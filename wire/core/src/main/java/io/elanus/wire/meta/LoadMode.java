@@ -4,7 +4,7 @@ import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The mmap and warmup preferences for one field or index.
+/// The mmap and warm-up preferences for one field or index.
 ///
 /// Immutable.
 ///

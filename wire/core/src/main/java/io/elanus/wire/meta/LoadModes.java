@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// The resolved [LoadMode]s of a collection. The QueryNode's settings decide what is unspecified.
 ///
 /// A field's properties override its struct's, which override the collection's. As in Milvus 2.6,
-/// an index inherits the collection's warmup policy but not its mmap setting. DISKANN indexes are
+/// an index inherits the collection's warm-up policy but not its mmap setting. DISKANN indexes are
 /// designed for disk access and are always mapped.
 ///
 /// Immutable.

@@ -6,6 +6,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// The Broadcaster's endpoint for acknowledgements from channel consumers (rule B-13).
 ///
+/// The Broadcaster is the part of the coordinator that appends one *copy* of a DDL message to each
+/// affected channel.
+///
 /// Thread-safe.
 public interface BroadcastService {
   /// Acknowledges a copy that requires a consumer's ack. The consumer must have processed the copy

@@ -265,6 +265,7 @@ public sealed interface DdlRequest {
     /// Returns a request that changes nothing. It only fetches the response of an earlier password
     /// change under the same idempotency key.
     public static UpdateCredential replayOnly(String username, @Nullable String description) {
+      // The empty hash marks the request as a replay.
       return new UpdateCredential(username, "", description);
     }
   }

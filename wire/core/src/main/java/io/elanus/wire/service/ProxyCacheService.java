@@ -19,11 +19,12 @@ public interface ProxyCacheService {
   /// @param names collection names and aliases
   /// @param collectionId the collection to evict under any name
   record InvalidateCache(String database, List<String> names, CollectionId collectionId) {
-    /// Evicts all entries of all databases.
+    /// Evicts all entries of all databases. Real ids are positive, so 0 is free to mark this
+    /// request.
     public static final InvalidateCache EVERYTHING =
         new InvalidateCache("", List.of(), new CollectionId(0));
 
-    /// Evicts the credentials and RBAC metadata.
+    /// Evicts the credentials and RBAC metadata. The id -1 only marks this request.
     public static final InvalidateCache ACCESS =
         new InvalidateCache("", List.of(), new CollectionId(-1));
   }

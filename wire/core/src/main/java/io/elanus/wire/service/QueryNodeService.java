@@ -59,7 +59,7 @@ public interface QueryNodeService {
   ///
   /// @param segment the segment and the indexes to load
   /// @param deltas the delta logs to apply
-  /// @param modes the mmap and warmup preferences; null is read as unspecified
+  /// @param modes the mmap and warm-up preferences; null is read as unspecified
   record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, @Nullable LoadModes modes) {
     public LoadSegment {
       modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Version 0.1 may omit it.

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// A read of one shard, sent by a proxy to the shard's delegator. All variants share the components
 /// [#scope], [#guarantee] and [#filter].
 ///
+/// A shard's *ServiceTime* (Milvus's tSafe) is the time tick up to which its delegator has applied
+/// the WAL.
+///
 /// Immutable, provided that the arrays are not modified.
 public sealed interface ReadRequest {
   /// Returns the shard and partitions to read.
@@ -55,7 +58,7 @@ public sealed interface ReadRequest {
   ///   rows of a partition that was released or dropped after `readTs`
   record Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {
     public Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs) {
-      this(guaranteeTs, readTs, false);
+      this(guaranteeTs, readTs, /* iterating= */ false);
     }
   }
 

@@ -9,6 +9,9 @@ import java.util.Comparator;
 
 /// The response of one shard to a [ReadRequest].
 ///
+/// A shard's *ServiceTime* (Milvus's tSafe) is the time tick up to which its delegator has applied
+/// the WAL.
+///
 /// Immutable, provided that the arrays are not modified.
 public sealed interface ReadResponse {
   /// Returns the read timestamp and the execution statistics.

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// The write side of the WAL for the PChannels that a StreamingNode owns. In a cluster, a router
 /// with the same interface forwards calls to the owner.
 ///
+/// The *sequencer* is the single writer of a PChannel, which orders its appends and assigns their
+/// time ticks.
+///
 /// Thread-safe.
 public interface StreamingService {
   /// Takes ownership of a PChannel and recovers its state.

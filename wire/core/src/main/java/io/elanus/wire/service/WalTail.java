@@ -10,6 +10,9 @@ import java.util.List;
 /// The read side of the WAL, through which delegators follow their shards. It is only available
 /// within the StreamingNode's process.
 ///
+/// A shard's *ServiceTime* (Milvus's tSafe) is the time tick up to which its delegator has applied
+/// the WAL.
+///
 /// Thread-safe.
 public interface WalTail {
   /// Subscribes to the messages of `vchannel` in time tick order, first from the log and then from

@@ -39,6 +39,7 @@ class OperationTest {
         }
       }
     }
+    // Only these methods may lack an entry, which restricts them to administrators.
     assertThat(unknown).isSubsetOf("GetReplicateInfo", "CreateReplicateStream", "DumpMessages");
   }
 

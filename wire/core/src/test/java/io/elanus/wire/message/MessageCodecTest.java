@@ -93,6 +93,8 @@ class MessageCodecTest {
 
   @Test
   void usesLayoutOneWithoutReplicateHeader() {
+    // Layout 1, type 10, the channel name (26 bytes), time tick 0, last confirmed -1, no
+    // transaction, no broadcast header, no properties, and a keepalive of 10.
     byte[] first =
         HexFormat.of()
             .parseHex(

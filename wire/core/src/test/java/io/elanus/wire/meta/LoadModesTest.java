@@ -24,13 +24,17 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/// Tests the precedence of mmap and warmup properties.
+/// Tests the precedence of mmap and warm-up properties.
+///
+/// The schema has a scalar field, a vector field and a vector member of a struct. Expected values
+/// read `LoadMode(isMapped, warmup)`, where null means unspecified.
 class LoadModesTest {
   private static final FieldId NUMBER = new FieldId(101);
   private static final FieldId VECTOR = new FieldId(102);
   private static final FieldId MEMBER = new FieldId(103);
   private static final IndexId INDEX = new IndexId(7);
 
+  /// Resolves the modes, given the properties of the collection, of the struct and of every field.
   private static LoadModes modes(
       Map<String, String> collection,
       Map<String, String> struct,

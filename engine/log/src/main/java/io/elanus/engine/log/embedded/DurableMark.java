@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// segment roll, a term change, truncation, [io.elanus.engine.log.WalLog#persistHighWater] and
 /// close.
 ///
+/// A *sequence* is the number of a record, and the *base* of a log segment is the sequence of its
+/// first record.
+///
 /// Confined to the log's writer.
 final class DurableMark {
   static final String NAME = "durable.mark";
@@ -62,7 +65,7 @@ final class DurableMark {
     FileHandle file = directory.create(NAME);
     DurableMark mark = new DurableMark(file, new State(0, -1, 0, -1));
     try {
-      mark.write(-1, 0, -1);
+      mark.write(/* lastDurable= */ -1, /* firstBase= */ 0, /* term= */ -1);
       file.force();
       directory.sync();
     } catch (IOException e) {

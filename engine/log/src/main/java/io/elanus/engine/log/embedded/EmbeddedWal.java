@@ -99,7 +99,9 @@ public final class EmbeddedWal implements WalBackend {
       SegmentedLog.Deps deps =
           new SegmentedLog.Deps(
               pchannel, root.subdirectory(directoryName(pchannel)), options, salts(++openedCount));
-      writer = new GroupCommitWriter(deps, threads.blockingLoop("wal/" + pchannel.name(), 16));
+      writer =
+          new GroupCommitWriter(
+              deps, threads.blockingLoop("wal/" + pchannel.name(), /* mailboxBound= */ 16));
       writers.put(pchannel, writer);
     }
     return writer;

@@ -11,6 +11,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// The handle through which one term accesses a [GroupCommitWriter].
 ///
+/// A record's *sequence* is its message id, counted from 0. The *base* of a [LogSegment] is the
+/// sequence of its first record.
+///
 /// Thread-safe: `state` never returns to `OPEN`.
 final class EmbeddedWalLog implements WalLog {
   private enum State {

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the durable records of a [SegmentedLog] sequentially and verifies their checksums.
 ///
+/// A record's *sequence* is its message id, counted from 0. The *base* of a [LogSegment] is the
+/// sequence of its first record.
+///
 /// Not thread-safe.
 final class EmbeddedWalReader implements WalReader {
   private static final int MIN_CHUNK_BYTES = 64 << 10;
@@ -23,7 +26,11 @@ final class EmbeddedWalReader implements WalReader {
   private final SegmentedLog log;
   private final CRC32C crc = new CRC32C();
   private final long from;
+
+  /// The sequence of the record at `offset` in the current file. It may precede `from`, because the
+  /// index is sparse.
   private long sequence;
+
   private long offset;
   private @Nullable LogSegment segment;
   private @Nullable FileHandle file;
@@ -81,6 +88,8 @@ final class EmbeddedWalReader implements WalReader {
     return records;
   }
 
+  /// Moves to the segment after `current`, checking that no record is missing. Returns false if
+  /// there is none yet.
   private boolean openNextSegment(LogSegment current) {
     long expected = sequence;
     Map.Entry<Long, LogSegment> next = log.segments().higherEntry(current.base());
@@ -143,6 +152,7 @@ final class EmbeddedWalReader implements WalReader {
       sequence++;
       position += RecordFrame.HEADER_BYTES + length;
     }
+    // No record was parsed and a larger chunk would not help: the segment ends within a header.
     if (position == 0 && next == bytes) {
       throw corruptRecord(current, offset);
     }

@@ -46,6 +46,7 @@ final class GroupCommitWriter {
     T run() throws IOException;
   }
 
+  /// An operation other than an append, which runs alone between groups.
   private record ControlTask<T>(IoCall<T> call, CompletableFuture<T> future) implements Work {
     void run(GroupCommitWriter owner) {
       try {
@@ -81,6 +82,8 @@ final class GroupCommitWriter {
   private boolean closed;
 
   private @Nullable SegmentedLog segmentedLog;
+
+  /// The handle that may append; all earlier handles are fenced.
   private @Nullable EmbeddedWalLog current;
 
   GroupCommitWriter(SegmentedLog.Deps deps, Loop writer) {
@@ -89,6 +92,7 @@ final class GroupCommitWriter {
     this.writer = writer;
   }
 
+  /// Recovers the log on first use, persists `term` and fences the previous handle.
   CompletableFuture<WalLog> open(long term, WalOpenOptions openOptions) {
     return submitControl(() -> {
       SegmentedLog openLog = segmentedLog;
@@ -208,6 +212,7 @@ final class GroupCommitWriter {
     }
   }
 
+  /// Runs the queued work in order until none is left, combining consecutive appends into groups.
   private void drain() {
     while (true) {
       ControlTask<?> control = null;

@@ -17,7 +17,10 @@ final class LogSegment {
   private static final String SUFFIX = ".wal";
 
   private final LogSegmentHeader header;
+
+  /// Maps the sequences of some records to their file offsets.
   private final ConcurrentSkipListMap<Long, Long> index = new ConcurrentSkipListMap<>();
+
   private volatile long durableEnd;
   private volatile boolean closed;
 

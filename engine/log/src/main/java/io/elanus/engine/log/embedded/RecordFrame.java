@@ -65,6 +65,7 @@ final class RecordFrame {
     int stored = in.getInt(offset + 4);
     crc.reset();
     crc.update(bytes, offset, 4);
+    // The salt stands in for the checksum field. Each call consumes only the lowest byte.
     crc.update(salt);
     crc.update(salt >>> 8);
     crc.update(salt >>> 16);

@@ -12,6 +12,9 @@ import java.util.zip.CRC32C;
 /// in which case the log is corrupt. The evidence is the caller's high-water mark, the durable
 /// mark, or a valid record of a later fsync group.
 ///
+/// A record's *sequence* is its message id, counted from 0. The *base* of a [LogSegment] is the
+/// sequence of its first record.
+///
 /// Not thread-safe.
 final class RecoveryScan {
   /// The file offset and the sequence that follow the last valid record.
@@ -54,6 +57,7 @@ final class RecoveryScan {
     return end;
   }
 
+  /// Returns the end of the longest prefix of valid records, indexing them on the way.
   private End scan(long size) throws IOException {
     long offset = segment.header().bytes();
     long sequence = segment.base();
@@ -81,6 +85,8 @@ final class RecoveryScan {
       }
       offset += position;
       if (position == 0) {
+        // Not even one record fit: enlarge the chunk, unless the file ends within that record. An
+        // incomplete header yields size + 1, which never fits.
         long needed = bytesRead < RecordFrame.HEADER_BYTES ? size + 1 : frameBytes(in);
         if (offset + needed > size) {
           return new End(offset, sequence);
@@ -101,6 +107,7 @@ final class RecoveryScan {
     int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(rest), end.offset());
     ByteBuffer in = RecordFrame.littleEndian(rest);
     long maxSequence = end.nextSequence() + bytesRead / RecordFrame.HEADER_BYTES;
+    // Record boundaries are unknown after an invalid record, so every byte offset is tried.
     for (int position = 1; position <= bytesRead - RecordFrame.HEADER_BYTES; position++) {
       long sequence = RecordFrame.sequence(in, position);
       if (sequence <= end.nextSequence() || sequence > maxSequence) {

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// rolling and truncation. Records become visible to readers through [LogSegment#durableEnd] and
 /// [#lastSequence].
 ///
+/// A record's *sequence* is its message id, counted from 0. The *base* of a [LogSegment] is the
+/// sequence of its first record.
+///
 /// Confined to the log's writer, except for [#segments], [#lastSequence] and [#openForRead], which
 /// readers call from any thread.
 final class SegmentedLog {
@@ -102,6 +105,8 @@ final class SegmentedLog {
     return DurableMark.create(deps.directory);
   }
 
+  /// Reconciles the segment files with the [DurableMark], cleaning up after an interrupted
+  /// truncation or roll.
   private static SegmentedLog recover(
       Deps deps, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
     // A killed process may have left the mark and directory entries unsynced. Losing an entry in a
@@ -155,7 +160,12 @@ final class SegmentedLog {
       throw missingSegment(deps, 0);
     }
     LogSegmentHeader header =
-        new LogSegmentHeader(0, -1, 0, deps.salts.getAsInt(), deps.pchannel.name());
+        new LogSegmentHeader(
+            /* base= */ 0,
+            /* previousBase= */ -1,
+            /* previousBytes= */ 0,
+            deps.salts.getAsInt(),
+            deps.pchannel.name());
     LogSegment segment = new LogSegment(header, header.bytes());
     FileHandle file = createSegment(deps.directory, segment);
     SegmentedLog log = new SegmentedLog(deps, mark, segment, file);
@@ -178,6 +188,7 @@ final class SegmentedLog {
     }
   }
 
+  /// Verifies the chain of segment headers and makes the newest segment the active one.
   private static SegmentedLog recoverSegments(
       Deps deps, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
     ConcurrentSkipListMap<Long, LogSegment> found = new ConcurrentSkipListMap<>();
@@ -244,6 +255,7 @@ final class SegmentedLog {
     }
   }
 
+  /// Scans the active segment and truncates a torn tail.
   private void recoverTail(long highWater) throws IOException {
     DurableMark.State state = mark.state();
     long lastDurable = Math.max(Math.max(state.lastDurable(), highWater), active.base() - 1);
@@ -345,6 +357,8 @@ final class SegmentedLog {
     mark.write(lastSequence, mark.state().firstBase(), mark.state().term());
   }
 
+  /// Writes framed records at the file offset `start`, without fsync, and returns the offset after
+  /// them.
   private long write(List<ByteBuffer> records, long start, long firstSequence) throws IOException {
     ByteBuffer out = buffer;
     if (out == null) {

@@ -56,6 +56,7 @@ public final class MemoryWal implements WalBackend {
     @GuardedBy("lock")
     private final TreeMap<Long, byte[]> records = new TreeMap<>();
 
+    /// The lowest position that has not been truncated.
     @GuardedBy("lock")
     private long first;
 
@@ -65,6 +66,7 @@ public final class MemoryWal implements WalBackend {
     @GuardedBy("lock")
     private long term = -1;
 
+    /// The id of the only handle that may write. Incrementing it fences all existing handles.
     @GuardedBy("lock")
     private long currentHandleId;
 

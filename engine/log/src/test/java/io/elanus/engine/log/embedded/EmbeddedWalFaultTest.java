@@ -27,6 +27,9 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /// Tests the embedded WAL against crashes, I/O errors, torn writes and corruption.
+///
+/// The *mark* is the [DurableMark] file, which records the last durable record; records are
+/// numbered from 0.
 class EmbeddedWalFaultTest {
   private static final PChannel CHANNEL = new PChannel("p");
   private static final String FIRST_SEGMENT = "p/00000000000000000000.wal";
@@ -91,7 +94,7 @@ class EmbeddedWalFaultTest {
   }
 
   private void assertCorrupt(String file) {
-    var opening = wal.open(CHANNEL, 9, WalOpenOptions.DEFAULT);
+    var opening = wal.open(CHANNEL, /* term= */ 9, WalOpenOptions.DEFAULT);
     assertThatThrownBy(() -> threads.await(opening))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
@@ -299,7 +302,8 @@ class EmbeddedWalFaultTest {
   }
 
   private void assertRejected(ErrorCode code, String... fragments) {
-    assertThatThrownBy(() -> threads.await(wal.open(CHANNEL, 9, WalOpenOptions.DEFAULT)))
+    assertThatThrownBy(
+            () -> threads.await(wal.open(CHANNEL, /* term= */ 9, WalOpenOptions.DEFAULT)))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
@@ -419,6 +423,7 @@ class EmbeddedWalFaultTest {
     assertCorrupt(MARK);
   }
 
+  /// Writes `record 0` to `record 19` across at least five small segments.
   private void fillSegments() {
     wal = open(EmbeddedWalOptions.DEFAULT.withSegmentBytes(200));
     WalLog log = log(1);
@@ -442,7 +447,7 @@ class EmbeddedWalFaultTest {
       disk.remove(name);
       crash(Crash.PROCESS);
 
-      var opening = wal.open(CHANNEL, 9, WalOpenOptions.DEFAULT);
+      var opening = wal.open(CHANNEL, /* term= */ 9, WalOpenOptions.DEFAULT);
       assertThatThrownBy(() -> threads.await(opening))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY));
@@ -517,6 +522,7 @@ class EmbeddedWalFaultTest {
   void failedAppendLeavesNoRecordsAfterCrash() {
     WalLog log = log(1);
     appendDurably(log, "a");
+    // Enough for the first two records, of 25 bytes each, but not for the third.
     disk.limitFreeSpace(60);
     assertIoFailed(append(log, "b", "c", "d".repeat(100)));
 

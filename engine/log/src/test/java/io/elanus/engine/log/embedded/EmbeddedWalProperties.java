@@ -45,7 +45,11 @@ class EmbeddedWalProperties {
       this.rng = rng;
       this.options =
           new EmbeddedWalOptions(
-              500 + rng.nextInt(5000), 1 + rng.nextInt(4000), 1 << 20, 1 << 20, false);
+              /* segmentBytes= */ 500 + rng.nextInt(5000),
+              /* groupBytes= */ 1 + rng.nextInt(4000),
+              /* maxQueuedBytes= */ 1 << 20,
+              /* maxRecordBytes= */ 1 << 20,
+              /* unsafeNoFsync= */ false);
       this.threads = new TestThreads(rng.split("threads"));
       this.log = open();
     }
@@ -103,6 +107,7 @@ class EmbeddedWalProperties {
       recordAcks(inFlight);
     }
 
+    /// Appends under a random disk fault, then clears the fault.
     private void fault() {
       switch (rng.nextInt(4)) {
         case 0 -> disk.limitFreeSpace(rng.nextInt(3000));
@@ -158,6 +163,8 @@ class EmbeddedWalProperties {
               || acknowledged.containsKey(append.future().join().getFirst().value()));
     }
 
+    /// Reads the whole log and checks its order, its bounds and every acknowledged record that was
+    /// not truncated.
     private void check() {
       TreeMap<Long, byte[]> found = new TreeMap<>();
       long last = -1;

@@ -53,6 +53,8 @@ class ProcessKillIT {
     }
   }
 
+  /// Runs a writer, kills it after iteration `killAfter` and returns the last iteration that it
+  /// printed.
   private int runAndKill(int killAfter) throws Exception {
     Process process =
         new ProcessBuilder(
@@ -91,6 +93,7 @@ class ProcessKillIT {
         MetaStore meta = RocksMetaStore.open(directory.resolve("meta"), threads);
         EmbeddedWal wal =
             new EmbeddedWal(directory.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT)) {
+      // Iteration i appended the records 2i and 2i + 1.
       WalLog log =
           wal.open(CHANNEL, 2, new WalOpenOptions(new MessageId(2L * acknowledged + 1))).get();
       assertThat(countRecords(log)).isGreaterThanOrEqualTo(2 * (acknowledged + 1));

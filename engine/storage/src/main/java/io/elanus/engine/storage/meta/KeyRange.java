@@ -4,6 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A range of keys in UTF-8 byte order.
 ///
+/// Appending `\0` to a key gives its immediate successor in that order.
+///
 /// Immutable.
 ///
 /// @param from the inclusive lower bound

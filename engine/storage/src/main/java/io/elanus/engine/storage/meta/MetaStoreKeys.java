@@ -39,6 +39,7 @@ public final class MetaStoreKeys {
       int last = prefix.codePointBefore(end);
       int head = end - Character.charCount(last);
       if (last < Character.MAX_CODE_POINT) {
+        // Increment the last code point, skipping the surrogates, which UTF-8 cannot encode.
         int next = last == Character.MIN_SURROGATE - 1 ? Character.MAX_SURROGATE + 1 : last + 1;
         return prefix.substring(0, head) + Character.toString(next);
       }

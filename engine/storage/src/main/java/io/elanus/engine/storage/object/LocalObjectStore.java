@@ -228,6 +228,8 @@ public final class LocalObjectStore implements ObjectStore {
     return parent == null ? Path.of(".") : parent;
   }
 
+  /// Returns whether `directory` or one of its ancestors below the root is a file, in which case no
+  /// object can exist in it.
   private boolean hasFileAncestor(Path directory) {
     for (Path current = directory;
         current != null && !current.equals(root);

@@ -28,7 +28,7 @@ public final class MemoryObjectStore implements ObjectStore {
 
   @Override
   public void put(String key, ByteBuffer content) {
-    store(key, bytesOf(content), true);
+    store(key, bytesOf(content), /* replace= */ true);
   }
 
   @Override
@@ -40,12 +40,12 @@ public final class MemoryObjectStore implements ObjectStore {
     } catch (IOException e) {
       throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "writing object " + key).causedBy(e);
     }
-    store(key, bytes.toByteArray(), true);
+    store(key, bytes.toByteArray(), /* replace= */ true);
   }
 
   @Override
   public boolean putIfAbsent(String key, ByteBuffer content) {
-    return store(key, bytesOf(content), false);
+    return store(key, bytesOf(content), /* replace= */ false);
   }
 
   private static byte[] bytesOf(ByteBuffer content) {
@@ -117,7 +117,7 @@ public final class MemoryObjectStore implements ObjectStore {
   @Override
   public MemorySegment map(String key, Arena arena) {
     byte[] found = find(key);
-    MemorySegment copy = arena.allocate(found.length, 64);
+    MemorySegment copy = arena.allocate(found.length, /* byteAlignment= */ 64);
     copy.copyFrom(MemorySegment.ofArray(found));
     return copy.asReadOnly();
   }

@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 
 /// Tests key order and prefix ranges with random keys around the surrogate boundaries.
 class MetaStoreKeysTest {
+  /// Returns one to four code points, each near zero, just below the surrogates, above them, or
+  /// supplementary.
   private static String randomKey(SplittableRandom random) {
     StringBuilder key = new StringBuilder();
     int length = 1 + random.nextInt(4);

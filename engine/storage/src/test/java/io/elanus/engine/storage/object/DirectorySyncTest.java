@@ -57,6 +57,8 @@ class DirectorySyncTest {
         new LocalObjectStore(
             root,
             path -> {
+              // Acts as another process that creates a/b just before the store does, and removes it
+              // before the object is moved there.
               synced.add(path);
               if (synced.equals(List.of(directory, root))) {
                 Files.createDirectory(root.resolve("a/b"));

@@ -235,6 +235,7 @@ public abstract class ObjectStoreContract {
   @Test
   void listsByPrefixInKeyOrder() {
     for (String key : List.of("b/2", "a/1/x", "a/10", "a/1", "a-0", "ab/c", "c")) {
+      // This key is the directory of a/1/x, so it cannot also be an object.
       if (!key.equals("a/1")) {
         store.put(key, bytes(key));
       }

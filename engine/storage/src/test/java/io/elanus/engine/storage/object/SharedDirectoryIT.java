@@ -21,6 +21,7 @@ class SharedDirectoryIT {
     private Writer() {}
 
     public static void main(String[] args) {
+      // Opening a second store in the same process must not release the first one's file lock.
       try (LocalObjectStore store = new LocalObjectStore(Path.of(args[0]));
           LocalObjectStore _ = new LocalObjectStore(Path.of(args[0]))) {
         store.put(
@@ -71,6 +72,7 @@ class SharedDirectoryIT {
 
     Process killed = writeHalf();
     killed.destroyForcibly().waitFor();
+    // The lock files of the child's two stores, and the partial object.
     assertThat(temporaryFiles()).isEqualTo(3);
     new LocalObjectStore(directory).close();
     assertThat(temporaryFiles()).isZero();

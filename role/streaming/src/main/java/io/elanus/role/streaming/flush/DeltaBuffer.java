@@ -32,7 +32,7 @@ final class DeltaBuffer {
   /// The keys of one Delete message.
   private record Part(PrimaryKeys keys, HybridTs tick, long partition) {}
 
-  /// Adds a delete whose unit starts at log position `from`.
+  /// Adds a delete; `from` is the log position of the message, or of the start of its transaction.
   void add(Message.Delete delete, HybridTs tick, MessageId from) {
     if (parts.isEmpty()) {
       firstPosition = from;

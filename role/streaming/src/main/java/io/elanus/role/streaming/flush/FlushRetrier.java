@@ -100,6 +100,8 @@ final class FlushRetrier {
     attempted.whenComplete((value, failure) -> onLoop(() -> finish(job, retries, value, failure)));
   }
 
+  /// Handles the outcome of an attempt: completes the job, or retries it after the backoff plus up
+  /// to 50% of jitter.
   private <T> void finish(Job<T> job, int retries, @Nullable T value, @Nullable Throwable failure) {
     if (stopped) {
       return;

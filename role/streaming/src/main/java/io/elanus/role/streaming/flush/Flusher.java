@@ -56,6 +56,8 @@ import org.slf4j.LoggerFactory;
 /// It does so once their effect is applied and checkpointed, and before it processes the next
 /// message.
 ///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
+///
 /// Confined to its own event loop, which may block; the public methods are thread-safe.
 public final class Flusher {
   private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
@@ -85,7 +87,10 @@ public final class Flusher {
 
   // The remaining fields are confined to the loop.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
+
+  /// The VChannels that existed at `recoveredEnd`, the end of the log when the channel was opened.
   private final TreeSet<VChannel> recoveredShards = new TreeSet<>();
+
   private final MessageId recoveredEnd;
 
   private final ArrayDeque<PendingMessage> pending = new ArrayDeque<>();
@@ -94,7 +99,9 @@ public final class Flusher {
   private Timers.Cancellable timer = () -> {};
   private @Nullable Meter gauge;
 
+  /// With `pendingNext`, the time tick and position that are reached once `pending` is processed.
   private HybridTs pendingTick = HybridTs.ZERO;
+
   private MessageId pendingNext = MessageId.NONE;
 
   private long cachedBytes;
@@ -196,7 +203,7 @@ public final class Flusher {
       return;
     }
     TailCursor opened =
-        tail.openCursor(null, checkpointer.nextPosition(), loop, new TailListener());
+        tail.openCursor(/* filter= */ null, checkpointer.nextPosition(), loop, new TailListener());
     cursor = opened;
     timer = timers.every(config.checkpointInterval(), loop, this::onTimer);
     opened.wake();
@@ -267,6 +274,8 @@ public final class Flusher {
     }
   }
 
+  /// Processes messages until one has to wait. Once none is left, runs a due periodic flush or
+  /// checkpoint, and then resumes the cursor.
   private void processPending() {
     while (!suspended && !stopped) {
       PendingMessage item = pending.poll();
@@ -418,6 +427,8 @@ public final class Flusher {
         .thenRun(checkpointer::unpin);
   }
 
+  /// Applies a message unless it is already flushed or its shard is dropped. Returns the work to
+  /// wait for, or null.
   private @Nullable CompletableFuture<?> apply(PendingMessage item) {
     WalMessage message = item.message();
     VChannel vchannel = message.vchannel();
@@ -500,8 +511,8 @@ public final class Flusher {
     return full ? uploader.flushDeltas(shard) : flushDeltasUnderMemoryPressure();
   }
 
-  /// Flushes the largest delete buffer if the node holds too many deletes and this channel has a
-  /// noticeable share of them.
+  /// Flushes the largest delete buffer if the node's buffered deletes exceed their limit and this
+  /// channel holds more than a sixteenth of that limit.
   private @Nullable CompletableFuture<?> flushDeltasUnderMemoryPressure() {
     ToLongFunction<ShardFlushState> size = shard -> shard.deltas().bytes();
     if (memory.deletes().bytes() <= memory.maxDeleteBytes()

@@ -27,7 +27,9 @@ import java.util.TreeMap;
 ///
 /// Not thread-safe.
 final class OffHeapRows implements AutoCloseable {
+  /// The size above which the staged batches are merged into a [Run].
   private static final int RUN_BYTES = 256 << 10;
+
   private static final int MIN_STAGING_BYTES = 1 << 10;
   private static final int OWN_HEAP_BYTES = 1 << 10;
 
@@ -63,6 +65,7 @@ final class OffHeapRows implements AutoCloseable {
     stagedBytes = 0;
   }
 
+  /// Appends the time tick and the encoded rows to `staging`, which grows in powers of two.
   private void stage(ColumnBatch rows, HybridTs tick) {
     ByteWriter out = new ByteWriter((int) rows.heapBytes()).i64(tick.value());
     ColumnCodec.write(rows, out);

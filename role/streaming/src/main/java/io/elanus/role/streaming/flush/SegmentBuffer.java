@@ -39,7 +39,8 @@ final class SegmentBuffer implements AutoCloseable {
     return partition;
   }
 
-  /// Adds an insert whose unit starts at log position `from`. Safe to retry if it throws.
+  /// Adds an insert; `from` is the log position of the message, or of the start of its transaction.
+  /// Safe to retry if it throws.
   void add(Message.Insert insert, HybridTs tick, MessageId from) {
     if (firstPosition.isNone()) {
       firstPosition = from;
@@ -64,7 +65,8 @@ final class SegmentBuffer implements AutoCloseable {
     return rows;
   }
 
-  /// Returns the heap needed to write the segment's files.
+  /// Estimates the heap needed to write the segment's files: 1 to 4 MB for the writer, depending on
+  /// the segment's size, plus a fixed amount per row.
   long heapBytesToWrite() {
     return Math.min(WRITER_BYTES, WRITER_BYTES / 4 + bytes)
         + (long) WalMemory.WRITE_BYTES_PER_ROW * rows;

@@ -57,7 +57,7 @@ final class SegmentUploader {
 
   /// Uploads a sealed segment, then releases its buffer.
   CompletableFuture<?> flushSegment(ShardFlushState shard, SegmentBuffer buffer) {
-    return ignoreIfDropped(shard, uploadSegment(shard, buffer, clock.nanoTime(), 0))
+    return ignoreIfDropped(shard, uploadSegment(shard, buffer, clock.nanoTime(), /* rewrites= */ 0))
         .thenRun(() -> shard.release(buffer));
   }
 

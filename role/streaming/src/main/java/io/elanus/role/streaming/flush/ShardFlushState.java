@@ -33,10 +33,16 @@ final class ShardFlushState {
   private final TreeMap<SegmentId, MessageId> flushedSegments = new TreeMap<>();
 
   private DeltaBuffer deltas = new DeltaBuffer();
+
+  /// Deletes up to this time tick are already in delta logs.
   private HybridTs deltaTick;
+
   private HybridTs truncationTick = HybridTs.ZERO;
   private MessageId saved;
   private HybridTs savedTick;
+
+  /// Whether `saved` and `savedTick` come from a saved [FlushPoint] rather than the shard's
+  /// creation.
   private boolean reported;
 
   /// The collection metadata in effect after `position`.
@@ -188,7 +194,9 @@ final class ShardFlushState {
       oldest = HybridTs.min(oldest, deltas.firstTick());
     }
     boolean fullyFlushed = position.equals(next);
+    // Everything before the oldest buffered message is flushed.
     HybridTs tick = HybridTs.max(savedTick, fullyFlushed ? consumedTick : oldest.plus(-1));
+    // The flushed segments whose rows a replay from this position may encounter and must skip.
     TreeSet<SegmentId> ahead = new TreeSet<>();
     for (var entry : flushedSegments.entrySet()) {
       if (entry.getValue().isNone() || !position.isAfter(entry.getValue())) {

@@ -91,6 +91,7 @@ public final class MemoryGate {
             executor);
   }
 
+  /// Grants permits to waiters in order for as long as they fit.
   private void admit() {
     synchronized (lock) {
       if (admitting) {
@@ -106,6 +107,8 @@ public final class MemoryGate {
     }
   }
 
+  /// Reserves memory for the first waiter that is not cancelled and removes it. Returns null,
+  /// ending the admission loop, if it must wait or there is none.
   private @Nullable Waiter next() {
     synchronized (lock) {
       Waiter head = waiters.peek();

@@ -69,7 +69,8 @@ public final class WalMemory {
     return flushes;
   }
 
-  /// Tries to reserve memory to cache messages that can also be read from the log.
+  /// Tries to reserve memory to cache messages that can also be read from the log. The cache may
+  /// take a third of the pool.
   public boolean tryCache(long bytes) {
     return cache.bytes() + bytes <= pool.limitBytes() / 3 && cache.tryGrow(bytes);
   }

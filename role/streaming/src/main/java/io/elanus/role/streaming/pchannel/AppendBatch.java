@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// The records of one log append and the callers that wait for it. A batch without records only
 /// carries a tick to publish.
 ///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
+///
 /// Confined to the sequencer's event loop.
 final class AppendBatch {
   private final List<WalMessage> records = new ArrayList<>();

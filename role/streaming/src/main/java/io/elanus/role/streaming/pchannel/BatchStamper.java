@@ -24,8 +24,12 @@ import java.util.List;
 /// Builds an [AppendBatch] from a range of timestamps. Assigns each message its tick, segment, last
 /// confirmed position and transaction id, and applies it to the working state.
 ///
+/// The *working state* is the [ChannelState] including the batches that are not yet durable.
+///
 /// Confined to the sequencer's event loop.
 final class BatchStamper {
+  /// Only fills the field of the begin marker: the commit is in the same batch, so nothing can
+  /// expire.
   private static final long KEEPALIVE_MS = 10_000;
 
   private final ChannelState working;
@@ -144,6 +148,8 @@ final class BatchStamper {
     }
   }
 
+  /// Stamps the caller's messages, with `bodies[i]` replacing the body of message `i`. Log
+  /// positions are not known yet, so the working state receives [MessageId#NONE].
   private void stampMessages(PendingAppend append, List<Message> bodies) {
     if (append.isTxn()) {
       stampTxn(append, bodies);
@@ -168,6 +174,8 @@ final class BatchStamper {
     batch.addCaller(append, from, batch.size(), batch.lastTick());
   }
 
+  /// Stamps the messages between begin and commit markers. The begin marker's unique time tick
+  /// serves as the transaction id.
   private void stampTxn(PendingAppend append, List<Message> bodies) {
     int begin = batch.size();
     HybridTs beginTick = nextTick();
@@ -210,6 +218,8 @@ final class BatchStamper {
   }
 
   private void add(WalMessage message) {
+    // The initial capacity is the estimated size plus some slack, capped below the array size
+    // limit.
     ByteWriter out =
         new ByteWriter((int) Math.min(Integer.MAX_VALUE - 64, 128 + PendingAppend.sizeOf(message)));
     MessageCodec.encode(message, out);

@@ -96,9 +96,13 @@ public final class PChannelSequencer {
 
   private boolean crashed;
 
+  /// Whether `working` includes a failed batch and must be rebuilt from `confirmed`.
   private boolean workingStale;
+
+  /// Whether the next batch should start with the seals that the [AutoSealer] selects.
   private boolean sealDue;
 
+  /// Counts the changes of `confirmed`, so that an unchanged state is not persisted again.
   private long version;
 
   /// Starts a sequencer that accepts appends immediately. Stop it with [#close], then [#dispose].
@@ -353,6 +357,8 @@ public final class PChannelSequencer {
     return false;
   }
 
+  /// Returns the number of timestamps to request for the due seals and the queued appends that fit
+  /// one batch.
   private int ticksForBatch() {
     long bytes = 0;
     int count = sealDue ? sealer.segmentsToSeal(working).size() : 0;
@@ -364,6 +370,7 @@ public final class PChannelSequencer {
       count += need;
       bytes += append.bytes();
     }
+    // The caller may add one for a time tick.
     return Math.min(count, MAX_TSO_COUNT - 1);
   }
 
@@ -376,6 +383,8 @@ public final class PChannelSequencer {
     pump();
   }
 
+  /// Stamps a batch with the granted timestamps and sends it. A bare time tick skips the log but
+  /// still waits for earlier batches.
   private void startBatch(TimestampGrants.Grant granted) {
     BatchStamper stamper =
         new BatchStamper(
@@ -406,6 +415,8 @@ public final class PChannelSequencer {
     }
   }
 
+  /// Stamps queued appends until the batch is full, runs out of timestamps or segment ids, or
+  /// reaches an append that must wait.
   private void stampQueued(BatchStamper stamper) {
     AppendBatch batch = stamper.batch();
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
@@ -471,6 +482,7 @@ public final class PChannelSequencer {
     }
   }
 
+  /// Applies a durable batch to the confirmed state, publishes it and completes its callers.
   private void confirm(AppendBatch batch) {
     ticks.confirm(batch.lastTick());
     List<WalUnit> units = batch.size() == 0 ? List.of() : batch.units();
@@ -493,6 +505,8 @@ public final class PChannelSequencer {
     }
   }
 
+  /// Fails the batch's callers. Its time ticks still count as confirmed, which means resolved
+  /// rather than written.
   private void onBatchFailed(AppendBatch batch, Throwable failure) {
     metrics.recordFailure();
     workingStale = true;
@@ -588,6 +602,7 @@ public final class PChannelSequencer {
 
   // ---- Event loop
 
+  /// Wraps `task` so that an unexpected exception is reported as a fault and closes the channel.
   private Runnable guarded(Runnable task) {
     return () -> {
       try {

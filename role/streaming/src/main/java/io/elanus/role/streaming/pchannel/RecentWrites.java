@@ -42,6 +42,7 @@ final class RecentWrites {
     }
   }
 
+  /// Returns false only if none of `keys` was written after `since`.
   boolean mayHaveChanged(WriteKeyHashes keys, HybridTs since) {
     if (unknownUpTo.isAfter(since)) {
       return true;

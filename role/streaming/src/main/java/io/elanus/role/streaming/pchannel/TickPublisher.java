@@ -15,6 +15,11 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Publishes confirmed units and time ticks to the [ChannelTail], and decides when readers need a
 /// tick that no write provides.
 ///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
+///
+/// The *synced* time tick is the highest one published, and the *allocated* one the highest
+/// assigned (see [TickWatermark]).
+///
 /// Confined to the sequencer's event loop; [#demand] is thread-safe.
 final class TickPublisher {
   private final ChannelTail tail;
@@ -26,7 +31,10 @@ final class TickPublisher {
   private final AtomicLong demanded = new AtomicLong();
 
   private final TickDemand pending = new TickDemand();
+
+  /// Whether the next publication serves a periodic time tick and must wake every reader.
   private boolean wakeAllDue;
+
   private boolean hadSubscribers;
   private long publishedAtNanos;
 

@@ -104,14 +104,14 @@ final class TimestampGrants {
               if (failure == null) {
                 segmentIds.add(range);
               }
-              finish(failure, false);
+              finish(failure, /* tick= */ false);
             }));
   }
 
   private void finish(@Nullable Throwable failure, boolean tick) {
     waiting = false;
     if (failure == null) {
-      listener.onResponse(null, false);
+      listener.onResponse(/* error= */ null, /* fenced= */ false);
       return;
     }
     Throwable cause = Futures.unwrap(failure);

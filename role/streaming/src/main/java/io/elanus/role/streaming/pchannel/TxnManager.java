@@ -232,6 +232,7 @@ final class TxnManager implements TxnService {
     session.timer = threads.timers().after(delay, Runnable::run, () -> checkExpiry(id, session));
   }
 
+  /// Removes an expired transaction, or reschedules the check if it was renewed meanwhile.
   private void checkExpiry(long id, Session session) {
     synchronized (lock) {
       if (sessions.get(id) != session) {

@@ -98,6 +98,7 @@ final class WriteConflicts {
       if (precondition == null || !recent.mayHaveChanged(keys, precondition.readTs())) {
         return true;
       }
+      // The attempt fails because it conflicts; the lock protects its retry.
       if (tryLock(owner, keys, state.lastTick(), precondition.leaseMs())) {
         throw conflict(append);
       }
@@ -138,6 +139,7 @@ final class WriteConflicts {
     if (shard == null || (count == 0 && !removesRows(append))) {
       return;
     }
+    // A truncation, a partition drop or a very large write counts as writing every key.
     boolean listed = count > 0 && count < RecentWrites.CAPACITY;
     recent.add(
         append.vchannel(), listed ? WriteKeyHashes.of(append, shard) : null, state.lastTick());

@@ -62,6 +62,7 @@ final class WriteKeyHashes {
     return new WriteKeyHashes(append.vchannel(), hashes);
   }
 
+  /// Writes the hashes of `keys` to `out` at `offset` and returns the offset after them.
   private static int hash(PrimaryKeys keys, long[] out, int offset) {
     switch (keys) {
       case PrimaryKeys.Longs(long[] values) ->

@@ -67,6 +67,7 @@ public final class RecoveryStore {
         .thenApply(this::decode);
   }
 
+  /// Sets the owner key by compare-and-set, retrying a lost race up to `attempts` times.
   private CompletableFuture<Boolean> claim(int attempts) {
     String key = prefix + "owner";
     return meta.get(key)

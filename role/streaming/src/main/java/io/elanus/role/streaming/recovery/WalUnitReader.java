@@ -29,6 +29,8 @@ public final class WalUnitReader implements AutoCloseable {
   private final ArrayDeque<WalRecord> readAhead = new ArrayDeque<>();
   private MessageId resumePosition;
   private MessageId lastSeen = MessageId.NONE;
+
+  /// Whether the last read reached the end of the log.
   private boolean drained;
 
   private WalUnitReader(WalLog log, MessageId from) {

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// (rule W-12), the replication source, and the last tick and position. The sequencer keeps a
 /// confirmed instance and a working copy that includes in-flight batches.
 ///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
+///
 /// Not thread-safe.
 public final class ChannelState {
   /// Bounds the broadcast entries in case [#forgetBroadcast] is never called; the oldest is evicted
@@ -285,6 +287,7 @@ public final class ChannelState {
     }
   }
 
+  /// Updates the replication source after a replicated message or a topology change.
   private void trackReplication(WalMessage message) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate != null) {

@@ -35,6 +35,7 @@ public final class SegmentAssigner {
     this.config = config;
     this.memory = memory;
     this.maxSegmentBytes = Math.min(config.maxSizeBytes(), memory.maxSegmentBytes());
+    // The per-row heap of a flush may take at most half of the memory-derived segment size.
     this.maxSegmentRows = memory.maxSegmentBytes() / 2 / WalMemory.WRITE_BYTES_PER_ROW;
   }
 

@@ -160,6 +160,7 @@ public final class ShardState {
     partitions.add(partition.id());
   }
 
+  /// Forgets all growing segments, because the collection was truncated.
   void truncate() {
     growing().forEach(segment -> seal(segment.id()));
   }

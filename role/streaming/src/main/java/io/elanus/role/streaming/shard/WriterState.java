@@ -25,7 +25,10 @@ final class WriterState {
   /// settled by the writer.
   private final TreeSet<Long> late = new TreeSet<>();
 
+  /// Writes with a lower sequence are *settled*: their retries are rejected, except those in
+  /// `late`.
   private long settled;
+
   private HybridTs lastTick = HybridTs.ZERO;
 
   /// The tick of a write and the positions of its messages.
@@ -52,6 +55,7 @@ final class WriterState {
     return lastTick;
   }
 
+  /// Records the result of a write and evicts the writes that are settled or overflow the window.
   void apply(WriteHeader write, WalUnit unit) {
     lastTick = unit.tick();
     writes.put(write.sequence(), new Written(write.sequence(), unit.tick(), unit.ids()));

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// the others. They receive the tick on demand or periodically ([#wakeAll]). Unfiltered cursors,
 /// such as the flusher's, are woken for seals and DDL, or once enough DML has accumulated.
 ///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
+///
 /// Thread-safe: guarded by `lock`. Cursors are woken outside the lock.
 public final class ChannelTail {
   /// The size at which a slice for a cursor is closed.
@@ -47,12 +49,14 @@ public final class ChannelTail {
   private final WalMemory memory;
   private final Object lock = new Object();
 
+  /// The cached batches, keyed by the position of their last record.
   @GuardedBy("lock")
   private final TreeMap<Long, Entry> entries = new TreeMap<>();
 
   @GuardedBy("lock")
   private final List<TailCursor> cursors = new ArrayList<>();
 
+  /// The highest time tick that the readers of each VChannel are waiting for.
   @GuardedBy("lock")
   private final TreeMap<VChannel, HybridTs> demands = new TreeMap<>();
 
@@ -62,6 +66,7 @@ public final class ChannelTail {
   @GuardedBy("lock")
   private MessageId end;
 
+  /// The highest published time tick; no message at or below it follows.
   @GuardedBy("lock")
   private HybridTs synced;
 
@@ -207,11 +212,13 @@ public final class ChannelTail {
     synchronized (lock) {
       Invariant.check(tick.isAfter(synced), "publishing tick %s after %s", tick, synced);
       synced = tick;
-      collectCursorsToWake(new TreeSet<>(), false, woken);
+      collectCursorsToWake(new TreeSet<>(), /* wakeUnfiltered= */ false, woken);
     }
     woken.forEach(TailCursor::wake);
   }
 
+  /// Adds to `woken` the cursors of `vchannels` and those whose demand is now met, removing such
+  /// demands.
   @GuardedBy("lock")
   private void collectCursorsToWake(
       SortedSet<VChannel> vchannels, boolean wakeUnfiltered, List<TailCursor> woken) {
@@ -379,7 +386,7 @@ public final class ChannelTail {
         return new Slice.Closed(closed);
       }
       if (next.isAfter(end)) {
-        return new Slice.Units(List.of(), synced, next, false);
+        return new Slice.Units(List.of(), synced, next, /* more= */ false);
       }
       Map.Entry<Long, Entry> found = entries.ceilingEntry(next.value());
       boolean gap = found == null || !next.isAfter(found.getValue().after());
@@ -387,7 +394,7 @@ public final class ChannelTail {
         return new Slice.Behind(end);
       }
       if (found == null) {
-        return new Slice.Units(List.of(), synced, end.next(), false);
+        return new Slice.Units(List.of(), synced, end.next(), /* more= */ false);
       }
       List<WalUnit> units = new ArrayList<>();
       long bytes = 0;
@@ -436,6 +443,8 @@ public final class ChannelTail {
     cursors.forEach(cursor -> cursor.onEvicted(last, entry.vchannels()));
   }
 
+  /// Evicts the entries that all cursors have read, then the oldest ones down to `maxBytes`.
+  /// Returns the bytes freed.
   @GuardedBy("lock")
   private long evict(long maxBytes) {
     long before = cachedBytes;

@@ -23,6 +23,7 @@ public record TailConfig(
             doc = "Size of each WAL read by a reader that is catching up.")
         int readChunkKb) {
   public TailConfig {
+    // Rejects a malformed size when the settings are bound.
     parseBytes(capacity);
   }
 

@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
 /// reader's loop, which delivers cached units or starts an asynchronous read of one log chunk. Each
 /// cursor has at most one read in flight, and a node-wide gate bounds concurrent reads.
 ///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
+///
 /// Confined to the reader's event loop; [#wake] and [#cancel] are thread-safe.
 public final class TailCursor implements WalTail.Subscription {
   private static final Logger log = LoggerFactory.getLogger(TailCursor.class);
@@ -35,7 +37,10 @@ public final class TailCursor implements WalTail.Subscription {
   private static final Duration READ_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final ChannelTail tail;
+
+  /// The VChannel to deliver, or null for all.
   private final @Nullable VChannel filter;
+
   private final Loop loop;
   private final UnitListener listener;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
@@ -153,6 +158,7 @@ public final class TailCursor implements WalTail.Subscription {
     }
   }
 
+  /// Delivers the next cached units, or starts a log read if they have been evicted.
   private void pump() {
     pumpQueued.set(false);
     if (cancelled || reading || paused) {
@@ -210,6 +216,8 @@ public final class TailCursor implements WalTail.Subscription {
     }
   }
 
+  /// Reads one chunk of the log on a blocking thread and returns the task that handles the outcome
+  /// on the loop.
   private Runnable read(MessageId from, MessageId limit, MemoryGate.Permit permit) {
     try {
       WalUnitReader units = reader;
@@ -275,6 +283,8 @@ public final class TailCursor implements WalTail.Subscription {
     wake();
   }
 
+  /// Runs `task` on the loop and then releases `permit`, retrying a rejected submission up to
+  /// `attempts` times.
   private void onLoop(Runnable task, MemoryGate.Permit permit, int attempts) {
     try {
       loop.execute(() -> {

@@ -6,6 +6,8 @@ import io.elanus.role.streaming.txn.WalUnit;
 import java.util.List;
 
 /// Receives the units of a [TailCursor]. Calls run sequentially on the cursor's loop.
+///
+/// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
 public interface UnitListener {
   /// Handles the next units.
   ///

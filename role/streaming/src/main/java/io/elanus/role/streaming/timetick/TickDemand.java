@@ -8,6 +8,7 @@ import io.elanus.base.time.HybridTs;
 ///
 /// Confined to the sequencer's event loop.
 public final class TickDemand {
+  /// The highest pending demand, or zero if there is none.
   private HybridTs demanded = HybridTs.ZERO;
 
   /// Records that a reader needs a tick of at least `atLeast`.

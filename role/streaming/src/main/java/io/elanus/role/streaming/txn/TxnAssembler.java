@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class TxnAssembler {
+  /// The id of the open transaction. Here and in message headers, 0 means none.
   private long openTxnId;
+
   private MessageId begin = MessageId.NONE;
   private final List<WalMessage> bodies = new ArrayList<>();
   private final List<MessageId> ids = new ArrayList<>();

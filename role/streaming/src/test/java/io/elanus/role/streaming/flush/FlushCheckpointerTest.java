@@ -23,6 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests when the flusher allows its log to be truncated.
+///
+/// Each test starts with one shard, created at `START`, that is consumed up to `END` but has no
+/// saved flush point.
 final class FlushCheckpointerTest {
   private static final VChannel VCHANNEL = StreamingFixtures.vchannel(1);
   private static final CollectionMeta COLLECTION = StreamingFixtures.collection(1);

@@ -17,6 +17,7 @@ class RecoveryStoreTest {
   @Test
   void splitsManyFlushPointsAcrossTransactions() {
     TestThreads threads = new TestThreads();
+    // Like the etcd store, this one rejects transactions of more than 127 operations.
     FaultyMetaStore meta =
         new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
     PChannel pchannel = PChannel.of("c", 0);

@@ -16,6 +16,7 @@ class GrowingBudgetTest {
     large.add(40 * MB);
 
     assertThat(small.isExceeded()).isTrue();
+    // The excess is measured from half the budget. The granularity is 1/32 of it, at most 8 MB.
     assertThat(small.excessBytes()).isEqualTo(24 * MB);
     assertThat(small.granularityBytes()).isEqualTo(MB);
     assertThat(large.isExceeded()).isFalse();

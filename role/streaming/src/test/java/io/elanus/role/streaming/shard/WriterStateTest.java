@@ -16,6 +16,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /// Tests the bounds of the write deduplication window.
+///
+/// The window holds 16,384 writes per writer, so 20,000 overflow it. A writer is idle after 10
+/// minutes. Retries of a *settled* write are rejected.
 final class WriterStateTest {
   private static final VChannel VCHANNEL =
       VChannel.of(new PChannel("by-dev-rootcoord-dml_0"), new CollectionId(1), 0);
@@ -23,6 +26,7 @@ final class WriterStateTest {
   private final ChannelState state = ChannelState.of(ChannelState.Snapshot.EMPTY);
   private long position;
 
+  /// Returns a message of a client write. Only its header matters, so the body is an empty one.
   private static WalMessage message(long writer, long sequence, HybridTs tick) {
     MessageHeader header =
         MessageHeader.of(VCHANNEL).withWrite(new WriteHeader(writer, sequence, 1));

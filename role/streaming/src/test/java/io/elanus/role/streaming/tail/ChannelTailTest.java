@@ -32,6 +32,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests caching, eviction and cursor wake-ups without a sequencer.
+///
+/// A thousand messages overflow the cache. Readers make progress only during `threads.pump()`.
 final class ChannelTailTest {
   private static final PChannel PCHANNEL = new PChannel("p_0");
   private static final VChannel A = VChannel.of(PCHANNEL, new CollectionId(1), 0);
@@ -68,6 +70,7 @@ final class ChannelTailTest {
     public void onClosed(Throwable reason) {}
   }
 
+  /// Appends one delete to the log and publishes it at the next time tick, counted from 1.
   private void publish(VChannel vchannel) {
     HybridTs tick = new HybridTs(++lastTick);
     WalMessage message =

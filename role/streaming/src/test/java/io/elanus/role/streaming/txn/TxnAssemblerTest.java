@@ -28,6 +28,8 @@ final class TxnAssemblerTest {
         new CollectionId(1), Message.Delete.ALL_PARTITIONS, PrimaryKeys.of(key));
   }
 
+  /// Feeds a record of transaction `txn` (0 for none). Record `n`, counted from 1, has position `n`
+  /// and time tick `100 + n`.
   private @Nullable WalUnit next(long txn, Message body) {
     position++;
     MessageHeader header =

@@ -106,6 +106,7 @@ final class CommitGroup {
     };
   }
 
+  /// Adds to `keys` the keys in `range` that exist after this group's changes so far.
   private void addExisting(KeyRange range, Set<String> keys) {
     if (range.isSingle()) {
       if (get(range.from()) != null) {

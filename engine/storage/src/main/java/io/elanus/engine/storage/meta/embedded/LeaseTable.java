@@ -86,6 +86,7 @@ final class LeaseTable implements AutoCloseable {
     grant.timer = timers.after(Duration.ofNanos(nanos), Runnable::run, () -> checkExpiry(id));
   }
 
+  /// Reports an expired lease, or reschedules the check if it was renewed meanwhile.
   private void checkExpiry(LeaseId id) {
     synchronized (lock) {
       Grant grant = grants.get(id);

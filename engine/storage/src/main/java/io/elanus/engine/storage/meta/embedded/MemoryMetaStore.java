@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryMetaStore implements MetaStore {
   private final Object lock = new Object();
   private final LeaseTable leases;
-  private final WatchRegistry watches = new WatchRegistry(0);
+  private final WatchRegistry watches = new WatchRegistry(/* revision= */ 0);
 
   @GuardedBy("lock")
   private final TreeMap<String, KeyValue> entries = new TreeMap<>(MetaStoreKeys::compare);
@@ -46,7 +46,7 @@ public final class MemoryMetaStore implements MetaStore {
   /// Creates an empty store that uses `clock` and `timers` to expire leases.
   public MemoryMetaStore(Clock clock, Timers timers) {
     this.leases = new LeaseTable(clock, timers, this::revokeLease);
-    this.committer = new TxnCommitter(new MapEntryStore(), leases, watches, 0);
+    this.committer = new TxnCommitter(new MapEntryStore(), leases, watches, /* revision= */ 0);
   }
 
   /// Adapts the entry map for the committer. Always called with `lock` held.
@@ -105,6 +105,7 @@ public final class MemoryMetaStore implements MetaStore {
     return ImmediateFutures.of(() -> {
       synchronized (lock) {
         checkOpen();
+        // One extra entry reveals whether there are more.
         int fetchLimit = limit == Integer.MAX_VALUE ? limit : limit + 1;
         List<KeyValue> found = new MapEntryStore().range(range, fetchLimit);
         boolean more = found.size() > limit;

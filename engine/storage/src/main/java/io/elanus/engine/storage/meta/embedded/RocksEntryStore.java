@@ -123,11 +123,14 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     }
   }
 
+  /// Registers a native object to be closed with the store.
   private <T extends RocksObject> T own(T object) {
     owned.add(object);
     return object;
   }
 
+  /// Returns options for a small memory footprint: an unsharded block cache and Bloom filters of 10
+  /// bits per key. `logs` is the number of RocksDB WAL files on disk.
   private Options options(RocksOptions sizes, long logs) {
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
@@ -232,6 +235,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     return withOpenDb(() -> {
       Snapshot snapshot = db.getSnapshot();
       try (ReadOptions options = new ReadOptions().setSnapshot(snapshot)) {
+        // One extra entry reveals whether there are more.
         int fetchLimit = limit == Integer.MAX_VALUE ? limit : limit + 1;
         List<KeyValue> found = scan(range, fetchLimit, options);
         byte[] stored = db.get(options, EntryCodec.REVISION_KEY);

@@ -33,6 +33,7 @@ import java.util.concurrent.RejectedExecutionException;
 ///
 /// Thread-safe: `queueLock` guards the queue; writes are confined to the commit thread.
 public final class RocksMetaStore implements MetaStore {
+  /// The maximum number of operations per group commit.
   private static final int MAX_GROUP = 1024;
 
   private final RocksEntryStore entries;
@@ -62,7 +63,7 @@ public final class RocksMetaStore implements MetaStore {
         new TxnCommitter(
             new CachingEntryStore(entries, CachingEntryStore.MAX_BYTES), leases, watches, revision);
     // Use a platform thread: native calls would pin a virtual thread's carrier.
-    this.commitThread = threads.pool("meta/committer", 1, 16);
+    this.commitThread = threads.pool("meta/committer", /* threads= */ 1, /* queueBound= */ 16);
   }
 
   /// Opens the store in `directory`, creating it if necessary.

@@ -63,6 +63,7 @@ class CachingEntryStoreTest {
 
   @Test
   void evictsOldestEntriesOverCapacity() {
+    // Holds three of the entries, which count about 300 bytes each with their overhead.
     CachingEntryStore cache = new CachingEntryStore(delegate, 1_000);
     for (int i = 0; i < 10; i++) {
       cache.write(put("k" + i, 100, i), i);

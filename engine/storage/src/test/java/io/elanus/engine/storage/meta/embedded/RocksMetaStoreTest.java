@@ -56,6 +56,8 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     }
   }
 
+  /// Asserts that opening fails. Tests call this twice, because a failed open must not erase the
+  /// evidence.
   private void assertCorrupt() {
     assertThatThrownBy(this::open)
         .isInstanceOfSatisfying(
@@ -143,6 +145,7 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
       store = open();
     }
 
+    // Opening flushes the logs once there are 16.
     assertThat(logs()).hasSizeLessThan(20);
     assertThat(await(store.range(KeyRange.ALL)).entries()).hasSize(1);
   }
