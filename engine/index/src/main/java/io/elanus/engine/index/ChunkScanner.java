@@ -70,6 +70,7 @@ public final class ChunkScanner {
     } finally {
       vectors.keepAlive();
     }
+    // Not in the finally block: after a failure, the scratch is left to the garbage collector.
     SearchScratch.POOL.release(scratch);
   }
 

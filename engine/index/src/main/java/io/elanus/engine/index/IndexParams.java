@@ -119,6 +119,7 @@ public final class IndexParams {
       float rangeFilter = IndexParamParser.searchFloat(params, "range_filter");
       checkRange(metric, radius, rangeFilter);
       float refineK = family.parseRefineK(type, k, minEf, params);
+      // For MAX_SIM, this component carries retrieval_ann_ratio instead of refine_k.
       if (metric.isMaxSim()) {
         refineK = parseRetrievalRatio(params);
       }

@@ -73,7 +73,8 @@ class IndexFamiliesTest {
     BuildParams params = IndexParams.parseBuild(type, Map.of());
     byte[] file =
         serialize(
-            VectorIndexBuilder.build(params, metric, vectors, BuildContext.singleThreaded(1)));
+            VectorIndexBuilder.build(
+                params, metric, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
 
     VectorIndex reopened = VectorIndexFormat.open("index", MemorySegment.ofArray(file), vectors);
 

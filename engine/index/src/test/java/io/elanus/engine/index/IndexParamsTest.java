@@ -47,13 +47,15 @@ class IndexParamsTest {
   @Test
   void appliesBuildDefaults() {
     assertThat(IndexParams.parseBuild(IndexType.HNSW, Map.of()))
-        .isEqualTo(BuildParams.hnsw(30, 360));
+        .isEqualTo(BuildParams.hnsw(/* m= */ 30, /* efConstruction= */ 360));
     assertThat(IndexParams.parseBuild(IndexType.IVF_FLAT, Map.of()))
-        .isEqualTo(BuildParams.ivfFlat(128));
+        .isEqualTo(BuildParams.ivfFlat(/* nlist= */ 128));
     assertThat(IndexParams.parseBuild(IndexType.AUTOINDEX, Map.of()))
-        .isEqualTo(new BuildParams(IndexType.AUTOINDEX, 16, 240, 0));
+        .isEqualTo(
+            new BuildParams(
+                IndexType.AUTOINDEX, /* m= */ 16, /* efConstruction= */ 240, /* nlist= */ 0));
     assertThat(IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "16", "efConstruction", "200")))
-        .isEqualTo(BuildParams.hnsw(16, 200));
+        .isEqualTo(BuildParams.hnsw(/* m= */ 16, /* efConstruction= */ 200));
   }
 
   @Test
@@ -116,13 +118,18 @@ class IndexParamsTest {
 
   @Test
   void appliesSearchDefaultsAndBounds() {
-    assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, 10, Map.of()).ef())
+    assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, Map.of()).ef())
         .isEqualTo(16);
-    assertThat(IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 100, Map.of()).ef())
+    assertThat(
+            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, /* k= */ 100, Map.of())
+                .ef())
         .isEqualTo(100);
-    assertThat(IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, Map.of()).ef())
+    assertThat(
+            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, /* k= */ 10, Map.of()).ef())
         .isEqualTo(64);
-    assertThat(IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, 100, Map.of()).nprobe())
+    assertThat(
+            IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, /* k= */ 100, Map.of())
+                .nprobe())
         .isEqualTo(8);
     assertThat(searchError(IndexType.HNSW, 10, "ef", "10")).isEmpty();
     assertThat(searchError(IndexType.HNSW, 10, "ef", "\"32\"")).isEmpty();
@@ -151,21 +158,31 @@ class IndexParamsTest {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.L2, 1, Map.of("radius", "1", "range_filter", "2")))
+                IndexType.FLAT,
+                MetricType.L2,
+                /* k= */ 1,
+                Map.of("radius", "1", "range_filter", "2")))
         .withMessage("metric type (L2), range_filter(2.000000) must be less than radius(1.000000)")
         .matches(e -> e.code() == ErrorCode.SEGCORE);
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(
-                IndexType.HNSW, MetricType.IP, 1, Map.of("radius", "1", "range_filter", "0.5")))
+                IndexType.HNSW,
+                MetricType.IP,
+                /* k= */ 1,
+                Map.of("radius", "1", "range_filter", "0.5")))
         .withMessage(
             "metric type (IP), range_filter(0.500000) must be greater than radius(1.000000)");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
-            IndexParams.parseSearch(IndexType.FLAT, MetricType.L2, 1, Map.of("range_filter", "2")));
+            IndexParams.parseSearch(
+                IndexType.FLAT, MetricType.L2, /* k= */ 1, Map.of("range_filter", "2")));
     assertThatCode(() ->
             IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.L2, 1, Map.of("radius", "2", "range_filter", "1")))
+                IndexType.FLAT,
+                MetricType.L2,
+                /* k= */ 1,
+                Map.of("radius", "2", "range_filter", "1")))
         .doesNotThrowAnyException();
   }
 
@@ -196,9 +213,15 @@ class IndexParamsTest {
     assertThat(searchError(IndexType.DISKANN, 10, "search_list_size", "1"))
         .contains("search_list_size(1) should be larger than k(10)");
     Map<String, String> narrow = Map.of("search_list", "3", "reorder_k", "3");
-    assertThat(IndexParams.parseSearch(IndexType.DISKANN, MetricType.L2, 10, 1, narrow).ef())
+    assertThat(
+            IndexParams.parseSearch(
+                    IndexType.DISKANN, MetricType.L2, /* k= */ 10, /* minEf= */ 1, narrow)
+                .ef())
         .isEqualTo(3);
-    assertThat(IndexParams.parseSearch(IndexType.SCANN, MetricType.L2, 10, 1, narrow).refineK())
+    assertThat(
+            IndexParams.parseSearch(
+                    IndexType.SCANN, MetricType.L2, /* k= */ 10, /* minEf= */ 1, narrow)
+                .refineK())
         .isEqualTo(1);
   }
 

@@ -36,19 +36,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests round trips, corruption detection and versioning of vector index files.
+///
+/// Each data set is split into the indexed rows (`base`) and a few trailing rows that serve as
+/// queries.
 class VectorIndexFormatTest {
   private static final List<BuildParams> INDEX_PARAMS =
       List.of(
           BuildParams.flat(),
-          BuildParams.hnsw(6, 40),
-          BuildParams.ivfFlat(8),
-          new BuildParams(IndexType.AUTOINDEX, 6, 40, 0),
+          BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 40),
+          BuildParams.ivfFlat(/* nlist= */ 8),
+          new BuildParams(
+              IndexType.AUTOINDEX, /* m= */ 6, /* efConstruction= */ 40, /* nlist= */ 0),
           quantized(IndexType.HNSW_SQ),
           quantized(IndexType.HNSW_PRQ),
           quantized(IndexType.DISKANN),
           quantized(IndexType.IVF_PQ),
           quantized(IndexType.IVF_RABITQ));
 
+  /// Returns small parameters for a quantized type. `m = 11` subspaces divide the 33 dimensions.
   private static BuildParams quantized(IndexType type) {
     return IndexParams.parseBuild(
         type, Map.of("M", "6", "efConstruction", "40", "nlist", "8", "m", "11", "nbits", "5"));
@@ -70,7 +75,7 @@ class VectorIndexFormatTest {
   private byte[] bytesOf(BuildParams buildParams, MetricType metric) throws IOException {
     VectorIndex index =
         VectorIndexBuilder.build(
-            buildParams, metric, base.column(), BuildContext.singleThreaded(5));
+            buildParams, metric, base.column(), BuildContext.singleThreaded(/* seed= */ 5));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     VectorIndexFormat.write(index, out);
     assertThat(VectorIndexFormat.sizeBytes(index)).isEqualTo(out.size());
@@ -87,7 +92,7 @@ class VectorIndexFormatTest {
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex built =
             VectorIndexBuilder.build(
-                buildParams, metric, base.column(), BuildContext.singleThreaded(5));
+                buildParams, metric, base.column(), BuildContext.singleThreaded(/* seed= */ 5));
         Path indexFile = directory.resolve(buildParams.type() + "-" + metric);
         Path columnFile = directory.resolve(buildParams.type() + "-" + metric + "-vectors");
         Files.write(columnFile, base.column().data().toArray(ValueLayout.JAVA_BYTE));
@@ -127,6 +132,7 @@ class VectorIndexFormatTest {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] good = bytesOf(buildParams, MetricType.COSINE);
       MemorySegment header = MemorySegment.ofArray(good);
+      // Flips a bit in each of the first 200 bytes, and in about 400 bytes of the rest.
       int step = Math.max(1, good.length / 400);
       for (int position = 0; position < good.length; position += position < 200 ? 1 : step) {
         byte[] bad = good.clone();
@@ -165,6 +171,7 @@ class VectorIndexFormatTest {
   void detectsTruncation() throws IOException {
     for (BuildParams buildParams : INDEX_PARAMS) {
       byte[] good = bytesOf(buildParams, MetricType.COSINE);
+      // The lengths 7, 55 and 70 end within the magic, the fixed header and the section table.
       for (int length : new int[] {0, 7, 55, 70, good.length / 2, good.length - 1}) {
         byte[] truncated = Arrays.copyOf(good, length);
         assertThatExceptionOfType(DbException.class)
@@ -183,7 +190,10 @@ class VectorIndexFormatTest {
     Column vectors = lists.elements(DataType.FLOAT_VECTOR);
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.hnsw(8, 50), MetricType.L2, vectors, BuildContext.singleThreaded(5));
+            BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 50),
+            MetricType.L2,
+            vectors,
+            BuildContext.singleThreaded(/* seed= */ 5));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     VectorIndexFormat.write(index, /* isEmbeddingList= */ true, Channels.newChannel(out));
 
@@ -192,7 +202,10 @@ class VectorIndexFormatTest {
         .isThrownBy(() -> open(out.toByteArray(), vectors))
         .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
     assertThatExceptionOfType(DbException.class)
-        .isThrownBy(() -> open(bytesOf(BuildParams.hnsw(8, 50), MetricType.L2), lists))
+        .isThrownBy(() ->
+            open(
+                bytesOf(BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 50), MetricType.L2),
+                lists))
         .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
   }
 
@@ -219,6 +232,7 @@ class VectorIndexFormatTest {
     }
   }
 
+  /// Version 2 introduced quantized indexes, and version 3 the Fast Scan layout.
   @Test
   void writesOldestSufficientVersion() throws IOException {
     for (BuildParams buildParams : INDEX_PARAMS) {
@@ -234,7 +248,7 @@ class VectorIndexFormatTest {
 
   @Test
   void rejectsIndexOfDifferentColumn() throws IOException {
-    byte[] good = bytesOf(BuildParams.hnsw(6, 40), MetricType.L2);
+    byte[] good = bytesOf(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 40), MetricType.L2);
     Column shorter = base.slice(0, 1499).column();
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() -> open(good, shorter))

@@ -21,7 +21,11 @@ final class FairBatchRunner<T> {
   private final WorkPool pool;
   private final List<String> texts;
   private final Function<List<String>, List<T>> work;
+
+  /// The results by batch index. `next` is the next batch to claim, and `remaining` counts the
+  /// unfinished ones.
   private final AtomicReferenceArray<List<T>> results;
+
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger remaining;
   private final CompletableFuture<List<T>> done = new CompletableFuture<>();

@@ -61,6 +61,7 @@ record ModelDirectory(
               .formatted(name, onnx == null ? "model.onnx or onnx/model.onnx" : "tokenizer.json"));
     }
     boolean normalizes = true;
+    // The directory in which sentence-transformers stores the pooling module by default.
     String pooling = "1_Pooling";
     JsonNode modules = readJson(directory, "modules.json");
     if (!modules.isMissingNode()) {

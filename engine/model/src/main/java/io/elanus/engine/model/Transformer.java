@@ -46,7 +46,11 @@ final class Transformer implements AutoCloseable {
   private final OrtSession session;
   private final HuggingFaceTokenizer tokenizer;
   private final List<String> outputs;
+
+  /// Inference holds the read lock and [#close] the write lock, so native memory is never freed in
+  /// use.
   private final ReadWriteLock lock = new ReentrantReadWriteLock();
+
   private boolean isClosed;
 
   private Transformer(
@@ -125,6 +129,7 @@ final class Transformer implements AutoCloseable {
     for (float value : vector) {
       square += (double) value * value;
     }
+    // The lower bound avoids dividing a zero vector by zero.
     float norm = (float) Math.max(Math.sqrt(square), 1e-12);
     for (int i = 0; i < vector.length; i++) {
       vector[i] /= norm;
@@ -196,6 +201,8 @@ final class Transformer implements AutoCloseable {
     }
   }
 
+  /// Runs inputs that are sorted by length, padded to the last one, and stores each result under
+  /// the input's index in the request.
   private <T> void runBatch(
       List<Text> texts, String output, Reader<T> reader, Map<Integer, T> results)
       throws OrtException {

@@ -64,6 +64,7 @@ class LocalModelsTest {
     assertThat(vectors.get(0)).containsExactly(1, 0);
     assertThat(vectors.get(1)).containsExactly(0, 1);
     assertThat(vectors.get(2)).containsExactly(new float[] {0.6f, 0.8f}, within(1e-6f));
+    // The token `c` maps to (1, 1).
     assertThat(vectors.get(3)).containsExactly(new float[] {0.70711f, 0.70711f}, within(1e-5f));
   }
 
@@ -117,6 +118,7 @@ class LocalModelsTest {
     List<Float> scores =
         models.scores("reranker", "a a", List.of("b", "a", "b a a b a"), Deadline.NONE).join();
 
+    // The logit is the product of the counts of `a` (0, 2 and 6); the score is its sigmoid.
     assertThat(scores).isSortedAccordingTo(Float::compare);
     assertThat(scores.get(0)).isEqualTo(0.5f);
     assertThat(scores.get(2)).isCloseTo(0.99753f, within(1e-5f));

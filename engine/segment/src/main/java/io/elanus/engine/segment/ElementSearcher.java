@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class ElementSearcher implements HitIdMapping {
   private final List<Chunk> chunks;
+
+  /// The hit id of each chunk's first vector, followed by the total number of vectors.
   private final int[] firstElements;
 
   /// The embedding lists of consecutive rows.
@@ -98,6 +100,8 @@ public final class ElementSearcher implements HitIdMapping {
     }
   }
 
+  /// Copies a chunk's hits, and those tied with its last hit, to `out`, adding `first` to their
+  /// ids.
   private static void offer(TopK found, int first, TopK out) {
     for (int i = 0; i < found.size(); i++) {
       out.offer(first + found.rowAt(i), found.scoreAt(i));
@@ -107,6 +111,7 @@ public final class ElementSearcher implements HitIdMapping {
     }
   }
 
+  /// Returns the chunk-relative ordinals of the vectors that belong to `rows` and pass `filter`.
   private RowSet acceptedElements(
       Chunk chunk, @Nullable RowSet rows, @Nullable ElementFilter filter) {
     ListOffsets offsets = chunk.offsets;

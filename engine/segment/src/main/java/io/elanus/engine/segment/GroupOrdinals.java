@@ -25,6 +25,8 @@ import java.util.stream.IntStream;
 public final class GroupOrdinals {
   private static final int BATCH_ROWS = 4096;
   private static final long DICTIONARY_BYTES = 128 << 10;
+
+  /// The estimated heap size of a dictionary entry, without its key.
   private static final int ENTRY_BYTES = 56;
 
   private final Segment segment;
@@ -33,6 +35,7 @@ public final class GroupOrdinals {
   @GuardedBy("this")
   private final Map<Object, Integer> dictionary = new HashMap<>();
 
+  /// By row, the group's ordinal or negative hash. The first `loadedRows` entries are valid.
   @GuardedBy("this")
   private int[] groups = {};
 
@@ -67,6 +70,7 @@ public final class GroupOrdinals {
     RowSet set = selection.asSet();
     long[] words = set == null ? RowSet.all(selection.bound()).words() : set.words().clone();
     int[] hashes = overflow.build().sorted().toArray();
+    // A filter on the low 16 bits of the hashes avoids most binary searches.
     BitSet lowBits = new BitSet();
     Arrays.stream(hashes).forEach(hash -> lowBits.set(hash & 0xFFFF));
     IntStream.Builder candidates = IntStream.builder();
@@ -97,6 +101,7 @@ public final class GroupOrdinals {
     return group.hashCode() | Integer.MIN_VALUE;
   }
 
+  /// Estimates the heap size of a string, at two bytes per character, or of a boxed scalar.
   private static long sizeBytes(Object group) {
     return group instanceof String text ? 48 + 2L * text.length() : 24;
   }
@@ -157,7 +162,8 @@ public final class GroupOrdinals {
     private static final int MAX_ENTRIES = 2;
 
     @GuardedBy("this")
-    private final Map<GroupKey, GroupOrdinals> byKey = new LinkedHashMap<>(4, 0.75f, true);
+    private final Map<GroupKey, GroupOrdinals> byKey =
+        new LinkedHashMap<>(4, 0.75f, /* accessOrder= */ true);
 
     /// Returns the cached ordinals for `key`, creating them if necessary.
     public synchronized GroupOrdinals of(Segment segment, GroupKey key) {

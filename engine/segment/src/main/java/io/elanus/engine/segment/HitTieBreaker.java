@@ -27,6 +27,8 @@ public final class HitTieBreaker {
     }
   }
 
+  /// Fills the ranks `[from, to)` with the smallest keys among their hits and `overflow`, the tied
+  /// hits that did not fit in the top k.
   private static void orderRun(
       Segment segment, HitIdMapping mapping, TopK hits, int from, int to, int[] overflow) {
     int[] rows = new int[to - from + overflow.length];

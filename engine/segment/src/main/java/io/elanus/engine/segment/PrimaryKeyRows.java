@@ -21,6 +21,7 @@ public final class PrimaryKeyRows {
   public static void reserveStrings(Segment.FieldReader keys, int[] rows) {
     long bytes = 0;
     for (int row : rows) {
+      // The String and array overhead, plus at most two bytes per UTF-8 byte.
       bytes += 48 + 2L * keys.dataBytes(row);
     }
     WorkScope.reserve(bytes);
@@ -34,6 +35,7 @@ public final class PrimaryKeyRows {
     int[] kept = {};
     int from = 0;
     while (from < rows.length) {
+      // Blocks of at least four times the limit amortize sorting the kept rows again.
       int count =
           (int)
               Math.min(rows.length - from, Math.max(BLOCK_ROWS, 4 * Math.min(limit, rows.length)));

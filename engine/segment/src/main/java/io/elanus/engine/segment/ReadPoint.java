@@ -20,6 +20,7 @@ public record ReadPoint(HybridTs readTs, HybridTs expired) {
       return at(readTs);
     }
     long cutoffMs = readTs.physicalMs() - ttlMs;
+    // The largest logical part makes the whole cutoff millisecond expire.
     return cutoffMs <= 0
         ? at(readTs)
         : new ReadPoint(readTs, HybridTs.of(cutoffMs, HybridTs.LOGICAL_MASK));

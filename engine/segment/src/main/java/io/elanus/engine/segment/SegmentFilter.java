@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// A filter expression compiled for evaluation on segments. It consists of a predicate, an optional
 /// primary key lookup, and the conditions that prune zones of sealed segments.
 ///
+/// A *zone* is a run of 4,096 rows with a recorded minimum and maximum; see [ZonePredicate].
+///
 /// Immutable.
 public final class SegmentFilter {
   private final CompiledFilter predicate;

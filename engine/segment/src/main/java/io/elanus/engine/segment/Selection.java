@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 /// Immutable, provided that the arrays are not modified.
 public final class Selection {
   private final int bound;
+
+  /// The rows as a bit set. At most one of `set` and `list` is non-null; with neither, all rows
+  /// below `bound` are selected.
   private final @Nullable RowSet set;
+
   private final int @Nullable [] list;
 
   private Selection(int bound, @Nullable RowSet set, int @Nullable [] list) {
@@ -76,7 +80,7 @@ public final class Selection {
     if (list != null) {
       return list;
     }
-    WorkScope.reserve(4L * cardinality());
+    WorkScope.reserve((long) Integer.BYTES * cardinality());
     int[] rows = new int[cardinality()];
     if (set == null) {
       for (int i = 0; i < rows.length; i++) {

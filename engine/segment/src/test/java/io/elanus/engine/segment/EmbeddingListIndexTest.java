@@ -111,7 +111,7 @@ class EmbeddingListIndexTest {
                   params,
                   metric.elementMetric(),
                   column.elements(DataType.FLOAT_VECTOR),
-                  BuildContext.singleThreaded(7));
+                  BuildContext.singleThreaded(/* seed= */ 7));
           ByteArrayOutputStream file = new ByteArrayOutputStream();
           try {
             VectorIndexFormat.write(built, /* isEmbeddingList= */ true, Channels.newChannel(file));
@@ -153,13 +153,13 @@ class EmbeddingListIndexTest {
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.5})
   void reachesHighRecall(double spread) {
-    Column lists = lists(ROWS, 12, spread);
-    Column queries = lists(QUERIES, 5, spread).elements(DataType.FLOAT_VECTOR);
-    Column queryLists = lists(QUERIES, 5, spread);
+    Column lists = lists(ROWS, /* max= */ 12, spread);
+    Column queries = lists(QUERIES, /* max= */ 5, spread).elements(DataType.FLOAT_VECTOR);
+    Column queryLists = lists(QUERIES, /* max= */ 5, spread);
     Map<BuildParams, MetricType> kinds =
         Map.of(
-            BuildParams.hnsw(16, 100), MetricType.MAX_SIM_L2,
-            BuildParams.ivfFlat(64), MetricType.MAX_SIM_IP,
+            BuildParams.hnsw(/* m= */ 16, /* efConstruction= */ 100), MetricType.MAX_SIM_L2,
+            BuildParams.ivfFlat(/* nlist= */ 64), MetricType.MAX_SIM_IP,
             BuildParams.auto(), MetricType.MAX_SIM_COSINE);
     Map<String, String> params = Map.of("ef", "100", "nprobe", "24");
     SealedSegment exact = segment(lists);
@@ -180,15 +180,17 @@ class EmbeddingListIndexTest {
 
   @Test
   void honorsRetrievalAnnRatio() {
-    Column lists = lists(ROWS, 12, 0);
+    Column lists = lists(ROWS, /* max= */ 12, /* spread= */ 0);
     SealedSegment exact = segment(lists);
     SealedSegment indexed = segment(lists);
-    attach(indexed, BuildParams.hnsw(16, 100), MetricType.MAX_SIM);
-    Column queries = lists(QUERIES, 5, 0);
+    attach(indexed, BuildParams.hnsw(/* m= */ 16, /* efConstruction= */ 100), MetricType.MAX_SIM);
+    Column queries = lists(QUERIES, /* max= */ 5, /* spread= */ 0);
     SearchSpec few =
         new SearchSpec(LISTS, MetricType.MAX_SIM, queries, K, Map.of("retrieval_ann_ratio", "2"));
     SearchSpec many = new SearchSpec(LISTS, MetricType.MAX_SIM, queries, K, Map.of());
 
+    // Retrieving only 2k neighbors per query vector must lower recall, which shows that the ratio
+    // is applied.
     assertThat(recall(search(indexed, few, null), search(exact, few, null))).isBetween(0.2, 0.9);
     assertThat(recall(search(indexed, many, null), search(exact, many, null)))
         .isGreaterThanOrEqualTo(0.95);

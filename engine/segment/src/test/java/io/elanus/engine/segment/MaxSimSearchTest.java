@@ -34,6 +34,7 @@ class MaxSimSearchTest {
   private static final FieldId KEY = new FieldId(100);
   private static final FieldId LISTS = new FieldId(101);
 
+  /// Returns lists of up to `max` random vectors, each list flattened to its coordinates.
   private static List<List<Float>> lists(SplittableRandom random, int rows, int max) {
     List<List<Float>> lists = new ArrayList<>();
     for (int row = 0; row < rows; row++) {
@@ -52,6 +53,8 @@ class MaxSimSearchTest {
     return out.build();
   }
 
+  /// Compares the vectors at offset `i` of `a` and `j` of `b`. L2 is negated so that larger is
+  /// better.
   private static double similarity(MetricType metric, List<Float> a, int i, List<Float> b, int j) {
     double dot = 0;
     double squares = 0;

@@ -82,6 +82,8 @@ public final class SegmentFixtures {
     return "k" + key;
   }
 
+  /// Returns a random row: coordinates in `[-1, 1)`, a number below 50 (null in one of ten rows), a
+  /// text from `t0` to `t8`, and a real below 10.
   public static Row row(Rng rng, long key) {
     float[] vector = new float[DIM];
     for (int i = 0; i < DIM; i++) {
@@ -91,6 +93,7 @@ public final class SegmentFixtures {
     return new Row(key, vector, number, "t" + rng.nextInt(9), rng.nextInt(100) / 10f, array(rng));
   }
 
+  /// Returns up to four strings such as `1`, `e3` or `ee0`, or null in one of eight rows.
   private static @Nullable List<String> array(Rng rng) {
     if (rng.nextInt(8) == 0) {
       return null;

@@ -34,6 +34,9 @@ import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.Test;
 
 /// Compares growing and sealed segments with a naive row-by-row model on random histories.
+///
+/// Rows come from [SegmentFixtures]: `pk`, the 4-dimensional `vec`, and the scalars `num`, `text`,
+/// `real` and `arr` (field ids 100 to 105). The string form of key 1 is `k1`.
 class SegmentProperties {
   private static final Set<FieldId> INDEXED =
       Set.of(
@@ -66,6 +69,7 @@ class SegmentProperties {
       this.growing = new GrowingSegment(schema);
     }
 
+    /// Draws from a small range, including negative keys, so that inserts and deletes collide.
     long key() {
       return rng.nextInt(400) - 50L;
     }
@@ -184,6 +188,7 @@ class SegmentProperties {
       for (int i = 0; i < order.size(); i++) {
         Deleted delete = order.get(i);
         sealed.applyDeletes(keysOf(new long[] {delete.key}), new long[] {delete.tick});
+        // Reads between deletes populate the cache of live rows, which must not go stale.
         if (i % 7 == 0) {
           sealed.select(new HybridTs(rng.nextInt(2) == 0 ? tick : 100 + rng.nextInt(300)), null);
         }
@@ -244,6 +249,7 @@ class SegmentProperties {
 
   private static void compare(History history, Segment segment) {
     for (int i = 0; i < 12; i++) {
+      // From just before the history, which starts at 100, to just after its end.
       long readTs = 95L + history.rng.nextInt((int) history.tick - 90);
       long expired = history.rng.nextInt(3) == 0 ? readTs - history.rng.nextInt(100) : 0;
       Filter filter = filter(history);

@@ -43,6 +43,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the completeness and cancellation of segment reads with several index types.
+///
+/// Rows come from [SegmentFixtures]: `pk`, the 4-dimensional `vec`, and the scalars `num`, `text`,
+/// `real` and `arr` (field ids 100 to 105). The string form of key 1 is `k1`.
 class SegmentSearchTest {
   private static final CollectionSchema SCHEMA = SegmentFixtures.schema(/* stringKeys= */ false);
   private static final HybridTs TS = new HybridTs(7);
@@ -75,6 +78,7 @@ class SegmentSearchTest {
   }
 
   private void attachIndex(String type) {
+    // Deliberately poor parameters, so that approximate search misses rows.
     BuildParams params =
         IndexParams.parseBuild(
             IndexType.valueOf(type), Map.of("M", "2", "efConstruction", "8", "nlist", "32"));
@@ -82,7 +86,7 @@ class SegmentSearchTest {
         SegmentFixtures.VECTOR,
         vectors ->
             VectorIndexBuilder.build(
-                params, MetricType.L2, vectors, BuildContext.singleThreaded(1)));
+                params, MetricType.L2, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
   }
 
   private static SearchSpec spec(int k) {
@@ -101,7 +105,7 @@ class SegmentSearchTest {
   private void assertCancelled(Runnable work) {
     Cancellation cancellation = new Cancellation();
     cancellation.cancel(reason);
-    FairPool pool = new FairPool(new TestThreads(), "pool", 1, 1);
+    FairPool pool = new FairPool(new TestThreads(), "pool", /* size= */ 1, /* queueBound= */ 1);
     try (var _ = new Execution(pool, "c", cancellation, Reservation.UNTRACKED).enter()) {
       assertThatThrownBy(work::run).isSameAs(reason);
     }
@@ -154,6 +158,7 @@ class SegmentSearchTest {
 
   @Test
   void resolvesHashCollisionsOfOverflowGroups() {
+    // The bounded dictionary has room for "t1", but stores only hashes for "t2300" and "t2400".
     GroupOrdinals groups = segment.groupOrdinals(groupKey(SegmentFixtures.TEXT));
     String collision = "t23/O";
     assertThat(collision).hasSameHashCodeAs("t2300");
@@ -172,6 +177,7 @@ class SegmentSearchTest {
 
     assertCancelled(() -> segment.select(TS, filter));
 
+    // "t999" and "t1999", with two rows each.
     assertThat(segment.select(TS, filter).cardinality()).isEqualTo(4);
   }
 

@@ -153,6 +153,7 @@ class VectorTypesTest {
     double sign = metric.isLargerBetter() ? -1 : 1;
     for (int q = 0; q < outs.length; q++) {
       int query = q;
+      // `sign` makes the best score sort first. Sparse rows without a common term are not hits.
       double[] best =
           IntStream.range(0, ROWS)
               .filter(row -> row % 3 != 0 && !rows.isNull(row))
@@ -197,6 +198,8 @@ class VectorTypesTest {
     compareAll(/* nullable= */ true);
   }
 
+  /// Writes the same rows to a growing and a sealed segment, deletes every third key, and checks
+  /// fetches and searches.
   private static void compareAll(boolean nullable) {
     for (DataType type :
         List.of(
@@ -245,12 +248,15 @@ class VectorTypesTest {
       }
       boolean isSparse = type == DataType.SPARSE_FLOAT_VECTOR;
       if (isSparse || (nullable && type == DataType.FLOAT_VECTOR)) {
-        BuildParams params = isSparse ? BuildParams.sparse() : BuildParams.hnsw(8, 20);
+        BuildParams params =
+            isSparse
+                ? BuildParams.sparse()
+                : BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 20);
         sealed.attachIndex(
             VECTOR,
             vectors ->
                 VectorIndexBuilder.build(
-                    params, MetricType.IP, vectors, BuildContext.singleThreaded(1)));
+                    params, MetricType.IP, vectors, BuildContext.singleThreaded(/* seed= */ 1)));
         assertBest(sealed, MetricType.IP, rows, queries);
       }
       growing.release();

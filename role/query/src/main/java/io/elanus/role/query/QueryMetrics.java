@@ -14,6 +14,9 @@ import java.util.function.ToDoubleFunction;
 /// The `milvus_querynode_*` metrics of delegators and QueryNodes. Latencies are exported in
 /// seconds.
 ///
+/// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL. In
+/// metric names, `sq` stands for search and query.
+///
 /// Thread-safe.
 public final class QueryMetrics {
   private static final String PREFIX = "milvus_querynode_";

@@ -23,7 +23,7 @@ public record BuildContext(long seed, Executor executor, int parallelism, Worksp
 
   /// Returns a context that builds on the calling thread only.
   public static BuildContext singleThreaded(long seed) {
-    return new BuildContext(seed, Runnable::run, 1);
+    return new BuildContext(seed, Runnable::run, /* parallelism= */ 1);
   }
 
   /// Allocates native memory that lives as long as the index.

@@ -31,19 +31,20 @@ public record BuildParams(
   }
 
   public static BuildParams flat() {
-    return new BuildParams(IndexType.FLAT, 0, 0, 0);
+    return new BuildParams(IndexType.FLAT, /* m= */ 0, /* efConstruction= */ 0, /* nlist= */ 0);
   }
 
   public static BuildParams hnsw(int m, int efConstruction) {
-    return new BuildParams(IndexType.HNSW, m, efConstruction, 0);
+    return new BuildParams(IndexType.HNSW, m, efConstruction, /* nlist= */ 0);
   }
 
   public static BuildParams ivfFlat(int nlist) {
-    return new BuildParams(IndexType.IVF_FLAT, 0, 0, nlist);
+    return new BuildParams(IndexType.IVF_FLAT, /* m= */ 0, /* efConstruction= */ 0, nlist);
   }
 
   public static BuildParams sparse() {
-    return new BuildParams(IndexType.SPARSE_INVERTED_INDEX, 0, 0, 0);
+    return new BuildParams(
+        IndexType.SPARSE_INVERTED_INDEX, /* m= */ 0, /* efConstruction= */ 0, /* nlist= */ 0);
   }
 
   public static BuildParams minHash(MinHashParams minHashParams) {
@@ -52,7 +53,7 @@ public record BuildParams(
 
   /// Returns the parameters of AUTOINDEX.
   public static BuildParams auto() {
-    return new BuildParams(IndexType.AUTOINDEX, AUTO_M, AUTO_EF_CONSTRUCTION, 0);
+    return new BuildParams(IndexType.AUTOINDEX, AUTO_M, AUTO_EF_CONSTRUCTION, /* nlist= */ 0);
   }
 
   /// Returns the quantized variant `newType` of this index.

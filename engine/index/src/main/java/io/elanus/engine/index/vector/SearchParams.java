@@ -28,7 +28,8 @@ public record SearchParams(
     MinHashParams minHash,
     boolean reproducible) {
   /// A top-k search with the index's defaults.
-  public static final SearchParams DEFAULT = new SearchParams(0, 0, Float.NaN, Float.NaN);
+  public static final SearchParams DEFAULT =
+      new SearchParams(/* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN);
 
   public SearchParams(
       int ef,
@@ -38,7 +39,7 @@ public record SearchParams(
       float refineK,
       SparseParams sparse,
       MinHashParams minHash) {
-    this(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, false);
+    this(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, /* reproducible= */ false);
   }
 
   /// Creates parameters for dense vectors, without refinement.
@@ -48,15 +49,22 @@ public record SearchParams(
 
   /// Returns the parameters of a top-k search on sparse vectors.
   public static SearchParams ofSparse(SparseParams sparse) {
-    return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, sparse, MinHashParams.DEFAULT);
+    return new SearchParams(
+        /* ef= */ 0,
+        /* nprobe= */ 0,
+        Float.NaN,
+        Float.NaN,
+        /* refineK= */ 1,
+        sparse,
+        MinHashParams.DEFAULT);
   }
 
   public static SearchParams ofEf(int ef) {
-    return new SearchParams(ef, 0, Float.NaN, Float.NaN);
+    return new SearchParams(ef, /* nprobe= */ 0, Float.NaN, Float.NaN);
   }
 
   public static SearchParams ofNprobe(int nprobe) {
-    return new SearchParams(0, nprobe, Float.NaN, Float.NaN);
+    return new SearchParams(/* ef= */ 0, nprobe, Float.NaN, Float.NaN);
   }
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
@@ -75,7 +83,8 @@ public record SearchParams(
   }
 
   public SearchParams withReproducibleScores() {
-    return new SearchParams(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, true);
+    return new SearchParams(
+        ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, /* reproducible= */ true);
   }
 
   public boolean isRange() {

@@ -71,6 +71,7 @@ public final class TopK {
       long worst = keys[0];
       if (key < worst) {
         siftDown(key);
+        // The recorded ties are obsolete once the worst score improves.
         tiedCount = isTie(worst, keys[0]) ? tiedCount : 0;
         keepTie(worst);
       } else {
@@ -81,7 +82,7 @@ public final class TopK {
 
   private void growKeys() {
     int capacity = Math.min(2 * size, Math.max(k, 16));
-    WorkScope.reserve(8L * (capacity - size));
+    WorkScope.reserve((long) Long.BYTES * (capacity - size));
     keys = Arrays.copyOf(keys, capacity);
   }
 
@@ -93,7 +94,7 @@ public final class TopK {
   private void keepTie(long key) {
     if (isTie(key, keys[0])) {
       if (tiedCount == tied.length) {
-        WorkScope.reserve(4L * tiedCount);
+        WorkScope.reserve((long) Integer.BYTES * tiedCount);
         tied = Arrays.copyOf(tied, Math.max(16, 2 * tiedCount));
       }
       tied[tiedCount++] = (int) key;
@@ -190,6 +191,7 @@ public final class TopK {
   public void trim() {
     tied = NO_ROWS;
     tiedCount = 0;
+    // A few spare entries are not worth a copy.
     if (keys.length > size + 8) {
       keys = Arrays.copyOf(keys, Math.max(1, size));
     }
@@ -197,7 +199,7 @@ public final class TopK {
 
   /// Returns the size on the heap.
   public long sizeBytes() {
-    return sizeBytes(keys.length) + 4L * tied.length;
+    return sizeBytes(keys.length) + (long) Integer.BYTES * tied.length;
   }
 
   /// Returns the size on the heap of a trimmed result with this many hits: the object and array

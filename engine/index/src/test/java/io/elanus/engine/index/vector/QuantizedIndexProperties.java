@@ -18,6 +18,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Compares the quantized index types with brute-force search.
+///
+/// Each data set is split into the indexed rows (`base`) and a few trailing rows that serve as
+/// queries.
 class QuantizedIndexProperties {
   private static final List<MetricType> METRICS =
       List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
@@ -52,6 +55,7 @@ class QuantizedIndexProperties {
       cases.add(new IndexCase(type, Map.of("sq_type", "BF16"), 0.97, 0.98));
       cases.add(new IndexCase(type, Map.of("sq_type", "FP16"), 0.98, 0.98));
     }
+    // IVF_PQ and DISKANN ignore refine_k, so their two thresholds are equal.
     cases.add(new IndexCase(IndexType.IVF_PQ, Map.of("m", "16"), 0.7, 0.7));
     cases.add(new IndexCase(IndexType.IVF_RABITQ, Map.of(), 0.15, 0.4));
     cases.add(new IndexCase(IndexType.SCANN, Map.of(), 0.35, 0.65));
@@ -64,7 +68,7 @@ class QuantizedIndexProperties {
 
   private static VectorIndex build(IndexCase indexCase, MetricType metric, TestVectors vectors) {
     return VectorIndexBuilder.build(
-        indexCase.build(), metric, vectors.column(), BuildContext.singleThreaded(7));
+        indexCase.build(), metric, vectors.column(), BuildContext.singleThreaded(/* seed= */ 7));
   }
 
   private static SearchParams highRecallParams() {
@@ -81,9 +85,10 @@ class QuantizedIndexProperties {
       for (IndexCase indexCase : CASES) {
         VectorIndex index = build(indexCase, metric, base);
         assertThat(index.type()).isEqualTo(indexCase.type);
-        double recall = TestVectors.recall(index, base, queries, 10, highRecallParams(), null);
+        double recall =
+            TestVectors.recall(index, base, queries, /* k= */ 10, highRecallParams(), null);
         SearchParams deeper = highRecallParams().withRefineK(3);
-        double refined = TestVectors.recall(index, base, queries, 10, deeper, null);
+        double refined = TestVectors.recall(index, base, queries, /* k= */ 10, deeper, null);
         assertThat(recall).as("%s %s", indexCase, metric).isGreaterThan(indexCase.recall);
         assertThat(refined).as("%s %s refined", indexCase, metric).isGreaterThan(indexCase.refined);
       }
@@ -100,7 +105,8 @@ class QuantizedIndexProperties {
     Column column = Column.fixed(DataType.FLOAT_VECTOR, 32, 6000, data, null);
     BuildParams build = IndexParams.parseBuild(IndexType.DISKANN, Map.of("max_degree", "16"));
     VectorIndex index =
-        VectorIndexBuilder.build(build, MetricType.L2, column, BuildContext.singleThreaded(7));
+        VectorIndexBuilder.build(
+            build, MetricType.L2, column, BuildContext.singleThreaded(/* seed= */ 7));
     List<List<Integer>> before = hits(index, all.slice(6000, 6100));
 
     data.fill((byte) 0);
@@ -112,7 +118,7 @@ class QuantizedIndexProperties {
     List<List<Integer>> hits = new ArrayList<>();
     TopK out = new TopK();
     for (float[] query : queries.rows) {
-      index.search(TestVectors.column(query), 0, 5, SearchParams.ofEf(5), null, out);
+      index.search(TestVectors.column(query), 0, /* k= */ 5, SearchParams.ofEf(5), null, out);
       hits.add(TestVectors.rowsOf(out));
     }
     return hits;
@@ -124,13 +130,13 @@ class QuantizedIndexProperties {
         TestVectors.clustered(/* seed= */ 8, /* count= */ 6010, /* dim= */ 16, /* clusters= */ 30);
     TestVectors base = all.slice(0, 6000);
     TestVectors queries = all.slice(6000, 6010);
-    RowSet filter = TestVectors.randomSet(4, 6000, 0.5);
+    RowSet filter = TestVectors.randomSet(/* seed= */ 4, 6000, /* fraction= */ 0.5);
     SearchParams range = highRecallParams().withRange(8, 4);
     for (IndexCase indexCase : CASES) {
       VectorIndex index = build(indexCase, MetricType.L2, base);
       TopK out = new TopK();
       for (float[] query : queries.rows) {
-        index.search(TestVectors.column(query), 0, 20, highRecallParams(), filter, out);
+        index.search(TestVectors.column(query), 0, /* k= */ 20, highRecallParams(), filter, out);
         assertThat(out.size()).as("%s", indexCase).isEqualTo(20);
         for (int i = 0; i < out.size(); i++) {
           double score = TestVectors.score(MetricType.L2, query, base.rows[out.rowAt(i)]);
@@ -138,11 +144,12 @@ class QuantizedIndexProperties {
           assertThat(filter.contains(out.rowAt(i))).isTrue();
         }
       }
-      double recall = TestVectors.recall(index, base, queries, 50, range, filter);
+      double recall = TestVectors.recall(index, base, queries, /* k= */ 50, range, filter);
       assertThat(recall).as("%s range", indexCase).isGreaterThan(0.93);
     }
   }
 
+  /// Rows 0 to 19 are zero vectors, and rows 20 to 39 all equal the query.
   @Test
   void handlesDuplicateAndEmptyInput() {
     float[][] rows = new float[40][16];
@@ -152,12 +159,12 @@ class QuantizedIndexProperties {
     for (IndexCase indexCase : CASES) {
       VectorIndex index = build(indexCase, MetricType.COSINE, TestVectors.of(rows));
       TopK out = new TopK();
-      index.search(TestVectors.column(rows[30]), 0, 100, SearchParams.DEFAULT, null, out);
+      index.search(TestVectors.column(rows[30]), 0, /* k= */ 100, SearchParams.DEFAULT, null, out);
       assertThat(TestVectors.rowsOf(out)).as("%s", indexCase).hasSize(40).startsWith(20, 21);
       Column none = new ColumnBuilder(DataType.FLOAT_VECTOR, 16, 1).build();
       VectorIndex empty =
           VectorIndexBuilder.build(
-              indexCase.build(), MetricType.L2, none, BuildContext.singleThreaded(1));
+              indexCase.build(), MetricType.L2, none, BuildContext.singleThreaded(/* seed= */ 1));
       empty.search(TestVectors.column(rows[0]), 0, 10, SearchParams.DEFAULT, null, out);
       assertThat(out.size()).isZero();
     }

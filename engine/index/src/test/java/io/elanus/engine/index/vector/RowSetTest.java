@@ -44,13 +44,21 @@ class RowSetTest {
     TestVectors base =
         TestVectors.clustered(/* seed= */ 1, /* count= */ 100, /* dim= */ 4, /* clusters= */ 3);
     for (BuildParams buildParams :
-        new BuildParams[] {BuildParams.flat(), BuildParams.hnsw(4, 20), BuildParams.ivfFlat(2)}) {
+        new BuildParams[] {
+          BuildParams.flat(),
+          BuildParams.hnsw(/* m= */ 4, /* efConstruction= */ 20),
+          BuildParams.ivfFlat(/* nlist= */ 2)
+        }) {
       VectorIndex index =
           VectorIndexBuilder.build(
-              buildParams, MetricType.L2, base.column(), BuildContext.singleThreaded(1));
+              buildParams,
+              MetricType.L2,
+              base.column(),
+              BuildContext.singleThreaded(/* seed= */ 1));
       assertThatExceptionOfType(InvariantViolation.class)
           .isThrownBy(() ->
-              index.search(base.column(), 0, 1, SearchParams.DEFAULT, RowSet.all(101), new TopK()));
+              index.search(
+                  base.column(), 0, /* k= */ 1, SearchParams.DEFAULT, RowSet.all(101), new TopK()));
     }
   }
 }

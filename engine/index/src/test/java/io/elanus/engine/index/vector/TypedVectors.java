@@ -66,6 +66,8 @@ public final class TypedVectors {
     return out.build();
   }
 
+  /// Appends a row as `type`: scaled by 40 to span the int8 range, or as sign bits for binary
+  /// vectors.
   private static void add(ColumnBuilder out, DataType type, float[] row) {
     switch (type) {
       case INT8_VECTOR -> {

@@ -22,17 +22,23 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /// Compares FLAT, HNSW, IVF_FLAT and AUTOINDEX with brute-force search.
+///
+/// Each data set is split into the indexed rows (`base`) and a few trailing rows that serve as
+/// queries.
 class VectorIndexProperties {
   private static final List<MetricType> METRICS =
       List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
 
   private static final List<BuildParams> INDEX_PARAMS =
-      List.of(BuildParams.flat(), BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16));
+      List.of(
+          BuildParams.flat(),
+          BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 80),
+          BuildParams.ivfFlat(/* nlist= */ 16));
 
   private static VectorIndex build(
       BuildParams buildParams, MetricType metric, TestVectors vectors) {
     return VectorIndexBuilder.build(
-        buildParams, metric, vectors.column(), BuildContext.singleThreaded(7));
+        buildParams, metric, vectors.column(), BuildContext.singleThreaded(/* seed= */ 7));
   }
 
   private static SearchParams highRecallParams() {
@@ -50,7 +56,7 @@ class VectorIndexProperties {
           RowSet filter = TestVectors.randomSet(dim, 1050, selectivity);
           double recall =
               TestVectors.recall(
-                  index, base, all.slice(1050, 1080), 10, SearchParams.DEFAULT, filter);
+                  index, base, all.slice(1050, 1080), /* k= */ 10, SearchParams.DEFAULT, filter);
           assertThat(recall)
               .as("%s dim %d fraction %s", metric, dim, selectivity)
               .isGreaterThan(0.996);
@@ -69,7 +75,8 @@ class VectorIndexProperties {
       TestVectors queries = all.slice(6000, 6060);
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index = build(buildParams, metric, base);
-        double recall = TestVectors.recall(index, base, queries, 10, highRecallParams(), null);
+        double recall =
+            TestVectors.recall(index, base, queries, /* k= */ 10, highRecallParams(), null);
         assertThat(recall).as("%s %s", buildParams.type(), metric).isGreaterThan(0.95);
       }
     }
@@ -85,7 +92,7 @@ class VectorIndexProperties {
         VectorIndex index = build(buildParams, metric, base);
         TopK out = new TopK();
         for (float[] query : all.slice(3000, 3010).rows) {
-          index.search(TestVectors.column(query), 0, 20, highRecallParams(), null, out);
+          index.search(TestVectors.column(query), 0, /* k= */ 20, highRecallParams(), null, out);
           assertThat(out.size()).isEqualTo(20);
           for (int i = 0; i < out.size(); i++) {
             double score = TestVectors.score(metric, query, base.rows[out.rowAt(i)]);
@@ -112,10 +119,11 @@ class VectorIndexProperties {
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
       for (double selectivity : new double[] {0, 0.0002, 0.01, 0.2, 0.4, 0.55, 0.7, 0.95}) {
-        RowSet filter = TestVectors.randomSet(4, 20_000, selectivity);
+        RowSet filter = TestVectors.randomSet(/* seed= */ 4, 20_000, selectivity);
         TopK out = new TopK();
         for (float[] query : all.slice(20_000, 20_020).rows) {
-          index.search(TestVectors.column(query), 0, 10, SearchParams.ofEf(16), filter, out);
+          index.search(
+              TestVectors.column(query), 0, /* k= */ 10, SearchParams.ofEf(16), filter, out);
           assertThat(TestVectors.rowsOf(out)).allMatch(filter::contains).doesNotHaveDuplicates();
           assertThat(out.size())
               .as("%s fraction %s", buildParams.type(), selectivity)
@@ -133,17 +141,21 @@ class VectorIndexProperties {
     TestVectors base = all.slice(0, 40_000);
     Map<String, RowSet> filters = new TreeMap<>();
     for (double selectivity : new double[] {0.01, 0.28, 0.5, 0.9}) {
-      filters.put("fraction " + selectivity, TestVectors.randomSet(4, 40_000, selectivity));
+      filters.put(
+          "fraction " + selectivity, TestVectors.randomSet(/* seed= */ 4, 40_000, selectivity));
     }
     filters.put("one side", setOf(base, row -> row[0] > 0.2));
     filters.put("islands", setOf(base, row -> (Math.round(row[0]) + Math.round(row[1])) % 2 == 0));
     for (BuildParams buildParams :
-        List.of(BuildParams.hnsw(12, 100), new BuildParams(IndexType.AUTOINDEX, 12, 100, 0))) {
+        List.of(
+            BuildParams.hnsw(/* m= */ 12, /* efConstruction= */ 100),
+            new BuildParams(
+                IndexType.AUTOINDEX, /* m= */ 12, /* efConstruction= */ 100, /* nlist= */ 0))) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
       filters.forEach((name, filter) -> {
         double recall =
             TestVectors.recall(
-                index, base, all.slice(40_000, 40_030), 10, SearchParams.ofEf(64), filter);
+                index, base, all.slice(40_000, 40_030), /* k= */ 10, SearchParams.ofEf(64), filter);
         assertThat(recall).as("%s, %s", buildParams.type(), name).isGreaterThan(0.95);
       });
     }
@@ -165,7 +177,8 @@ class VectorIndexProperties {
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index = build(buildParams, metric, base);
         TopK out = new TopK();
-        index.search(TestVectors.column(base.rows[0]), 0, 16_384, SearchParams.DEFAULT, null, out);
+        index.search(
+            TestVectors.column(base.rows[0]), 0, /* k= */ 16_384, SearchParams.DEFAULT, null, out);
         assertThat(TestVectors.rowsOf(out)).hasSize(300).doesNotHaveDuplicates();
       }
     }
@@ -181,9 +194,10 @@ class VectorIndexProperties {
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index =
           VectorIndexBuilder.build(
-              buildParams, MetricType.COSINE, column, BuildContext.singleThreaded(1));
+              buildParams, MetricType.COSINE, column, BuildContext.singleThreaded(/* seed= */ 1));
       TopK out = new TopK();
-      index.search(TestVectors.column(new float[5]), 0, 10, SearchParams.DEFAULT, null, out);
+      index.search(
+          TestVectors.column(new float[5]), 0, /* k= */ 10, SearchParams.DEFAULT, null, out);
       assertThat(out.size()).isZero();
     }
   }
@@ -198,7 +212,8 @@ class VectorIndexProperties {
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
       TopK out = new TopK();
-      index.search(TestVectors.column(new float[] {250, 1}), 0, 4, highRecallParams(), null, out);
+      index.search(
+          TestVectors.column(new float[] {250, 1}), 0, /* k= */ 4, highRecallParams(), null, out);
       assertThat(TestVectors.rowsOf(out))
           .as("%s", buildParams.type())
           .containsExactly(250, 750, 1250, 1750);
@@ -212,12 +227,14 @@ class VectorIndexProperties {
       VectorIndex index = build(buildParams, MetricType.COSINE, base);
       TopK out = new TopK();
 
-      index.search(TestVectors.column(new float[] {2, 0}), 0, 3, SearchParams.DEFAULT, null, out);
+      index.search(
+          TestVectors.column(new float[] {2, 0}), 0, /* k= */ 3, SearchParams.DEFAULT, null, out);
       assertThat(TestVectors.rowsOf(out)).containsExactly(1, 0, 2);
       assertThat(List.of(out.scoreAt(0), out.scoreAt(1), out.scoreAt(2)))
           .containsExactly(1f, 0f, -1f);
 
-      index.search(TestVectors.column(new float[] {0, 0}), 0, 3, SearchParams.DEFAULT, null, out);
+      index.search(
+          TestVectors.column(new float[] {0, 0}), 0, /* k= */ 3, SearchParams.DEFAULT, null, out);
       assertThat(TestVectors.rowsOf(out)).containsExactly(0, 1, 2);
       assertThat(out.scoreAt(2)).isZero();
     }
@@ -231,6 +248,7 @@ class VectorIndexProperties {
     TestVectors base = all.slice(0, 12_000);
     TestVectors queries = all.slice(12_000, 12_020);
     for (MetricType metric : METRICS) {
+      // The radius and the range filter.
       float[] bounds =
           switch (metric) {
             case L2 -> new float[] {6, 3};
@@ -240,12 +258,17 @@ class VectorIndexProperties {
       SearchParams params = highRecallParams().withRange(bounds[0], bounds[1]);
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index = build(buildParams, metric, base);
-        double recall = TestVectors.recall(index, base, queries, 50, params, null);
+        double recall = TestVectors.recall(index, base, queries, /* k= */ 50, params, null);
         assertThat(recall).as("%s %s", buildParams.type(), metric).isGreaterThan(0.93);
         TopK out = new TopK();
         for (float[] query : queries.rows) {
           index.search(
-              TestVectors.column(query), 0, 50, params, TestVectors.randomSet(1, 12_000, 0.9), out);
+              TestVectors.column(query),
+              0,
+              /* k= */ 50,
+              params,
+              TestVectors.randomSet(/* seed= */ 1, 12_000, /* fraction= */ 0.9),
+              out);
           for (int i = 0; i < out.size(); i++) {
             assertThat(params.inRange(out.scoreAt(i), metric)).isTrue();
           }
@@ -254,24 +277,27 @@ class VectorIndexProperties {
     }
   }
 
+  /// Uses 32 clusters of 100 rows at x = 0, 10, 20 and so on. The inner bound 95², or the filter,
+  /// excludes the first ten, which is more than `nprobe`.
   @Test
   void ivfRangeSearchProbesPastNearerOrFilteredLists() {
     float[][] vectors = new float[3200][];
     for (int i = 0; i < vectors.length; i++) {
       vectors[i] = new float[] {i / 100 * 10 + i % 100 * 0.01f, 0};
     }
-    VectorIndex index = build(BuildParams.ivfFlat(32), MetricType.L2, TestVectors.of(vectors));
+    VectorIndex index =
+        build(BuildParams.ivfFlat(/* nlist= */ 32), MetricType.L2, TestVectors.of(vectors));
     Column query = TestVectors.column(new float[] {0, 0});
     SearchParams params = SearchParams.ofNprobe(8);
     TopK out = new TopK();
 
-    index.search(query, 0, 10, params.withRange(Float.MAX_VALUE, 95 * 95), null, out);
+    index.search(query, 0, /* k= */ 10, params.withRange(Float.MAX_VALUE, 95 * 95), null, out);
     assertThat(TestVectors.rowsOf(out)).hasSize(10).startsWith(1000, 1001);
 
     BitSet far = new BitSet();
     far.set(1000, 3200);
     RowSet filter = RowSet.of(far.toLongArray(), 3200);
-    index.search(query, 0, 10, params.withRange(Float.MAX_VALUE, 0), filter, out);
+    index.search(query, 0, /* k= */ 10, params.withRange(Float.MAX_VALUE, 0), filter, out);
     assertThat(TestVectors.rowsOf(out)).hasSize(10).startsWith(1000, 1001);
   }
 
@@ -280,7 +306,7 @@ class VectorIndexProperties {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 8, /* count= */ 5100, /* dim= */ 100, /* clusters= */ 30);
     TestVectors base = all.slice(0, 5000);
-    RowSet filter = TestVectors.randomSet(6, 5000, 0.3);
+    RowSet filter = TestVectors.randomSet(/* seed= */ 6, 5000, /* fraction= */ 0.3);
     Column queries = all.slice(5000, 5100).column();
     for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index = build(buildParams, MetricType.COSINE, base);
@@ -293,7 +319,7 @@ class VectorIndexProperties {
         for (RowSet accepted : new RowSet[] {null, filter}) {
           index.searchAll(queries, 0, 100, 10, params, accepted, outs);
           for (int i = 0; i < outs.length; i++) {
-            index.search(queries, i, 10, params, accepted, single);
+            index.search(queries, i, /* k= */ 10, params, accepted, single);
             assertThat(TestVectors.rowsOf(outs[i])).isEqualTo(TestVectors.rowsOf(single));
           }
         }
@@ -310,9 +336,13 @@ class VectorIndexProperties {
       for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index =
             VectorIndexBuilder.build(
-                buildParams, MetricType.L2, base.column(), new BuildContext(7, pool, 4));
+                buildParams,
+                MetricType.L2,
+                base.column(),
+                new BuildContext(/* seed= */ 7, pool, /* parallelism= */ 4));
         double recall =
-            TestVectors.recall(index, base, all.slice(8000, 8060), 10, highRecallParams(), null);
+            TestVectors.recall(
+                index, base, all.slice(8000, 8060), /* k= */ 10, highRecallParams(), null);
         assertThat(recall).as("%s", buildParams.type()).isGreaterThan(0.95);
       }
     }
@@ -328,7 +358,7 @@ class VectorIndexProperties {
       List<List<Integer>> serial = new ArrayList<>();
       TopK out = new TopK();
       for (float[] query : all.slice(8000, 8100).rows) {
-        index.search(TestVectors.column(query), 0, 10, highRecallParams(), null, out);
+        index.search(TestVectors.column(query), 0, /* k= */ 10, highRecallParams(), null, out);
         serial.add(TestVectors.rowsOf(out));
       }
       try (ExecutorService pool = Executors.newFixedThreadPool(8)) {
@@ -339,7 +369,8 @@ class VectorIndexProperties {
                 TopK topK = new TopK();
                 List<List<Integer>> found = new ArrayList<>();
                 for (float[] query : all.slice(8000, 8100).rows) {
-                  index.search(TestVectors.column(query), 0, 10, highRecallParams(), null, topK);
+                  index.search(
+                      TestVectors.column(query), 0, /* k= */ 10, highRecallParams(), null, topK);
                   found.add(TestVectors.rowsOf(topK));
                 }
                 return found;
@@ -360,16 +391,27 @@ class VectorIndexProperties {
             TestVectors.clustered(/* seed= */ 13, /* count= */ 6060, dim, /* clusters= */ 60);
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
-        VectorIndex plain = build(BuildParams.hnsw(8, 60), metric, base);
-        VectorIndex quantized = build(new BuildParams(IndexType.AUTOINDEX, 8, 60, 0), metric, base);
+        VectorIndex plain =
+            build(BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60), metric, base);
+        VectorIndex quantized =
+            build(
+                new BuildParams(
+                    IndexType.AUTOINDEX, /* m= */ 8, /* efConstruction= */ 60, /* nlist= */ 0),
+                metric,
+                base);
         assertThat(quantized.type()).isEqualTo(IndexType.AUTOINDEX);
         SearchParams params = SearchParams.ofEf(100);
-        double baseline = TestVectors.recall(plain, base, queries, 10, params, null);
-        double recall = TestVectors.recall(quantized, base, queries, 10, params, null);
+        double baseline = TestVectors.recall(plain, base, queries, /* k= */ 10, params, null);
+        double recall = TestVectors.recall(quantized, base, queries, /* k= */ 10, params, null);
         assertThat(recall).as("%s dim %s", metric, dim).isGreaterThan(baseline - 0.04);
         double filtered =
             TestVectors.recall(
-                quantized, base, queries, 10, params, TestVectors.randomSet(2, 6000, 0.5));
+                quantized,
+                base,
+                queries,
+                /* k= */ 10,
+                params,
+                TestVectors.randomSet(/* seed= */ 2, 6000, /* fraction= */ 0.5));
         assertThat(filtered).as("%s dim %s filtered", metric, dim).isGreaterThan(0.95);
       }
     }
@@ -387,10 +429,16 @@ class VectorIndexProperties {
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
         SearchParams params = SearchParams.ofEf(100);
-        VectorIndex plain = build(BuildParams.hnsw(8, 60), metric, base);
-        VectorIndex auto = build(new BuildParams(IndexType.AUTOINDEX, 8, 60, 0), metric, base);
-        double baseline = TestVectors.recall(plain, base, queries, 10, params, null);
-        double recall = TestVectors.recall(auto, base, queries, 10, params, null);
+        VectorIndex plain =
+            build(BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60), metric, base);
+        VectorIndex auto =
+            build(
+                new BuildParams(
+                    IndexType.AUTOINDEX, /* m= */ 8, /* efConstruction= */ 60, /* nlist= */ 0),
+                metric,
+                base);
+        double baseline = TestVectors.recall(plain, base, queries, /* k= */ 10, params, null);
+        double recall = TestVectors.recall(auto, base, queries, /* k= */ 10, params, null);
         assertThat(recall).as("%s fraction %s", metric, fraction).isGreaterThan(baseline - 0.04);
       }
     }

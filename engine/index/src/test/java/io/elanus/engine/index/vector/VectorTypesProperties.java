@@ -29,7 +29,8 @@ class VectorTypesProperties {
   }
 
   private static VectorIndex build(BuildParams buildParams, MetricType metric, Column vectors) {
-    return VectorIndexBuilder.build(buildParams, metric, vectors, BuildContext.singleThreaded(7));
+    return VectorIndexBuilder.build(
+        buildParams, metric, vectors, BuildContext.singleThreaded(/* seed= */ 7));
   }
 
   /// Returns the rounding tolerance for a sum of `dim` products of values up to 250.
@@ -71,8 +72,10 @@ class VectorTypesProperties {
               ? new int[] {8, 16, 64, 72, 1000}
               : new int[] {2, 7, 16, 17, 40, 100};
       for (int dim : dims) {
-        Column rows = TypedVectors.withEdgeValues(type, dim, 700, dim, 6);
-        Column queries = TypedVectors.withEdgeValues(type, dim + 1, 9, dim, 6);
+        Column rows =
+            TypedVectors.withEdgeValues(type, dim, /* rows= */ 700, dim, /* clusters= */ 6);
+        Column queries =
+            TypedVectors.withEdgeValues(type, dim + 1, /* rows= */ 9, dim, /* clusters= */ 6);
         for (MetricType metric : TypedVectors.metrics(type)) {
           for (double selectivity : new double[] {0.02, 0.6, 1}) {
             assertExact(
@@ -109,11 +112,15 @@ class VectorTypesProperties {
     // With a larger ef, the planner would scan this few rows instead of searching the graph.
     SearchParams params = new SearchParams(/* ef= */ 64, /* nprobe= */ 12, Float.NaN, Float.NaN);
     List<BuildParams> indexParams =
-        List.of(BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16), BuildParams.auto());
+        List.of(
+            BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 80),
+            BuildParams.ivfFlat(/* nlist= */ 16),
+            BuildParams.auto());
     for (DataType type : types()) {
       Column rows =
           TypedVectors.clustered(
               type, /* seed= */ 3, /* rows= */ 3300, /* dim= */ 64, /* clusters= */ 40);
+      // The same seed repeats the indexed rows; only the 30 additional ones serve as queries.
       Column queries =
           TypedVectors.clustered(
               type, /* seed= */ 3, /* rows= */ 3330, /* dim= */ 64, /* clusters= */ 40);
@@ -154,8 +161,8 @@ class VectorTypesProperties {
         for (BuildParams buildParams :
             List.of(
                 BuildParams.flat(),
-                BuildParams.hnsw(6, 40),
-                BuildParams.ivfFlat(12),
+                BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 40),
+                BuildParams.ivfFlat(/* nlist= */ 12),
                 BuildParams.auto())) {
           VectorIndex built = build(buildParams, metric, rows);
           ByteArrayOutputStream bytes = new ByteArrayOutputStream();

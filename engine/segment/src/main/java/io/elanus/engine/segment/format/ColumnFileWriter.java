@@ -36,6 +36,7 @@ final class ColumnFileWriter {
     } else {
       for (Column column : columns) {
         long width = type.widthBytes(column.dim());
+        // ordinalAt(rows) is the number of stored values; null vectors take no space.
         out.sink().bytes(column.data(), 0, width * column.ordinalAt(column.rows()));
       }
       out.end(SegmentManifest.DATA);
@@ -48,6 +49,7 @@ final class ColumnFileWriter {
     }
   }
 
+  /// Writes `rows + 1` int32 offsets, rebased to the concatenated data.
   private void writeOffsets(BlockSink sink) throws IOException {
     long base = 0;
     for (Column column : columns) {
@@ -64,6 +66,7 @@ final class ColumnFileWriter {
     sink.i32((int) base);
   }
 
+  /// Writes one bit per row, set unless the row is null. Omits the section if there are no nulls.
   private void writeValidity(SectionSink out) throws IOException {
     boolean anyNull = false;
     for (Column column : columns) {

@@ -36,6 +36,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
 
   /// Stores the deletes under `key`. Blocks on the object store.
   public WriteResult write(ObjectStore store, String key) {
+    // Only an initial capacity: the framing, plus an INT64 key, timestamp and partition per delete.
     ByteWriter out = new ByteWriter(32 + 24 * ticks.length);
     out.i32(MAGIC).i32(VERSION);
     ColumnCodec.write(keys, out);
@@ -61,6 +62,7 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   ///   DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
   public static DeltaLog read(ObjectStore store, String key) {
     byte[] bytes = SegmentObjects.getOrFail(store, key);
+    // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, Math.max(0, body));

@@ -16,6 +16,8 @@ import java.util.List;
 /// Not thread-safe.
 public final class RowSorter {
   private final Workspace workspace;
+
+  /// The columns of the added strings; empty if the values are numeric.
   private final List<Column> columns = new ArrayList<>();
 
   /// The [#numericKey] of each row, or `column index << 32 | row` for strings.
@@ -55,6 +57,7 @@ public final class RowSorter {
 
   private static long ordered(double value) {
     long bits = Double.doubleToLongBits(value + 0.0); // Normalizes -0.0 to 0.0.
+    // Inverts all bits but the sign of a negative value, so that the longs sort like the doubles.
     return bits ^ (bits >> 63 & Long.MAX_VALUE);
   }
 

@@ -7,6 +7,8 @@ import java.io.IOException;
 /// Not thread-safe.
 final class SectionSink {
   private final BlockSink sink;
+
+  /// The offset of section `i` at index `2i` and its length at `2i + 1`; zeros if it is absent.
   private final long[] table = new long[2 * SegmentManifest.SECTIONS];
 
   SectionSink(BlockSink sink) {

@@ -44,6 +44,7 @@ public final class SegmentFormat {
   /// The number of rows that one entry of a [ZoneMap] describes.
   public static final int ZONE_ROWS = 4096;
 
+  /// The size of a [ZoneMap] entry: two 8-byte bounds, an int32 null count and padding.
   static final int ZONE_BYTES = 24;
 
   /// The file name of the [SegmentManifest].

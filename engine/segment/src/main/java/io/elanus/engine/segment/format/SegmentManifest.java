@@ -136,6 +136,7 @@ public record SegmentManifest(
   /// @throws DbException DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version
   ///   wrote it
   public static SegmentManifest decode(String key, byte[] bytes) {
+    // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, Math.max(0, body));

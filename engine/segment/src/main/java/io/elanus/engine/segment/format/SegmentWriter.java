@@ -138,6 +138,7 @@ public final class SegmentWriter {
     return bytes.length;
   }
 
+  /// Returns the value distribution of each TIMESTAMPTZ field, not of the row timestamps.
   private List<SegmentStats.Quintiles> timestampQuantiles() {
     return schema.fields().stream()
         .filter(field -> field.type() == DataType.TIMESTAMPTZ)
@@ -165,6 +166,7 @@ public final class SegmentWriter {
     write(new SegmentManifest(rows, old.schemaVersion(), ts, ts, old.keyField(), files));
   }
 
+  /// Returns the field's columns in row order, with defaults for the batches that lack it.
   private List<Column> columnsOf(FieldSchema field) {
     List<Column> columns = new ArrayList<>();
     int missing = 0;
@@ -197,6 +199,7 @@ public final class SegmentWriter {
         sections -> new ColumnFileWriter(field.type(), columns, rows).write(sections));
   }
 
+  /// Writes a term index. Term files keep the analyzer version in the header's dimension field.
   private FileEntry writeTerms(FieldSchema field) {
     return write(
         SegmentFormat.termsName(field.id()),

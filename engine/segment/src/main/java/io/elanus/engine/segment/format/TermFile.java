@@ -78,6 +78,7 @@ public final class TermFile {
   /// Returns a zero-copy view of one block.
   public static PackedTerms read(MappedFile file, int block) {
     MemorySegment sizes = file.sectionOrFail(BLOCKS);
+    // Sums the term counts and postings sizes of the preceding blocks.
     long term = 0;
     long postingsOffset = 0;
     for (int i = 0; i < block; i++) {
@@ -86,6 +87,7 @@ public final class TermFile {
     }
     int terms = sizes.get(INT, 8L * block);
     int postingsBytes = sizes.get(INT, 8L * block + 4);
+    // Each block has one more start than terms, so its starts begin at index term + block.
     return new PackedTerms(
         file.sectionOrFail(TERMS).asSlice(8 * term, 8L * terms),
         file.sectionOrFail(STARTS).asSlice(4 * (term + block), 4L * (terms + 1)),

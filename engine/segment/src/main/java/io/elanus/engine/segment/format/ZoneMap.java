@@ -73,6 +73,7 @@ public final class ZoneMap {
     for (int i = 0; i < Long.BYTES; i++) {
       prefixKey = prefixKey << 8 | (i < utf8.length ? utf8[i] & 0xff : 0);
     }
+    // Flipping the sign bit makes signed comparison follow the unsigned byte order.
     return prefixKey ^ Long.MIN_VALUE;
   }
 
@@ -160,6 +161,7 @@ public final class ZoneMap {
         nulls++;
       } else if (type.isFloating()) {
         double value = type == DataType.FLOAT ? column.floatAt(row) : column.doubleAt(row);
+        // NaN is unordered, so its zone must overlap every range.
         if (Double.isNaN(value)) {
           minDouble = Double.NEGATIVE_INFINITY;
           maxDouble = Double.POSITIVE_INFINITY;

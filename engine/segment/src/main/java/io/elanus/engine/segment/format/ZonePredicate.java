@@ -39,6 +39,7 @@ public sealed interface ZonePredicate {
     public boolean mayMatch(ZoneMap zones, int zone) {
       long min = zones.minLong(zone);
       long max = zones.maxLong(zone);
+      // A minimum above the maximum marks a zone with only nulls.
       return min <= max && min <= high && max >= low;
     }
   }
@@ -100,6 +101,8 @@ public sealed interface ZonePredicate {
     return List.copyOf(predicates);
   }
 
+  /// Adds the range predicates for a field. Bounds are always inclusive, which for a strict
+  /// comparison merely prunes less.
   private static void addBetween(
       FieldRef field, List<Value> lows, List<Value> highs, List<ZonePredicate> to) {
     ZonePredicate predicate = between(field, lows, highs);

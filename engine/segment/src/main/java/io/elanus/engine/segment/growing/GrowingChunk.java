@@ -29,7 +29,10 @@ final class GrowingChunk {
   final int firstRow;
   final int capacity;
   private final SegmentAllocator arena;
+
+  /// The field ids in ascending order, parallel to `columns`.
   private final FieldId[] ids;
+
   private final GrowingColumn[] columns;
   private final MemorySegment timestamps;
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
@@ -43,6 +46,7 @@ final class GrowingChunk {
     this.columns = new GrowingColumn[fields.size()];
     for (int i = 0; i < ids.length; i++) {
       ids[i] = fields.get(i).id();
+      // Only the first chunk allocates vectors on demand, which keeps tiny segments small.
       columns[i] = new GrowingColumn(fields.get(i), capacity, firstRow > 0, arena);
     }
     this.timestamps = arena.allocate(8L * capacity, 64);
@@ -70,6 +74,7 @@ final class GrowingChunk {
     return timestamps.get(LONG, 8L * index);
   }
 
+  /// Returns the index for [#column], or a negative value if the chunk lacks the field.
   int columnIndexOf(FieldId field) {
     return Arrays.binarySearch(ids, field);
   }

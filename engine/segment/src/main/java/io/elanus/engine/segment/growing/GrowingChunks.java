@@ -96,6 +96,7 @@ final class GrowingChunks {
         return last;
       }
     }
+    // A new chunk is as large as all earlier ones together, within the limits.
     int capacity = Math.clamp(row, FIRST_CHUNK_ROWS, MAX_CHUNK_ROWS);
     GrowingChunk next = new GrowingChunk(fields, row, capacity, arena);
     arena.addColumns(fields.size());

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// Runs vector searches on the chunks of a growing segment. A full chunk is searched through its
 /// interim index if it has one; all other rows are scanned.
 ///
+/// An interim index is a temporary in-memory index ([InterimIndexSlot]).
+///
 /// Thread-safe.
 final class GrowingSearcher {
   private final CollectionSchema schema;
@@ -60,6 +62,7 @@ final class GrowingSearcher {
     }
     ChunkScanner scan =
         new ChunkScanner(spec.queries(), spec.metric(), spec.paramsFor(IndexType.FLAT), outs);
+    // The output of a function that was added later is one column for the whole segment.
     GrowingColumn computed = backfill.column(field.id());
     if (computed != null) {
       scan.scan(computed.forScan(selection.bound(), 0), fromQuery, toQuery, set);

@@ -57,7 +57,10 @@ public final class GrowingSegment implements Segment {
   private final FieldSchema keyField;
   private final boolean stringKeys;
   private final SegmentArena arena;
+
+  /// Cancelled by [#retire] to stop interim index builds.
   private final Cancellation retired = new Cancellation();
+
   private final Queue<Workspace> indexMemory = new ConcurrentLinkedQueue<>();
   private final MemoryBudget budget;
   private final SegmentRefCount refCount = new SegmentRefCount(this::free);
@@ -200,6 +203,7 @@ public final class GrowingSegment implements Segment {
 
   @Override
   public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    // Rows from `bound` on are too new, and rows before `first` have expired.
     int bound = chunks.countUpTo(rows(), point.readTs().value());
     if (bound == 0) {
       return Selection.all(0);
@@ -239,6 +243,7 @@ public final class GrowingSegment implements Segment {
     return words;
   }
 
+  /// Evaluates a primary key filter through the key index, over the rows `[first, bound)`.
   private Selection selectKeys(long readTs, int first, int bound, SegmentFilter filter) {
     PrimaryKeyLookup lookup = Objects.requireNonNull(filter.lookup());
     PrimaryKeys requested = lookup.keys();

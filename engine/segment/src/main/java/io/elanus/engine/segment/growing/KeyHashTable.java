@@ -93,6 +93,7 @@ final class KeyHashTable {
   }
 
   long sizeBytes() {
+    // A slot has an 8-byte hash and a 4-byte head.
     return 12L * slots.size + older.byteSize();
   }
 }

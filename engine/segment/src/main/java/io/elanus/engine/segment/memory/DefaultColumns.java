@@ -27,6 +27,7 @@ public final class DefaultColumns {
     if (rows == 0) {
       return List.of();
     }
+    // Allows for a float32 vector per row; dim is 0 for scalars.
     long rowBytes = column(field, 1).sizeBytes() + 4L * field.dim();
     int chunkRows = Math.clamp(CHUNK_BYTES / rowBytes, 1, rows);
     List<Column> chunks =

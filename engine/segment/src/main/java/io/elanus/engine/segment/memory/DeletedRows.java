@@ -114,6 +114,7 @@ public final class DeletedRows {
       return base.rows;
     }
     long[] words;
+    // If all cached deletes apply at readTs, only the later entries need to be cleared.
     if (base != null
         && base.entries <= current.count
         && Long.compareUnsigned(base.maxTs, readTs) <= 0) {
@@ -124,6 +125,7 @@ public final class DeletedRows {
       clear(current, 0, words, rows, readTs);
     }
     RowSet visible = RowSet.of(words, rows);
+    // Only a result that reflects every entry is valid for later timestamps.
     if (all) {
       cached = new Visible(visible, current.count, current.maxTs);
     }

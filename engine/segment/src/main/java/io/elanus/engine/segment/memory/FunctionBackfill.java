@@ -110,6 +110,7 @@ public final class FunctionBackfill {
     if (function == null) {
       return null;
     }
+    // The column is shared, so it must not fail with the request that first needs it.
     try (var _ = WorkScope.detached()) {
       return columns.computeIfAbsent(id, _ -> compute(function));
     }

@@ -28,19 +28,30 @@ public final class GrowingColumn {
   private final SegmentAllocator arena;
   private final DataType type;
   private final int dim;
+
+  /// The bytes per value, or 0 for a variable-width type.
   private final int width;
+
   private final int capacity;
+
+  /// The `capacity + 1` int32 offsets into `data`; null for a fixed-width type.
   private final @Nullable MemorySegment offsets;
+
   private final @Nullable NormWriter normWriter;
 
   /// The number of non-null vectors before every 64th row; null unless the field is a nullable
   /// dense vector.
   private final @Nullable MemorySegment vectorsBefore;
 
+  /// One float32 inverse norm per stored vector; null unless the type supports COSINE.
   private volatile @Nullable MemorySegment norms;
+
   private volatile MemorySegment data;
   private @Nullable MemorySegment validity;
+
+  /// The number of non-null vectors; maintained only with `vectorsBefore`.
   private int vectorCount;
+
   private int allocatedRows;
   private long sizeBytes;
 
@@ -133,6 +144,7 @@ public final class GrowingColumn {
   private void updateRankTable(
       MemorySegment before, Column source, int from, int count, int targetRow) {
     int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));
+    // Visits the multiples of 64 within the appended rows, including their end.
     for (int row = (targetRow + 63) & -64; row <= targetRow + count; row += 64) {
       int added = source.ordinalAt(from + row - targetRow) - source.ordinalAt(from);
       before.set(INT, 4L * (row >> 6), start + added);

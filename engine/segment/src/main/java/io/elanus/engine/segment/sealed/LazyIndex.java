@@ -36,6 +36,7 @@ public final class LazyIndex<T> {
     if (!attempted) {
       synchronized (lock) {
         if (!attempted) {
+          // The index is shared, so it must not fail with the request that first needs it.
           try (var _ = WorkScope.detached()) {
             index = opener.get();
           } catch (DbException e) {

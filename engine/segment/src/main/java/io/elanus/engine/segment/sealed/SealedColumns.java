@@ -107,6 +107,7 @@ final class SealedColumns {
         id,
         field -> {
           MappedFile stored = termFiles.get(field);
+          // Term files keep the analyzer version in the dimension field.
           return stored == null || stored.entry().dim() != PackedTerms.VERSION
               ? TermIndex.allocatingFrom(arena, manifest.rows())
               : new TermIndex(manifest.rows(), block -> TermFile.read(stored, block));
@@ -184,6 +185,7 @@ final class SealedColumns {
   SortedKeyIndex keyIndex() {
     SortedKeyIndex cached = keyIndex;
     if (cached == null) {
+      // In the key file, OFFSETS holds the rows in key order, and DATA the sorted INT64 keys.
       var rows = keysFile.sectionOrFail(SegmentManifest.OFFSETS);
       var sorted = keysFile.section(SegmentManifest.DATA);
       cached =

@@ -65,6 +65,7 @@ final class SealedFilterEvaluator {
     }
     IndexPlan plan = plan(filter);
     long[] words = plan == null ? scan(filter) : execute(plan, filter, segment);
+    // Applies random_sample, if the filter has one.
     filter.predicate().sample(words);
     RowSet rows = RowSet.of(words, columns.rows());
     int slot = Math.floorMod(nextCacheSlot.getAndIncrement(), CACHED_FILTERS);
@@ -72,6 +73,8 @@ final class SealedFilterEvaluator {
     return rows;
   }
 
+  /// Returns the matches as a bit set. An inexact plan yields a superset, which is checked against
+  /// the filter.
   private long[] execute(IndexPlan plan, SegmentFilter filter, Segment segment) {
     long[] words = plan.rows();
     if (plan.isExact()) {

@@ -300,6 +300,7 @@ public final class SealedSegment implements Segment {
     }
   }
 
+  /// Evaluates a primary key filter through the key index instead of a scan.
   private Selection selectKeys(ReadPoint point, SegmentFilter filter, PrimaryKeyLookup lookup) {
     SortedKeyIndex index = columns.keyIndex();
     PrimaryKeys keys = lookup.keys();
@@ -345,6 +346,8 @@ public final class SealedSegment implements Segment {
     spec.checkQueries(index.vectors().type(), index.dim());
     SearchParams params = spec.paramsFor(index.type());
     RowSet set = selection.asSet();
+    // The index of a nullable field numbers only the non-null vectors, so the filter is converted
+    // to those ordinals and the hits back to rows.
     VectorOrdinals ordinals = column.ordinals();
     if (ordinals != null && set != null) {
       set = RowSet.of(ordinals.toOrdinalBits(set.words(), 0), ordinals.count());

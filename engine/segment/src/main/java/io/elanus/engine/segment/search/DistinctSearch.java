@@ -74,6 +74,7 @@ public final class DistinctSearch {
       rows[i] = mapping.rowOf(hits.rowAt(i));
     }
     int slots = Integer.highestOneBit(size) * 4;
+    // One long per key and per slot. The table stays less than half full.
     WorkScope.reserve(8L * (slots + size));
     long[] table = new long[slots];
     PrimaryKeys keys = segment.keysAt(rows);
@@ -83,6 +84,7 @@ public final class DistinctSearch {
             case PrimaryKeys.Longs(long[] values) -> values[i];
             case PrimaryKeys.Strings(String[] values) -> values[i].hashCode();
           };
+      // The shift moves the element offset above the bits in which typical keys differ.
       long hash =
           ((key ^ ((long) mapping.elementOf(hits.rowAt(i)) << 40)) * 0x9E3779B97F4A7C15L) | 1;
       int slot = (int) (hash >>> Long.numberOfLeadingZeros(table.length - 1L));
@@ -126,6 +128,7 @@ public final class DistinctSearch {
         }
       }
     }
+    // TopK breaks ties by id, so offer the ranks to preserve the order, then restore the ids.
     hits.reset(spec.k(), spec.metric());
     for (int i = 0; i < ranks.size(); i++) {
       hits.offer(i, scores[i]);

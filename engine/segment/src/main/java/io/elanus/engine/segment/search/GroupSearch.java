@@ -34,6 +34,8 @@ public final class GroupSearch {
 
   private final GroupKey key;
   private final int size;
+
+  /// The groups to fill for each query, or null in the phase that finds the best groups.
   private final @Nullable List<Set<Object>> targetGroups;
 
   private GroupSearch(GroupKey key, int size, @Nullable List<Set<Object>> targetGroups) {
@@ -100,6 +102,7 @@ public final class GroupSearch {
     }
   }
 
+  /// Returns the hits to retrieve in the first round: twice as many as would fill the groups.
   private int depth(int groups) {
     return Math.clamp(2L * groups * size, MIN_DEPTH, Integer.MAX_VALUE);
   }
@@ -156,11 +159,14 @@ public final class GroupSearch {
       out.trim();
     }
 
+    /// Adds one round's hits in rank order, skipping full groups and keys that were already
+    /// collected.
     private void collect(TopK hits) {
       int[] rows = new int[hits.size()];
       for (int i = 0; i < rows.length; i++) {
         rows[i] = hits.rowAt(i);
       }
+      // An estimate for the boxed key of each hit.
       WorkScope.reserve(24L * rows.length);
       Object[] identities = DistinctSearch.identities(segment, mapping, rows);
       Object[] values = GroupOrdinals.valuesOf(segment, key, mapping.rowsOf(rows));

@@ -80,6 +80,8 @@ public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sum
     HitTieBreaker.breakTies(segment, HitIdMapping.ROWS, out);
   }
 
+  /// Combines one boost into `factors` and marks the matching rows in `boosted`. Both are parallel
+  /// to `rows`.
   private void accumulate(
       Segment segment, Boost boost, int[] rows, float[] factors, boolean[] boosted) {
     long[] passing = boost.filter == null ? null : boost.filter.test(segment, rows);

@@ -39,6 +39,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests round trips, corruption detection and versioning of segment files and delta logs.
+///
+/// Rows come from [SegmentFixtures]: `pk`, the 4-dimensional `vec`, and the scalars `num`, `text`,
+/// `real` and `arr` (field ids 100 to 105). The string form of key 1 is `k1`.
 class SegmentFilesTest {
   private static final int VERSION_OFFSET = 4;
   private static final String PATH = "segments/1/2/3";
@@ -107,6 +110,7 @@ class SegmentFilesTest {
       writer.add(new ColumnBatch(5, columns), new HybridTs(7));
     }
 
+    // The 2nd, 4th, 6th and 8th of 10, 11, 20, 21, 30, 31, 40, 41; the last fifth is null.
     assertThat(writer.finish().spreads())
         .containsExactly(new SegmentStats.Quintiles(end.id(), List.of(11L, 21L, 31L, 41L)));
   }
@@ -141,6 +145,7 @@ class SegmentFilesTest {
     List<SegmentFixtures.Row> rows = new ArrayList<>();
     String longText = "x".repeat(70);
     for (int i = 0; i < 10_000; i++) {
+      // Prefixes of 70 and 10 bytes exceed the 64-byte segment bounds and the 8-byte zone bounds.
       String text = longText.substring(i % 2 * 60) + "customer " + (5000 + i % 3000);
       rows.add(
           new SegmentFixtures.Row(i, new float[SegmentFixtures.DIM], 100L + i, text, i / 4f, null));
@@ -180,6 +185,7 @@ class SegmentFilesTest {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, /* stringKeys= */ false, 3000);
     List<ObjectStat> objects = store.list(PATH);
+    // Six columns, the timestamps, the term file, the key index and the manifest.
     assertThat(objects).hasSize(10);
 
     for (ObjectStat object : objects) {

@@ -46,6 +46,7 @@ class GrowingKeyIndexTest {
     }
   }
 
+  /// Returns a key of `row % DISTINCT_KEYS` UTF-8 bytes, so each key occurs in two rows.
   private static String key(int row) {
     int bytes = row % DISTINCT_KEYS;
     return "é".repeat(bytes / 2) + "k".repeat(bytes % 2);

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests write ordering, concurrent reads, interim indexes and memory release in [GrowingSegment].
+///
+/// Rows come from [SegmentFixtures]: `pk`, the 4-dimensional `vec`, and the scalars `num`, `text`,
+/// `real` and `arr` (field ids 100 to 105). The string form of key 1 is `k1`.
 class GrowingSegmentTest {
   private final CollectionSchema schema = SegmentFixtures.schema(/* stringKeys= */ true);
   private final Rng rng = new Rng(3);
@@ -95,7 +98,11 @@ class GrowingSegmentTest {
     FieldId added = schema.nextFieldId();
     SearchSpec spec =
         new SearchSpec(
-            added, MetricType.L2, SegmentFixtures.queries(new float[] {1, 2, 3, 4}), 5, Map.of());
+            added,
+            MetricType.L2,
+            SegmentFixtures.queries(new float[] {1, 2, 3, 4}),
+            /* k= */ 5,
+            Map.of());
 
     assertThat(hits(segment, spec, segment.select(ts(20), null))).isEmpty();
     assertThat(segment.indexedRows(added)).isZero();
@@ -134,10 +141,11 @@ class GrowingSegmentTest {
             SegmentFixtures.VECTOR,
             MetricType.L2,
             SegmentFixtures.queries(query),
-            100,
+            /* k= */ 100,
             Map.of("ef", "400"));
     List<Integer> scanned = hits(segment, spec, selection);
     assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
+    // A chunk qualifies for an index after 2,000 scans.
     for (int i = 0; i < 2000; i++) {
       hits(segment, spec, selection);
     }
@@ -149,7 +157,10 @@ class GrowingSegmentTest {
     slots.forEach(slot ->
         slot.publish(
             VectorIndexBuilder.build(
-                params, MetricType.L2, slot.vectors(), BuildContext.singleThreaded(1))));
+                params,
+                MetricType.L2,
+                slot.vectors(),
+                BuildContext.singleThreaded(/* seed= */ 1))));
 
     List<Integer> found = hits(segment, spec, selection);
     assertThat(found).doesNotContain(20_000, 20_001);
@@ -205,6 +216,9 @@ class GrowingSegmentTest {
     assertThat(failure.get()).isNull();
   }
 
+  /// Checks snapshots until `total` rows are published. The writer appends batches of 64 and
+  /// deletes each batch's first row one time tick later, so at the last batch's timestamp every
+  /// earlier batch lacks one row.
   private void read(GrowingSegment segment, Rng random, int total) {
     int seen = 0;
     while (seen < total) {
@@ -230,7 +244,7 @@ class GrowingSegmentTest {
               SegmentFixtures.VECTOR,
               MetricType.COSINE,
               SegmentFixtures.queries(query),
-              5,
+              /* k= */ 5,
               Map.of()),
           selection,
           0,
@@ -243,7 +257,7 @@ class GrowingSegmentTest {
 
   @Test
   void spillsBeyondBudgetAndFreesMemoryOnRelease() {
-    MemoryBudget budget = new MemoryBudget(1 << 20, 64 << 10);
+    MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 1 << 20, /* offHeapBytes= */ 64 << 10);
     MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
     GrowingSegment segment = new GrowingSegment(schema, budget);
     for (int i = 0; i < 3000; i++) {

@@ -31,6 +31,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests reading function outputs from segments that predate the function.
+///
+/// `OLD` has a key and a text; `NEW` adds a BM25 and a MinHash function. Rows 3, 13, 23 and so on
+/// contain the word "rare" and their row number.
 class FunctionBackfillTest {
   private static final int ROWS = 5000; // Spans several chunks and backfill batches.
   private static final int WITH_TERM = ROWS / 10;
@@ -94,7 +97,7 @@ class FunctionBackfillTest {
         requireNonNull(new TextFunctions(NEW).of(TERMS)).encodeQueries(List.of("rare 4993"), "");
     TopK best = new TopK();
     segment.search(
-        new SearchSpec(TERMS.id(), MetricType.IP, query, 3, Map.of()),
+        new SearchSpec(TERMS.id(), MetricType.IP, query, /* k= */ 3, Map.of()),
         all,
         0,
         1,

@@ -67,6 +67,8 @@ class GroupSearchProperties {
     BOTH
   }
 
+  /// Returns a row's group as [GroupKey] encodes it. Several fields are joined with `;`, and
+  /// strings are prefixed with their length.
   private static Object groupOf(SegmentFixtures.Row row, GroupBy by) {
     return switch (by) {
       case NUMBER -> row.number() == null ? GroupKey.NONE : row.number();
@@ -76,6 +78,7 @@ class GroupSearchProperties {
     };
   }
 
+  /// Returns all selected rows by group, with both groups and hits ordered nearest first.
   private static Map<Object, List<Hit>> model(
       List<SegmentFixtures.Row> rows, float[] query, GroupBy by, Selection selection) {
     List<Hit> hits = new ArrayList<>();
@@ -196,6 +199,7 @@ class GroupSearchProperties {
             rows.addAll(batch);
             compare(rng, rows, growing);
           }
+          // Compared twice, because the second search may reuse cached group ordinals.
           SealedSegment sealed = seal(rows);
           compare(rng, rows, sealed);
           compare(rng, rows, sealed);
@@ -223,13 +227,16 @@ class GroupSearchProperties {
         SegmentFixtures.VECTOR,
         vectors ->
             VectorIndexBuilder.build(
-                BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.singleThreaded(1)));
+                BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60),
+                MetricType.L2,
+                vectors,
+                BuildContext.singleThreaded(/* seed= */ 1)));
     SearchSpec spec =
         new SearchSpec(
                 SegmentFixtures.VECTOR,
                 MetricType.L2,
                 SegmentFixtures.queries(new float[SegmentFixtures.DIM]),
-                50,
+                /* k= */ 50,
                 Map.of("ef", "30"))
             .forGrouping();
     TopK[] outs = outs(1);

@@ -46,6 +46,7 @@ class ScoreBoosterTest {
     return new ScoreBooster.Boost(SegmentFilter.compile(filter, SCHEMA), weight, null);
   }
 
+  /// Boosts [#hits] and formats the result as `row:score`, best first.
   private String apply(boolean sumWithScore, boolean sumWithOthers, ScoreBooster.Boost... boosts) {
     TopK hits = hits();
     new ScoreBooster(List.of(boosts), sumWithScore, sumWithOthers)

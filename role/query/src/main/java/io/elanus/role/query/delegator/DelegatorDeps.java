@@ -12,6 +12,8 @@ import io.elanus.wire.service.WalTail;
 
 /// The dependencies shared by all delegators of a node.
 ///
+/// `tail` delivers the WAL, `nodes` resolves QueryNodes, and `pool` runs the reads.
+///
 /// Immutable.
 public record DelegatorDeps(
     WalTail tail,

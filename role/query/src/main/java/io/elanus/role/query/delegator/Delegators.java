@@ -20,6 +20,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel.
 /// There is one instance per StreamingNode.
 ///
+/// To *watch* a shard is to start consuming its WAL and serving its reads. The coordinator's query
+/// view lists the shard's sealed segments and their nodes.
+///
 /// Thread-safe.
 public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
@@ -122,6 +125,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     if (shard == null) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.vchannel()));
     }
+    // The outer future is the switch; the inner one completes when reads on older views end.
     return shard
         .update(request)
         .thenCompose(drained -> drained)

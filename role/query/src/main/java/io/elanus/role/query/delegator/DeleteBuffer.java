@@ -23,6 +23,9 @@ import java.util.function.Consumer;
 /// Buffers, in time tick order, the deletes that the view's delta logs do not cover yet. They are
 /// replayed on each segment that joins the view.
 ///
+/// The query view's *delta tick* is the time tick up to which its segments have loaded deletes from
+/// delta logs.
+///
 /// The buffer is trimmed when the view's delta tick advances, so it holds the deletes between two
 /// flush checkpoints. That volume is unbounded, so entries are kept off-heap in blocks that can
 /// spill to disk.
@@ -41,6 +44,7 @@ final class DeleteBuffer {
       return new ApplyDeletes(segments, partition, keys, ticks());
     }
 
+    /// Returns the entry's time tick once per key, the form in which segments take deletes.
     long[] ticks() {
       long[] ticks = new long[keys.size()];
       Arrays.fill(ticks, tick.value());
@@ -76,6 +80,7 @@ final class DeleteBuffer {
   }
 
   void add(Entry entry) {
+    // Only an initial capacity: the partition, time tick and key header, plus INT64 keys.
     ByteWriter out =
         new ByteWriter(32 + Long.BYTES * entry.keys.size())
             .i64(entry.partition.value())
@@ -83,6 +88,7 @@ final class DeleteBuffer {
     ColumnCodec.write(entry.keys, out);
     Block block = blocks.peekLast();
     if (block == null || block.used + out.size() > block.bytes.byteSize()) {
+      // Each new block is as large as the whole buffer, within the limits.
       block =
           new Block(
               budget.arena(MemoryUse.SEGMENTS, "a delete buffer"),
@@ -119,6 +125,7 @@ final class DeleteBuffer {
         PartitionId partition = new PartitionId(in.i64());
         HybridTs tick = new HybridTs(in.i64());
         PrimaryKeys keys = ColumnCodec.readKeys(in);
+        // Trimming frees whole blocks only, so discarded entries may remain.
         if (tick.isAfter(trimmedTo)) {
           action.accept(new Entry(partition, keys, tick));
         }

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// Forwards deletes to segments on other nodes and holds back ServiceTime until they are
 /// acknowledged.
 ///
+/// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL.
+///
 /// A failed call is retried until it succeeds, the segment copy leaves the view, or the node leaves
 /// the cluster. Skipping a dead node is safe because node ids are never reused. Waiting for it
 /// could deadlock, since the view that replaces it may itself wait for ServiceTime.
@@ -42,9 +44,13 @@ final class DeleteForwarder {
   private final BiPredicate<NodeId, SegmentId> isNeeded;
   private final Consumer<HybridTs> advance;
   private final ArrayDeque<PendingTick> pendingTicks = new ArrayDeque<>();
+
+  /// The acknowledgements of the deletes sent since the last [#advanceWhenAcked].
   private List<CompletableFuture<Done>> inFlight = new ArrayList<>();
+
   private boolean closed;
 
+  /// A time tick that becomes the ServiceTime once `acks` and those of all earlier ones complete.
   private record PendingTick(HybridTs tick, CompletableFuture<Void> acks) {}
 
   /// Creates a forwarder.

@@ -26,6 +26,8 @@ import org.slf4j.LoggerFactory;
 /// Builds interim vector indexes on the full chunks of frequently searched growing segments, with
 /// the index type defined for the field.
 ///
+/// An interim index exists only in memory; see [InterimIndexSlot].
+///
 /// Thread-safe. Builds run one at a time on a dedicated thread.
 final class GrowingIndexer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GrowingIndexer.class);
@@ -63,6 +65,7 @@ final class GrowingIndexer implements AutoCloseable {
     }
     try {
       builder.execute(() -> {
+        // After a successful build the workspace holds the index, so the segment closes it.
         Workspace workspace = segment.openIndexWorkspace();
         try {
           build(slot, type, index.buildParams(), workspace);
@@ -102,7 +105,7 @@ final class GrowingIndexer implements AutoCloseable {
             build,
             MetricType.ofName(metric),
             slot.vectors(),
-            new BuildContext(1, Runnable::run, 1, workspace)));
+            new BuildContext(/* seed= */ 1, Runnable::run, /* parallelism= */ 1, workspace)));
   }
 
   /// Cancels any running build and stops the builder thread. Idempotent.

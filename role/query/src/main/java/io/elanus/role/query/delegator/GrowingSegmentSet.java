@@ -108,7 +108,7 @@ final class GrowingSegmentSet {
   }
 
   void addTo(List<ShardSegment> segments) {
-    growing.forEach(
-        (id, entry) -> segments.add(new ShardSegment(id, entry.partition, entry.segment, true)));
+    growing.forEach((id, entry) ->
+        segments.add(new ShardSegment(id, entry.partition, entry.segment, /* isGrowing= */ true)));
   }
 }

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// Holds reads until ServiceTime reaches their guarantee timestamp or their deadline expires (rule
 /// C-01). Reads are released in timestamp order.
 ///
+/// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL.
+///
 /// Thread-safe. Callbacks are invoked outside the lock.
 final class GuaranteeWaitQueue {
   /// A waiting read. Once it is queued, exactly one of its callbacks is invoked.
@@ -42,6 +44,7 @@ final class GuaranteeWaitQueue {
     void onFailure(Throwable reason);
   }
 
+  /// A queued waiter. `sequence` keeps waiters with equal timestamps distinct and in arrival order.
   private record Entry(Waiter waiter, long sequence) {}
 
   private static final Comparator<Entry> ORDER =
@@ -119,6 +122,7 @@ final class GuaranteeWaitQueue {
     return true;
   }
 
+  /// Removes and fails a cancelled waiter, unless it has already left the queue.
   private void abandon(Entry entry, DbException reason) {
     HybridTs reached;
     synchronized (lock) {
@@ -138,6 +142,7 @@ final class GuaranteeWaitQueue {
         "guarantee " + waiter.requiredTs() + " not reached, service time is " + reached);
   }
 
+  /// Moves the queue's single timer, which tracks the earliest deadline, to `deadline`.
   @GuardedBy("lock")
   private void arm(Deadline deadline) {
     if (timer != null) {
@@ -160,6 +165,7 @@ final class GuaranteeWaitQueue {
     ready.forEach(Waiter::onReady);
   }
 
+  /// Fails the waiters whose deadline has passed and sets the timer for the next one.
   private void expire() {
     List<Waiter> expired = new ArrayList<>();
     HybridTs reached;

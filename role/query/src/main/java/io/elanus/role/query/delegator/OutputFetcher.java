@@ -23,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 /// Fetches the output fields of the rows that survive the merge (late materialization). Local
 /// segments are read directly, remote ones with one call per node.
 ///
+/// A *source* is an index into the local segments followed by the remote responses.
+///
 /// Not thread-safe.
 final class OutputFetcher {
   /// The rows in a node's response; `refs[i]` locates its row `i`.
@@ -70,12 +72,14 @@ final class OutputFetcher {
       CompletableFuture<FetchedRows> call =
           fetchRemote(remote.get(i), local.size() + i, sources, remappedRows);
       calls.add(call);
+      // The join does not block: readers are opened only after all calls have completed.
       rowSources.add(field -> readerOf(call.join().fields(), field));
     }
     return CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
         .thenCompose(_ ->
             execution.submit(
-                0, () -> new OutputMaterializer(fields, sources, remappedRows, rowSources, limit)))
+                /* expectedBytes= */ 0,
+                () -> new OutputMaterializer(fields, sources, remappedRows, rowSources, limit)))
         .thenCompose(outputs -> outputs.fetchIn(execution));
   }
 

@@ -29,6 +29,9 @@ final class QueryRead extends ShardRead {
   private final List<Call> calls = new ArrayList<>();
   private List<SegmentTarget> targets = List.of();
   private @Nullable SegmentScan work;
+
+  /// The maximum rows per segment or node: the request's limit (negative for none), capped by the
+  /// output size limit.
   private long limit;
 
   QueryRead(
@@ -69,6 +72,7 @@ final class QueryRead extends ShardRead {
     List<OutputFetcher.Remote> remote = new ArrayList<>(calls.size());
     for (Call call : calls) {
       SegmentRows rows = call.result.join();
+      // A remote row is identified by its index in the node's response.
       int[] indexes = new int[rows.rows().length];
       for (int i = 0; i < indexes.length; i++) {
         indexes[i] = i;

@@ -14,6 +14,8 @@ import java.util.Map;
 /// Not thread-safe.
 final class RemoteHits implements HitSource {
   private final SegmentHits hits;
+
+  /// The index of each query's first hit in the response, which concatenates all queries.
   private final int[] starts;
 
   RemoteHits(SegmentHits hits) {
@@ -45,6 +47,7 @@ final class RemoteHits implements HitSource {
 
   @Override
   public Object[] groupsOf(int query) {
+    // The batch holds the group keys and, for element-level hits, a column of element offsets.
     FieldId elements = CollectionSchema.ELEMENT.id();
     Column values =
         hits.groups().columns().entrySet().stream()

@@ -39,7 +39,7 @@ final class RowExpiry {
     Expr unexpired =
         new Expr.Or(
             List.of(
-                new Expr.IsNull(expiry, false),
+                new Expr.IsNull(expiry, /* negated= */ false),
                 new Expr.Compare(expiry, CompareOp.GT, Value.of(now))));
     if (filter.isBlank()) {
       return FilterFormatter.of(unexpired);

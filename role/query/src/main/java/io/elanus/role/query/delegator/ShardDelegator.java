@@ -35,6 +35,10 @@ import org.slf4j.LoggerFactory;
 /// Serves one shard: applies its WAL to growing and sealed segments, tracks ServiceTime, and
 /// switches query views.
 ///
+/// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL. A
+/// [QueryView] is the coordinator's assignment of sealed segments to nodes; its delta tick is the
+/// time tick up to which their deletes are in delta logs.
+///
 /// Segments that join a view first receive the buffered deletes. A single step of the loop then
 /// publishes a [ShardReadView] that contains them instead of their growing copies. Every change to
 /// the segment set or schema publishes a new view, so a read that has pinned one is unaffected by
@@ -57,6 +61,8 @@ final class ShardDelegator implements WalTail.Listener {
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
   private final GrowingSegmentSet growing;
   private final DeleteBuffer deletes;
+
+  /// The query view updates in arrival order. Only the first can be in progress.
   private final List<PendingUpdate> updates = new ArrayList<>();
 
   /// The wall-clock time of the watch request. No read runs until ServiceTime reaches it.
@@ -165,6 +171,8 @@ final class ShardDelegator implements WalTail.Listener {
     deps.tail().demandTick(vchannel, catchUpTo);
   }
 
+  /// Drops the growing segments that `newView` covers in sealed or compacted form, and truncated
+  /// ones that are no longer readable.
   private void retireGrowing(QueryView newView) {
     List<SegmentId> ids = new ArrayList<>(newView.replaced());
     newView.segments().forEach(segment -> ids.add(segment.segment()));
@@ -177,7 +185,9 @@ final class ShardDelegator implements WalTail.Listener {
     List<ShardSegment> local = new ArrayList<>();
     for (LoadedSegment segment : sealed.local().values()) {
       if (!growing.isDropped(segment.partition())) {
-        local.add(new ShardSegment(segment.id(), segment.partition(), segment.segment(), false));
+        local.add(
+            new ShardSegment(
+                segment.id(), segment.partition(), segment.segment(), /* isGrowing= */ false));
       }
     }
     growing.addTo(local);
@@ -328,6 +338,7 @@ final class ShardDelegator implements WalTail.Listener {
     return result;
   }
 
+  /// Runs queued updates in order until one has to wait for remote acknowledgements.
   private void processUpdates() {
     while (!updates.isEmpty()) {
       PendingUpdate next = updates.get(0);
@@ -420,6 +431,8 @@ final class ShardDelegator implements WalTail.Listener {
     return acks;
   }
 
+  /// Completes the first queued update by publishing `set`, which has received all buffered
+  /// deletes.
   private void switchTo(PendingUpdate update, SealedSegmentSet set) {
     updates.remove(0);
     incoming = null;
@@ -431,6 +444,7 @@ final class ShardDelegator implements WalTail.Listener {
     activeReads.cancelForPartitions(
         partition -> previous.isLoaded(partition) && !schema.isLoaded(partition));
     if (schema.releasesPartitionOf(previous)) {
+      // A snapshot at the current ServiceTime may still include the partition, hence the +1.
       partitionRemovedAt = HybridTs.max(partitionRemovedAt, serviceTime.plus(1));
     }
     deletes.trim(queryView.deltaTick());
@@ -537,6 +551,8 @@ final class ShardDelegator implements WalTail.Listener {
     }
   }
 
+  /// Returns whether segments exceed their guaranteed share of memory, or metadata uses more than
+  /// half of its limit.
   private boolean isUnderMemoryPressure(List<GrowingStatus> segments) {
     MemoryPool rows = deps.memory().pool(MemoryUse.SEGMENTS);
     MemoryPool heap = deps.memory().pool(MemoryUse.METADATA);

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The life cycle of one read on a shard. Subclasses supply the per-segment work and the merge.
 ///
+/// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL.
+///
 /// | state | activity | next |
 /// | --- | --- | --- |
 /// | waiting | ServiceTime is below the required timestamp | ready |
@@ -59,10 +61,16 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private final Clock clock;
   private final CompletableFuture<ReadResponse> result = new CompletableFuture<>();
   private final long arrivedNanos;
+
+  /// The time at which the guarantee wait ended, or 0 if it has not.
   private long readyNanos;
+
   private Span waitSpan = Span.NONE;
   private Span mergeSpan = Span.NONE;
+
+  /// The number of unfinished parts: one for all local segments and one per remote node.
   private final AtomicInteger pendingParts = new AtomicInteger();
+
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private @Nullable ShardReadView view;
   private Cancellation.Registration callerRegistration = () -> {};
@@ -167,10 +175,11 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   @Override
   public final void onFailure(Throwable reason) {
     waitSpan.failed(reason).end();
-    unregister(false);
+    unregister(/* succeeded= */ false);
     result.completeExceptionally(reason);
   }
 
+  /// Runs on the read pool: pins a view, compiles the filter and starts all parts.
   private void begin() {
     try {
       cancellation().check();
@@ -308,6 +317,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     if (error != null) {
       failure.compareAndSet(null, Futures.unwrap(error));
     }
+    // The count is still 0 if begin() failed before it started any part.
     if (pendingParts.get() == 0 || pendingParts.decrementAndGet() == 0) {
       if (view().remote().copies().isEmpty() || failure.get() != null) {
         mergeAll();
@@ -376,6 +386,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         .recordRead(request instanceof ReadRequest.Search, succeeded, now - arrivedNanos, waited);
   }
 
+  /// Returns the read's execution and wait times, in microseconds.
   final Cost cost() {
     long now = clock.nanoTime();
     return new Cost(

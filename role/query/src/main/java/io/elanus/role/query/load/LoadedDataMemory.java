@@ -28,6 +28,7 @@ public final class LoadedDataMemory {
   void reserve(long bytes) {
     if (!resident.tryGrow(bytes)) {
       long reserved = resident.pool().reservedBytes();
+      // Reports the usage after this load and the limit, both in MiB.
       throw DbException.withFields(
               ErrorCode.MEMORY_LIMIT_EXCEEDED,
               "predict(MB)",

@@ -23,7 +23,10 @@ final class LoadedFiles implements SegmentMemory {
   private final LoadedDataMemory memory;
   private final Function<StoredFile, FileMode> modes;
   private final Arena arena = Arena.ofShared();
+
+  /// The resident indexes by object key. Each has its own arena so that it can be discarded alone.
   private final TreeMap<String, ResidentIndex> indexes = new TreeMap<>();
+
   private long residentBytes;
   private long mappedBytes;
 

@@ -20,7 +20,10 @@ public final class LoadedSegment {
   /// The size added to the metrics at load time, which is subtracted again on release.
   long reportedBytes;
 
+  /// The ids of the delta logs that have been applied.
   final TreeSet<Long> deltas = new TreeSet<>();
+
+  /// The object keys of the attached indexes.
   final TreeSet<String> indexPaths = new TreeSet<>();
 
   /// Asynchronous warm-up tasks that have not been scheduled yet.

@@ -173,6 +173,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         .whenComplete((_, _) -> LoadedSegment.releaseAll(acquired));
   }
 
+  /// Schedules fairly by collection. Reads without segments share this node as their key.
   private Execution execution(CallContext context, List<LoadedSegment> acquired) {
     return context.execution(pool, acquired.isEmpty() ? this : acquired.getFirst().collection());
   }
@@ -253,6 +254,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
+  /// Returns a reference to row `rows[i]` of segment `acquired.get(sources[i])` for each `i`.
   private static RowRef[] refs(List<LoadedSegment> acquired, int[] sources, int[] rows) {
     WorkScope.reserve(ROW_REF_BYTES * rows.length);
     RowRef[] refs = new RowRef[rows.length];
@@ -288,7 +290,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       implements Job<SegmentRows> {
     @Override
     public long mergeBytes() {
-      return request.countOnly() ? 0 : work.mergeBytes(0);
+      return request.countOnly() ? 0 : work.mergeBytes(/* remoteRows= */ 0);
     }
 
     @Override
@@ -338,7 +340,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public long sizeBytes(SegmentTerms terms) {
-      return 8L * terms.rowsWithTerm().length;
+      return (long) Long.BYTES * terms.rowsWithTerm().length;
     }
 
     @Override
@@ -351,6 +353,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   @Override
   public CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request) {
 
+    // Numbers the segments by first appearance; the number is their index in `acquired`.
     Map<SegmentId, Integer> sourceIndexes = new TreeMap<>();
     for (RowRef ref : request.rows()) {
       sourceIndexes.putIfAbsent(ref.segment(), sourceIndexes.size());
@@ -379,6 +382,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     int[] sources = new int[request.rows().length];
     int[] rows = new int[sources.length];
     for (int i = 0; i < rows.length; i++) {
+      // The default is never used: every segment of the request was numbered.
       sources[i] = sourceIndexes.getOrDefault(request.rows()[i].segment(), -1);
       rows[i] = request.rows()[i].offset();
     }

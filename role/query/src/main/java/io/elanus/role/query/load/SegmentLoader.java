@@ -50,6 +50,7 @@ public final class SegmentLoader {
     this.memory = memory;
     // Weights are in KiB. Soft values need no reservation, because they are collected before the
     // heap runs out.
+    // Besides its key, each delete takes 16 bytes: a time tick and a partition id.
     this.deltas =
         Caffeine.newBuilder()
             .softValues()
@@ -121,6 +122,8 @@ public final class SegmentLoader {
         .causedBy(cause);
   }
 
+  /// Brings the segment's indexes and deletes in line with the request. An index with an empty path
+  /// has no file to load.
   private void update(LoadedSegment loaded, LoadSegment request) {
     Set<String> requestedPaths = new TreeSet<>();
     for (SegmentIndexMeta index : request.segment().indexes()) {
@@ -208,6 +211,7 @@ public final class SegmentLoader {
     return existing;
   }
 
+  /// Applies the deletes of `log` that cover the segment's partition.
   private static void apply(LoadedSegment loaded, DeltaLog log) {
     long partition = loaded.partition().value();
     int[] matching = new int[log.ticks().length];

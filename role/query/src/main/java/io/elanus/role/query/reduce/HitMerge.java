@@ -20,6 +20,8 @@ public final class HitMerge {
   public static final int HIT_BYTES = 32;
 
   private final HitSource[] sources;
+
+  // Indexed by source, for the current query: its keys, its next rank and its hit count.
   private final PrimaryKeys[] keys;
   private final int[] cursors;
   private final int[] counts;
@@ -27,9 +29,13 @@ public final class HitMerge {
   private final boolean stringKeys;
   private final int k;
   private final int groupSize;
+
+  /// The group keys of the current query, by source and rank.
   private final Object[][] groups;
+
   private @Nullable GroupQuota quota;
 
+  // The output: parallel arrays with `size` merged hits. See MergedHits.
   private final float[] scores;
   private final int[] fromSource;
   private final int[] rows;
@@ -71,7 +77,7 @@ public final class HitMerge {
       int k,
       boolean largerIsBetter,
       boolean stringKeys) {
-    return mergeGroups(sources, nq, k, 0, largerIsBetter, stringKeys);
+    return mergeGroups(sources, nq, k, /* groupSize= */ 0, largerIsBetter, stringKeys);
   }
 
   /// Returns, for each of `nq` queries, the best hits of the best `k` groups in score order.
@@ -118,6 +124,7 @@ public final class HitMerge {
     return total;
   }
 
+  /// Appends the merged hits of one query to the output and returns their number.
   private int mergeQuery(int query) {
     Cancellation cancellation = WorkScope.cancellation();
     int available = 0;
@@ -126,6 +133,7 @@ public final class HitMerge {
       counts[s] = sources[s].count(query);
       available += counts[s];
       if (counts[s] > 0) {
+        // One long or reference per key.
         WorkScope.reserve(8L * counts[s]);
         keys[s] = sources[s].keysOf(query);
         if (groupSize > 0) {
@@ -195,6 +203,8 @@ public final class HitMerge {
         sources[b].rowTsAt(query, cursors[b]), sources[a].rowTsAt(query, cursors[a]));
   }
 
+  /// Consumes the next hit of `source` and outputs it unless it is a duplicate or over the group
+  /// quota.
   private void collect(int query, int source, KeySet seen) {
     int rank = cursors[source]++;
     GroupQuota limit = quota;
@@ -246,6 +256,7 @@ public final class HitMerge {
         return true;
       }
       if (slots.length == 0) {
+        // A power of two above twice the hit count, so the table stays less than half full.
         slots = new int[Integer.highestOneBit(4 * maxCount)];
       }
       int mask = slots.length - 1;

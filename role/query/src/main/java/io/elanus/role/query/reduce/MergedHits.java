@@ -13,6 +13,9 @@ import java.util.TreeMap;
 /// The merged hits of all queries, concatenated in query order. Hit `i` is row `rows[i]` of source
 /// `sources[i]`.
 ///
+/// A *source* is an index into the list of [HitSource]s that was passed to [HitMerge]: one per
+/// local segment or remote node.
+///
 /// Immutable. The arrays must not be modified.
 ///
 /// @param counts the number of hits per query

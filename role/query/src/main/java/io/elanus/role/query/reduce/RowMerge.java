@@ -8,6 +8,8 @@ import java.util.List;
 
 /// A k-way merge of rows sorted by primary key. For duplicate keys, the newest row wins.
 ///
+/// A *source* is an index into the merge's inputs: one per local segment or remote node.
+///
 /// Thread-safe.
 public final class RowMerge {
   /// The size of a row in [Sorted] or [Merged], without the characters of a string key.
@@ -42,6 +44,7 @@ public final class RowMerge {
     WorkScope.reserve(ROW_BYTES * capacity);
     Cancellation cancellation = WorkScope.cancellation();
     Output out = new Output(capacity, stringKeys);
+    // A min-heap of sources, ordered by the key at each source's cursor.
     int[] heap = new int[inputs.size()];
     int[] cursors = new int[inputs.size()];
     int size = 0;

@@ -14,6 +14,9 @@ final class LocalHits implements HitSource {
   private final Segment segment;
   private final TopK[] topKs;
   private final SearchStrategy strategy;
+
+  /// Resolves the ids in `topKs`, which are vector ordinals instead of rows in an element-level
+  /// search.
   private final HitIdMapping hitIds;
 
   LocalHits(Segment segment, SearchSpec spec, TopK[] topKs, SearchStrategy strategy) {

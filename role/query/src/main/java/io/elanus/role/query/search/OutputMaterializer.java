@@ -34,7 +34,10 @@ public final class OutputMaterializer {
   private final int[] sources;
   private final int[] rows;
   private final List<RowSource> rowSources;
+
+  /// The total size of the values of each field, parallel to `fields`.
   private final long[] dataBytes;
+
   private final long sizeBytes;
 
   /// Measures the fields. Output row `i` is row `rows[i]` of `rowSources.get(sources[i])`.
@@ -56,6 +59,7 @@ public final class OutputMaterializer {
     for (int f = 0; f < dataBytes.length; f++) {
       FieldSchema field = fields.get(f);
       dataBytes[f] = measure(field);
+      // A variable-width column also stores rows + 1 int32 offsets.
       total += dataBytes[f] + (field.type().isVariableWidth() ? 4L * (rows.length + 1) : 0);
       limit.check(total);
     }

@@ -59,6 +59,8 @@ public final class ParallelRunner implements Runnable {
     run();
   }
 
+  /// Claims and runs units until none remain. After a failure, units are skipped but still counted,
+  /// so that exactly one worker reports completion.
   @Override
   public void run() {
     Clock clock = execution.pool().clock();
@@ -84,6 +86,7 @@ public final class ParallelRunner implements Runnable {
     }
   }
 
+  /// Moves this worker to the end of the pool's queue. Returns false if it must keep running.
   private boolean requeue() {
     if (failure.get() != null || nextUnit.get() >= units) {
       return false;

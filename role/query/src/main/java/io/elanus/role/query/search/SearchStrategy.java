@@ -81,6 +81,8 @@ public final class SearchStrategy {
     return new ScoreBooster(boosts, requested.sumScores(), requested.sumFunctions());
   }
 
+  /// Returns the phase of a grouping search, or null without grouping. The first phase finds the
+  /// best groups, and the second fills the selected ones.
   private static @Nullable GroupSearch groups(ReadRequest.@Nullable Grouping grouping) {
     if (grouping == null) {
       return null;
@@ -98,6 +100,7 @@ public final class SearchStrategy {
         : GroupSearch.topHitsPerGroup(key, grouping.size(), groupsPerQuery(key, requested));
   }
 
+  /// Splits the concatenated group values into one set per query.
   private static List<Set<Object>> groupsPerQuery(GroupKey key, ReadRequest.Groups requested) {
     Column values = requested.values().column(key.field().id());
     List<Set<Object>> groupsPerQuery = new ArrayList<>(requested.counts().length);

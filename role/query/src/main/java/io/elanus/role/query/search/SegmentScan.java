@@ -29,6 +29,8 @@ public final class SegmentScan implements SegmentWork {
   private final Span span;
   private final RowMerge.Sorted[] results;
   private final long[] counts;
+
+  /// By target, the matches that [#merge] has yet to collect, or null if they are in `results`.
   private final @Nullable Selection[] deferred;
 
   /// Creates a scan.
@@ -86,6 +88,7 @@ public final class SegmentScan implements SegmentWork {
         return;
       }
       if (limited(counts[unit]) > MAX_ROWS_IN_UNIT) {
+        // The retained selection takes one bit per row.
         WorkScope.reserve(selection.bound() / 8);
         deferred[unit] = selection;
       } else {

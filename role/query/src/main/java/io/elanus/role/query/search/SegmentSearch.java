@@ -56,6 +56,7 @@ public final class SegmentSearch implements SegmentWork {
     synchronized Selection select() {
       Selection existing = selection;
       if (existing == null) {
+        // One compressed reference per query.
         WorkScope.reserve(4L * nq);
         topKs = new TopK[nq];
         try (var _ = WorkScope.temporary()) {
@@ -99,6 +100,7 @@ public final class SegmentSearch implements SegmentWork {
     for (int i = 0; i < states.length; i++) {
       states[i] = new SegmentState(targets.get(i));
     }
+    // Aims for two units per thread and segment, to even out the load.
     this.queriesPerUnit =
         Math.clamp((nq + 2L * threads - 1) / (2L * threads), 1, MAX_QUERIES_IN_UNIT);
     this.unitsPerSegment = (nq + queriesPerUnit - 1) / queriesPerUnit;
@@ -165,6 +167,7 @@ public final class SegmentSearch implements SegmentWork {
     WorkScope.reserve(retained);
   }
 
+  /// Returns the maximum number of hits per query. With grouping, `k` counts groups.
   private long depth() {
     return (long) spec.k() * Math.max(1, strategy.groupSize());
   }

@@ -44,6 +44,7 @@ public final class TermStatsScan implements SegmentWork {
   @Override
   public void runUnit(int unit) {
     Segment segment = targets.get(unit).segment();
+    // TermStatistics holds an int id and a long document frequency per term.
     WorkScope.reserve(12L * terms.length);
     TermStatistics count = new TermStatistics(terms);
     segment.collectTermStatistics(

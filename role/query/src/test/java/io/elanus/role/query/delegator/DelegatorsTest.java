@@ -49,8 +49,11 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Tests guarantee waits, handoff, WAL replay and reads on one shard. Rows are written as
-/// `key:tag`.
+/// Tests guarantee waits, handoff, WAL replay and reads on one shard.
+///
+/// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
+/// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
+/// `threads.pump()` runs all queued tasks.
 class DelegatorsTest {
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
@@ -395,6 +398,7 @@ class DelegatorsTest {
     for (int i = 0; i < 6; i++) {
       keys.add(hits.keys().keyAt(i));
     }
+    // The three nearest rows to x = 0, then to x = 4, scored by squared distance.
     assertThat(keys).containsExactly(10L, 13L, 14L, 11L, 12L, 14L);
     assertThat(hits.scores()).containsExactly(1f, 1f, 4f, 1f, 1f, 4f);
     var tags = Objects.requireNonNull(hits.fields().column(TestShard.TAG));
@@ -448,12 +452,18 @@ class DelegatorsTest {
             IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "8", "efConstruction", "50")),
             MetricType.L2,
             Objects.requireNonNull(stored.column(TestShard.VECTOR)),
-            BuildContext.singleThreaded(1));
+            BuildContext.singleThreaded(/* seed= */ 1));
     shard.store.put("indexes/1", out -> VectorIndexFormat.write(index, out));
     shard.indexes = List.of(index());
     SegmentMeta indexed =
         shard.withIndex(
-            meta, new SegmentIndexMeta(new IndexId(1), TestShard.VECTOR, "indexes/1", 1, 2000));
+            meta,
+            new SegmentIndexMeta(
+                new IndexId(1),
+                TestShard.VECTOR,
+                "indexes/1",
+                /* sizeBytes= */ 1,
+                /* rows= */ 2000));
 
     threads.await(shard.load(TestShard.NODE, indexed));
     threads.await(shard.updateView());
@@ -482,6 +492,7 @@ class DelegatorsTest {
     }
     shard.insert(1, batch);
     assertThat(indexedRows()).isZero();
+    // 2,000 queries trigger the build. Only the chunk [16384, 32768) is full and large enough.
     for (int i = 0; i < 4; i++) {
       threads.await(shard.search(shard.tail.lastTick(), 5, Map.of(), new float[500]));
     }
@@ -536,7 +547,7 @@ class DelegatorsTest {
             TestShard.COLLECTION,
             new PartitionId(71),
             new SegmentId(2),
-            1,
+            /* schemaVersion= */ 1,
             TestShard.batch(List.of(new Row(2, 1, 0)))));
 
     ReadResponse response =
@@ -548,11 +559,11 @@ class DelegatorsTest {
                         TestShard.VCHANNEL,
                         TestShard.COLLECTION,
                         List.of(new PartitionId(71)),
-                        false),
-                    new ReadRequest.Guarantee(shard.tail.lastTick(), null),
-                    "",
+                        /* ignoreGrowing= */ false),
+                    new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null),
+                    /* filter= */ "",
                     List.of(TestShard.TAG),
-                    -1)));
+                    /* limit= */ -1)));
 
     assertThat(TestShard.rowsOf(response)).containsExactly("2:1");
   }
@@ -630,10 +641,10 @@ class DelegatorsTest {
             CallContext.background("q"),
             new ReadRequest.Query(
                 TestShard.scope(),
-                new ReadRequest.Guarantee(new HybridTs(1), null),
-                "",
+                new ReadRequest.Guarantee(new HybridTs(1), /* readTs= */ null),
+                /* filter= */ "",
                 List.of(new FieldId(999)),
-                -1));
+                /* limit= */ -1));
 
     assertThatThrownBy(() -> threads.await(read))
         .satisfies(e -> assertThat(codeOf(e)).isEqualTo(ErrorCode.FIELD_NOT_FOUND));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class DeleteBufferTest {
   @Test
   void keepsDeletesBeyondItsBudgetAndFreesThemWhenTrimmed() {
-    MemoryBudget budget = new MemoryBudget(0, 64 << 10);
+    MemoryBudget budget = new MemoryBudget(/* heapBytes= */ 0, /* offHeapBytes= */ 64 << 10);
     DeleteBuffer buffer = new DeleteBuffer(budget);
     List<DeleteBuffer.Entry> added = new ArrayList<>();
     for (int tick = 1; tick <= 10_000; tick++) {

@@ -31,9 +31,14 @@ import org.junit.jupiter.api.Test;
 
 /// Runs reads concurrently with writes, flushes, handoffs, compactions and restarts. Every read
 /// must return each row visible at its timestamp exactly once.
+///
+/// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
+/// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
+/// `threads.pump()` runs all queued tasks.
 class HandoffStressTest {
   /// The version history of every key, which gives the expected rows at any timestamp.
   private static final class Model {
+    /// A version of a key that is visible at the timestamps `[from, to)`.
     private record Version(long tag, long from, long to) {}
 
     private final TreeMap<Long, List<Version>> keys = new TreeMap<>();
@@ -69,12 +74,17 @@ class HandoffStressTest {
     final TestShard shard;
     final Rng rng;
     final Model model = new Model();
+
+    /// The ids of the growing segments that accept inserts.
     final List<Long> open = new ArrayList<>();
+
     final TreeMap<Long, List<Row>> sealedRows = new TreeMap<>();
     final TreeMap<Long, List<Long>> sealedTs = new TreeMap<>();
     MessageId checkpoint = new MessageId(0);
     long nextSegment = 1;
     long nextTag = 1;
+
+    /// The time tick of the last completed write.
     volatile HybridTs acknowledged;
 
     Workload(TestShard shard, Rng rng) {
@@ -84,6 +94,7 @@ class HandoffStressTest {
       open.add(nextSegment++);
     }
 
+    /// Upserts or deletes a few of 60 keys in one transaction, in both the shard and the model.
     void write() {
       List<Long> deleted = new ArrayList<>();
       List<Row> rows = new ArrayList<>();
@@ -151,6 +162,7 @@ class HandoffStressTest {
     }
   }
 
+  /// Starts a count or a query. Some use a past snapshot, or the guarantee 1, which is always met.
   private static CompletableFuture<ReadResponse> randomRead(Workload workload, Rng rng) {
     HybridTs acknowledged = workload.acknowledged;
     HybridTs fixed =
@@ -274,6 +286,7 @@ class HandoffStressTest {
     assertThat(reads.get()).isGreaterThanOrEqualTo(300);
   }
 
+  /// Writes, and hands off a flushed segment every 40 steps and a compacted one every 90.
   private static void runStep(Workload workload, int step) throws Exception {
     workload.write();
     SegmentMeta meta = null;

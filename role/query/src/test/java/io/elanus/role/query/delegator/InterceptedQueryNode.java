@@ -37,6 +37,7 @@ final class InterceptedQueryNode implements QueryNodeService {
     this.node = node;
   }
 
+  /// Holds later calls of the method with this name until [#resumeAll] or [#failPaused].
   void pause(String call) {
     pausedMethods.add(call);
   }

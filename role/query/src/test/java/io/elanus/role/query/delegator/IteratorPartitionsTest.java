@@ -16,6 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests that an iterator fails instead of continuing after a partition of its snapshot is removed.
+///
+/// All rows are in the default partition of a [TestShard]; the other partition is empty.
 class IteratorPartitionsTest {
   private static final PartitionId OTHER_PARTITION = new PartitionId(71);
 
@@ -33,6 +35,7 @@ class IteratorPartitionsTest {
     return tick;
   }
 
+  /// Makes exactly these partitions loaded, releasing any others.
   private void load(PartitionId... partitions) {
     shard.version++;
     var load = TestShard.load().withPartitions(false, List.of(partitions));
@@ -44,14 +47,18 @@ class IteratorPartitionsTest {
 
   private List<String> read(HybridTs readTs, boolean iterating, PartitionId... partitions) {
     var scope =
-        new ReadRequest.Scope(TestShard.VCHANNEL, TestShard.COLLECTION, List.of(partitions), false);
+        new ReadRequest.Scope(
+            TestShard.VCHANNEL,
+            TestShard.COLLECTION,
+            List.of(partitions),
+            /* ignoreGrowing= */ false);
     var query =
         new ReadRequest.Query(
             scope,
             new ReadRequest.Guarantee(readTs, readTs, iterating),
-            "",
+            /* filter= */ "",
             List.of(TestShard.TAG),
-            -1);
+            /* limit= */ -1);
     return TestShard.rowsOf(
         threads.await(shard.delegators.read(CallContext.background("read"), query)));
   }

@@ -23,6 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests that shard reads enforce `maxOutputSize`.
+///
+/// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
+/// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
 class OutputLimitTest {
   private static final NodeId REMOTE_NODE = new NodeId(2);
 
@@ -49,11 +52,12 @@ class OutputLimitTest {
   }
 
   private ReadRequest.Guarantee guarantee() {
-    return new ReadRequest.Guarantee(shard.tail.lastTick(), null);
+    return new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null);
   }
 
   private ReadRequest.Query query(FieldId... outputs) {
-    return new ReadRequest.Query(TestShard.scope(), guarantee(), "", List.of(outputs), -1);
+    return new ReadRequest.Query(
+        TestShard.scope(), guarantee(), /* filter= */ "", List.of(outputs), /* limit= */ -1);
   }
 
   private ReadRequest.Search search(int nq, int k) {
@@ -72,6 +76,7 @@ class OutputLimitTest {
 
   @Test
   void rejectsOversizedFixedWidthOutputBeforeFetch() {
+    // Four rows of two INT64 fields take 64 bytes.
     ReadRequest.Query query = query(TestShard.KEY, TestShard.TAG);
 
     assertThatThrownBy(() -> read(query.withOutputLimit(63)))
@@ -97,6 +102,7 @@ class OutputLimitTest {
 
   @Test
   void countsKeysWhenNoOutputFields() {
+    // Four INT64 keys take 32 bytes.
     assertThatThrownBy(() -> read(query().withOutputLimit(31)))
         .hasMessage("query results exceed the maxOutputSize Limit 31: invalid parameter");
 
@@ -105,6 +111,7 @@ class OutputLimitTest {
 
   @Test
   void rejectsOversizedSearchBeforeExecution() {
+    // 100 queries with 2 hits of 32 bytes each take 6,400 bytes.
     assertThatThrownBy(() -> read(search(100, 2).withOutputLimit(6399)))
         .isInstanceOf(DbException.class)
         .hasMessage(
@@ -118,6 +125,7 @@ class OutputLimitTest {
 
   @Test
   void capsHitEstimateAtRowCount() {
+    // The limit fits 100 queries with 4 hits of 32 bytes each.
     ReadResponse.Hits hits = (ReadResponse.Hits) read(search(100, 16_384).withOutputLimit(12_800));
 
     assertThat(hits.counts()).containsOnly(4);

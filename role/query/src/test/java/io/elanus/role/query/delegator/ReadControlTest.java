@@ -30,13 +30,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests cancellation and memory accounting of shard reads.
+///
+/// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
+/// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
+/// `threads.pump()` runs all queued tasks.
 class ReadControlTest {
   private static final int ROWS = 20_000;
   private final DbException reason = DbException.of(ErrorCode.CANCELED);
 
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
-  private final MemoryPool pool = new MemoryBudget(16 << 20, 1 << 20).pool(MemoryUse.REQUESTS);
+  private final MemoryPool pool =
+      new MemoryBudget(/* heapBytes= */ 16 << 20, /* offHeapBytes= */ 1 << 20)
+          .pool(MemoryUse.REQUESTS);
   private final CallContext context =
       CallContext.background("read")
           .withCancellation(new Cancellation())
@@ -59,10 +65,10 @@ class ReadControlTest {
             context,
             new ReadRequest.Query(
                 TestShard.scope(),
-                new ReadRequest.Guarantee(guarantee, null),
-                "",
+                new ReadRequest.Guarantee(guarantee, /* readTs= */ null),
+                /* filter= */ "",
                 List.of(TestShard.TAG, TestShard.TERMS),
-                -1));
+                /* limit= */ -1));
     threads.pump();
     return response;
   }
@@ -107,10 +113,11 @@ class ReadControlTest {
   @Test
   void smallReadIsServedWhileThePoolIsExhausted() {
     exhaustPool();
-    var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), null);
+    var guarantee = new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null);
 
     var query =
-        new ReadRequest.Query(TestShard.scope(), guarantee, "tag > 4", List.of(TestShard.TAG), 2);
+        new ReadRequest.Query(
+            TestShard.scope(), guarantee, "tag > 4", List.of(TestShard.TAG), /* limit= */ 2);
 
     assertThat(TestShard.rowsOf(threads.await(shard.delegators.read(context, query))))
         .containsExactly("5:5", "6:6");
@@ -141,6 +148,7 @@ class ReadControlTest {
 
   @Test
   void searchThatCanNeverFitNamesTheSetting() {
+    // 32 queries with 16,384 hits of 32 bytes each need the entire 16 MiB heap budget.
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 32);
     for (int i = 0; i < 32; i++) {
       vectors.addFloatVector(new float[2], 0);
@@ -154,7 +162,7 @@ class ReadControlTest {
             context,
             new ReadRequest.Search(
                 TestShard.scope(),
-                new ReadRequest.Guarantee(shard.tail.lastTick(), null),
+                new ReadRequest.Guarantee(shard.tail.lastTick(), /* readTs= */ null),
                 "",
                 target,
                 List.of()));
@@ -163,6 +171,7 @@ class ReadControlTest {
     assertThatThrownBy(response::join).hasMessageContaining(MemoryBudget.SETTING);
   }
 
+  /// Inserts 50 more copies of the two nearest keys. The newest copy, with the tag -50, must win.
   @Test
   void duplicateKeysDoNotShortenASearch() {
     for (int copy = 1; copy <= 50; copy++) {

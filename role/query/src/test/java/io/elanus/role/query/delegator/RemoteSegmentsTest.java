@@ -30,6 +30,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests reads and delete forwarding for sealed segments on other nodes.
+///
+/// Reads alternate between the copies of a segment, so some assertions appear twice. Advancing by
+/// 150 ms passes the 100 ms retry delay of forwarded deletes.
+///
+/// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
+/// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
+/// `threads.pump()` runs all queued tasks.
 class RemoteSegmentsTest {
   private static final NodeId REMOTE_NODE = new NodeId(2);
   private final TestThreads threads = new TestThreads();
@@ -97,6 +104,7 @@ class RemoteSegmentsTest {
             threads.await(shard.countTerms(shard.tail.lastTick(), 1, 2, 3, 4));
     assertThat(terms.rows()).isEqualTo(3);
     assertThat(terms.length()).isEqualTo(3);
+    // A row's only term is its tag, and the live rows have the tags 1, 2 and 3.
     assertThat(terms.rowsWithTerm()).containsExactly(1, 1, 1, 0);
     assertThat(remote.calls()).contains("countTerms");
   }
@@ -115,10 +123,10 @@ class RemoteSegmentsTest {
                     CallContext.background("q"),
                     new ReadRequest.Query(
                         TestShard.scope(),
-                        new ReadRequest.Guarantee(tick, null),
+                        new ReadRequest.Guarantee(tick, /* readTs= */ null),
                         "later is null",
                         List.of(added),
-                        -1)));
+                        /* limit= */ -1)));
     assertThat(rows.keys().size()).isEqualTo(1);
     assertThat(Objects.requireNonNull(rows.fields().column(added)).isNull(0)).isTrue();
   }

@@ -17,12 +17,15 @@ class RowExpiryTest {
       new CollectionSchema(
           "c",
           "",
-          false,
+          /* dynamicFieldEnabled= */ false,
           1,
           List.of(
               FieldSchema.of(100, "n", DataType.INT64),
               FieldSchema.of(101, "end", DataType.TIMESTAMPTZ)));
+
+  /// 1,000.999 seconds after the epoch, which the rewrite rounds down to 00:16:40.
   private static final HybridTs NOW = HybridTs.of(1_000_999, 7);
+
   private static final String UNEXPIRED =
       "(end is null) or (end > ISO '1970-01-01T00:16:40.000000Z')";
 

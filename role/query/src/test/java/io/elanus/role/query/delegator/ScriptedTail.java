@@ -98,6 +98,7 @@ final class ScriptedTail implements WalTail {
     return tick;
   }
 
+  /// Returns the position of the next append.
   synchronized MessageId end() {
     return new MessageId(log.size());
   }
@@ -106,6 +107,7 @@ final class ScriptedTail implements WalTail {
     return lastTick;
   }
 
+  /// While set, [#demandTick] only records requests, so reads wait until an append advances time.
   synchronized void holdTicks(boolean hold) {
     holdsTicks = hold;
   }

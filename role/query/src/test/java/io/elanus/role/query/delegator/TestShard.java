@@ -104,16 +104,29 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   /// Nodes that become visible on the next [#refresh].
   final Map<NodeId, QueryNodeService> newNodes = new TreeMap<>();
 
+  /// The rows inserted into each segment; `growingTs` holds their time ticks in the same order.
   final Map<SegmentId, List<Row>> growing = new TreeMap<>();
+
   final Map<SegmentId, List<Long>> growingTs = new TreeMap<>();
+
+  /// The sealed segments of the next query view. Tests edit it and then call [#updateView].
   final List<ViewSegment> viewSegments = new ArrayList<>();
+
+  /// The compaction inputs that the next query view replaces.
   final List<SegmentId> replaced = new ArrayList<>();
+
   private final List<Deleted> unstoredDeletes = new ArrayList<>();
   private final List<DeltaLogMeta> deltas = new ArrayList<>();
   List<IndexMeta> indexes = List.of();
+
+  /// The time tick up to which deletes are stored in delta logs.
   HybridTs deltaTick = HybridTs.ZERO;
+
   Map<String, String> properties = Map.of();
+
+  /// The oldest timestamp that the next query view can be read at.
   HybridTs readableFrom = HybridTs.ZERO;
+
   HybridTs truncationTick = HybridTs.ZERO;
   long version = 1;
   private long nextDelta = 1;
@@ -127,7 +140,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     this.tail = new ScriptedTail(VCHANNEL, HybridTs.of(threads.clock().wallMs() - 1000, 0));
     QueryConfig config = ConfigBinder.defaults(QueryConfig.class);
     QueryMetrics metrics = new QueryMetrics(meters);
-    FairPool pool = new FairPool(threads, "query/read", 2, 1000);
+    FairPool pool = new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 1000);
     FilterCache filters = new FilterCache(100);
     SegmentLoader loader =
         new SegmentLoader(
@@ -169,7 +182,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     return new CollectionSchema(
         "c",
         "",
-        false,
+        /* dynamicFieldEnabled= */ false,
         1,
         List.of(
             FieldSchema.of(KEY.value(), "pk", DataType.INT64)
@@ -197,7 +210,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   private HybridTs alter(List<FieldSchema> fields) {
     CollectionSchema after = schema().nextVersion(fields, List.of(), List.of());
-    return tail.append(new Message.AlterCollection(collection(after), "c", true));
+    return tail.append(
+        new Message.AlterCollection(collection(after), "c", /* schemaChanged= */ true));
   }
 
   CollectionMeta collection() {
@@ -216,7 +230,13 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   }
 
   static LoadMeta load() {
-    return new LoadMeta(COLLECTION, true, List.of(PARTITION), List.of(), 1, HybridTs.ZERO);
+    return new LoadMeta(
+        COLLECTION,
+        /* wholeCollection= */ true,
+        List.of(PARTITION),
+        List.of(),
+        /* replicas= */ 1,
+        HybridTs.ZERO);
   }
 
   static ColumnBatch batch(List<Row> rows) {
@@ -241,7 +261,11 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   static Message.Insert insertOf(long segment, Row... rows) {
     return new Message.Insert(
-        COLLECTION, PARTITION, new SegmentId(segment), 1, batch(Arrays.asList(rows)));
+        COLLECTION,
+        PARTITION,
+        new SegmentId(segment),
+        /* schemaVersion= */ 1,
+        batch(Arrays.asList(rows)));
   }
 
   static Message.Delete deleteOf(long... keys) {
@@ -253,6 +277,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   }
 
   HybridTs delete(long... keys) {
+    // The segment id is unused without rows.
     return append(Arrays.stream(keys).boxed().toList(), 0);
   }
 
@@ -358,7 +383,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   }
 
   static ReadRequest.Scope scope() {
-    return new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), false);
+    return new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false);
   }
 
   CompletableFuture<ReadResponse> query(
@@ -366,7 +391,11 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     return delegators.read(
         new CallContext(deadline, "query"),
         new ReadRequest.Query(
-            scope(), new ReadRequest.Guarantee(guarantee, readTs), filter, List.of(KEY, TAG), -1));
+            scope(),
+            new ReadRequest.Guarantee(guarantee, readTs),
+            filter,
+            List.of(KEY, TAG),
+            /* limit= */ -1));
   }
 
   /// Queries all rows, traced under `span`.
@@ -379,7 +408,11 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     return delegators.read(
         new CallContext(deadline, "query").withSpan(span),
         new ReadRequest.Query(
-            scope(), new ReadRequest.Guarantee(guarantee, null), filter, List.of(KEY, TAG), -1));
+            scope(),
+            new ReadRequest.Guarantee(guarantee, /* readTs= */ null),
+            filter,
+            List.of(KEY, TAG),
+            /* limit= */ -1));
   }
 
   CompletableFuture<ReadResponse> query(HybridTs guarantee) {
@@ -389,14 +422,15 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   CompletableFuture<ReadResponse> count(HybridTs guarantee) {
     return delegators.read(
         CallContext.background("count"),
-        new ReadRequest.Count(scope(), new ReadRequest.Guarantee(guarantee, null), ""));
+        new ReadRequest.Count(
+            scope(), new ReadRequest.Guarantee(guarantee, /* readTs= */ null), ""));
   }
 
   CompletableFuture<ReadResponse> countTerms(HybridTs guarantee, int... terms) {
     return delegators.read(
         CallContext.background("countTerms"),
         new ReadRequest.CountTerms(
-            scope(), new ReadRequest.Guarantee(guarantee, null), TERMS, terms));
+            scope(), new ReadRequest.Guarantee(guarantee, /* readTs= */ null), TERMS, terms));
   }
 
   CompletableFuture<ReadResponse> search(
@@ -414,7 +448,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
         CallContext.background("search").withSpan(span),
         new ReadRequest.Search(
             scope(),
-            new ReadRequest.Guarantee(guarantee, null),
+            new ReadRequest.Guarantee(guarantee, /* readTs= */ null),
             "",
             new ReadRequest.Search.Target(VECTOR, MetricType.L2, vectors.build(), k, params),
             List.of(TAG)));

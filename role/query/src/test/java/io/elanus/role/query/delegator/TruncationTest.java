@@ -20,6 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests row visibility before and after TruncateCollection.
+///
+/// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
+/// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
+/// `threads.pump()` runs all queued tasks.
 class TruncationTest {
   private static final NodeId REMOTE_NODE = new NodeId(2);
 

@@ -22,6 +22,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Tests loading a segment when one of its two vector indexes is corrupt.
+///
+/// [QueryNodeFixture] stores one segment with the keys 0 to 1499 and two vector fields with HNSW
+/// indexes: A holds `(key, 0)` and B holds `(1500 - key, 0)`. The memory limit can be 0 because all
+/// files are mapped.
 class CorruptIndexLoadTest {
   private final QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 0);
 

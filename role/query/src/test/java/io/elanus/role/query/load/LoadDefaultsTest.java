@@ -19,7 +19,7 @@ class LoadDefaultsTest {
     for (DataKind kind : DataKind.values()) {
       assertThat(defaults.resolve(kind, LoadMode.UNSPECIFIED))
           .as(kind.name())
-          .isEqualTo(new FileMode(true, WarmupPolicy.SYNC));
+          .isEqualTo(new FileMode(/* isMapped= */ true, WarmupPolicy.SYNC));
     }
   }
 
@@ -55,18 +55,22 @@ class LoadDefaultsTest {
                     "queryNode.mmap.vectorField", "false",
                     "queryNode.segcore.tieredStorage.warmup.vectorField", "disable")));
 
-    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, null)))
-        .isEqualTo(new FileMode(true, WarmupPolicy.DISABLE));
-    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, WarmupPolicy.ASYNC)))
-        .isEqualTo(new FileMode(true, WarmupPolicy.ASYNC));
+    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(/* isMapped= */ true, null)))
+        .isEqualTo(new FileMode(/* isMapped= */ true, WarmupPolicy.DISABLE));
+    assertThat(
+            defaults.resolve(
+                DataKind.VECTOR_FIELD, new LoadMode(/* isMapped= */ true, WarmupPolicy.ASYNC)))
+        .isEqualTo(new FileMode(/* isMapped= */ true, WarmupPolicy.ASYNC));
   }
 
   @Test
   void residentDataImpliesSyncWarmup() {
     assertThat(
             LoadDefaults.bind(Settings.EMPTY)
-                .resolve(DataKind.VECTOR_INDEX, new LoadMode(false, WarmupPolicy.DISABLE)))
-        .isEqualTo(new FileMode(false, WarmupPolicy.SYNC));
+                .resolve(
+                    DataKind.VECTOR_INDEX,
+                    new LoadMode(/* isMapped= */ false, WarmupPolicy.DISABLE)))
+        .isEqualTo(new FileMode(/* isMapped= */ false, WarmupPolicy.SYNC));
   }
 
   @Test

@@ -30,6 +30,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests memory accounting and corruption detection under each mmap and warm-up setting.
+///
+/// [QueryNodeFixture] stores one segment with the keys 0 to 1499 and two vector fields with HNSW
+/// indexes: A holds `(key, 0)` and B holds `(1500 - key, 0)`.
 class LoadedDataTest {
   private static final long LARGE_LIMIT_BYTES = 1L << 30;
 
@@ -94,6 +97,7 @@ class LoadedDataTest {
 
   @Test
   void rejectsLoadOverBudgetWithoutLeak() {
+    // Too small for the two vector columns of 12,000 bytes each.
     QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 20_000);
     SegmentMeta segment = fixture.writeSegment();
 
@@ -120,7 +124,9 @@ class LoadedDataTest {
     SegmentMeta segment = fixture.writeSegment();
     LoadModes modes =
         new LoadModes(
-            Map.of(), Map.of(INDEX_A.indexId().value(), new LoadMode(false, WarmupPolicy.SYNC)));
+            Map.of(),
+            Map.of(
+                INDEX_A.indexId().value(), new LoadMode(/* isMapped= */ false, WarmupPolicy.SYNC)));
     fixture.threads.await(load(fixture, segment, modes));
 
     assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, INDEX_A)))

@@ -85,13 +85,13 @@ final class QueryNodeFixture {
                 LoadDefaults.bind(Settings.EMPTY),
                 new LoadedDataMemory(budgetWithRoomFor(memoryLimitBytes), metrics)),
             threads,
-            new FairPool(threads, "query/read", 2, 100),
+            new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 100),
             new FilterCache(10),
             metrics);
   }
 
   private static SegmentIndexMeta indexMeta(long id, FieldId field, String path) {
-    return new SegmentIndexMeta(new IndexId(id), field, path, 1, ROWS);
+    return new SegmentIndexMeta(new IndexId(id), field, path, /* sizeBytes= */ 1, ROWS);
   }
 
   private static CollectionSchema schema() {
@@ -103,7 +103,8 @@ final class QueryNodeFixture {
     FieldSchema descending =
         FieldSchema.of(VECTOR_FIELD_B.value(), "descending", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "2"));
-    return new CollectionSchema("c", "", false, 1, List.of(key, ascending, descending));
+    return new CollectionSchema(
+        "c", "", /* dynamicFieldEnabled= */ false, 1, List.of(key, ascending, descending));
   }
 
   /// Writes the segment and its indexes. For each key below `ROWS`, the vector in [#VECTOR_FIELD_A]
@@ -135,7 +136,10 @@ final class QueryNodeFixture {
     Column vectors = Objects.requireNonNull(columns.get(meta.fieldId()));
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.singleThreaded(1));
+            BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60),
+            MetricType.L2,
+            vectors,
+            BuildContext.singleThreaded(/* seed= */ 1));
     store.put(meta.path(), out -> VectorIndexFormat.write(index, out));
   }
 
@@ -164,10 +168,11 @@ final class QueryNodeFixture {
                 CONTEXT,
                 new SearchSegments(
                     List.of(SEGMENT),
-                    new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), 0),
+                    new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), /* ttlMs= */ 0),
                     new ReadRequest.Search(
-                        new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), false),
-                        new ReadRequest.Guarantee(HybridTs.ZERO, null),
+                        new ReadRequest.Scope(
+                            VCHANNEL, COLLECTION, List.of(), /* ignoreGrowing= */ false),
+                        new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
                         "",
                         new ReadRequest.Search.Target(
                             field, MetricType.L2, query.build(), 1, Map.of("ef", "64")),
@@ -183,6 +188,7 @@ final class QueryNodeFixture {
     }
   }
 
+  /// Returns a budget whose segment pool is filled up except for `bytes`.
   private static MemoryBudget budgetWithRoomFor(long bytes) {
     MemoryBudget budget = MemoryBudget.unlimited();
     MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);

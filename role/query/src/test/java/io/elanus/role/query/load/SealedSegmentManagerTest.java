@@ -17,6 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests the reference counting of loaded segments.
+///
+/// [QueryNodeFixture] supplies one stored segment. Its files are mapped, so the gauge of mapped
+/// bytes shows whether it has been freed.
 class SealedSegmentManagerTest {
   private final QueryNodeFixture fixture = new QueryNodeFixture(/* memoryLimitBytes= */ 0);
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();

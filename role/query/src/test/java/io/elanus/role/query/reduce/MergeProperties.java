@@ -49,6 +49,7 @@ class MergeProperties {
 
     @Override
     public int rowAt(int query, int rank) {
+      // Encodes the query and rank, so that a merged hit can be traced to its input.
       return 1000 * query + rank;
     }
   }
@@ -156,11 +157,18 @@ class MergeProperties {
       }
       hits.sort(Comparator.comparingDouble(Hit::score));
       all.addAll(hits);
-      sources.add(new Hits(List.of(hits), false));
+      sources.add(new Hits(List.of(hits), /* stringKeys= */ false));
     }
     all.sort(Comparator.comparingDouble(Hit::score));
 
-    MergedHits merged = HitMerge.mergeGroups(sources, 1, groups, size, false, false);
+    MergedHits merged =
+        HitMerge.mergeGroups(
+            sources,
+            /* nq= */ 1,
+            groups,
+            size,
+            /* largerIsBetter= */ false,
+            /* stringKeys= */ false);
 
     Map<Long, Integer> groupCounts = new LinkedHashMap<>();
     List<Float> expected = new ArrayList<>();
@@ -198,6 +206,7 @@ class MergeProperties {
       rows.forEach((key, ts) -> newest.merge(key, ts, Math::max));
       int[] offsets = new int[rows.size()];
       for (int i = 0; i < offsets.length; i++) {
+        // Encodes the source and index, so that a merged row can be traced to its input.
         offsets[i] = 100 * s + i;
       }
       inputs.add(

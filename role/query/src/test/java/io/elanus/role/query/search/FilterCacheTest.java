@@ -18,7 +18,11 @@ import org.junit.jupiter.api.Test;
 class FilterCacheTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(
-          "c", "", false, 1, List.of(FieldSchema.of(100, "number", DataType.INT64)));
+          "c",
+          "",
+          /* dynamicFieldEnabled= */ false,
+          1,
+          List.of(FieldSchema.of(100, "number", DataType.INT64)));
 
   private final FilterCache cache = new FilterCache(50);
 

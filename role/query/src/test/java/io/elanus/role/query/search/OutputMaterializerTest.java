@@ -26,6 +26,7 @@ class OutputMaterializerTest {
 
   private int copied;
 
+  /// Fetches [#ROWS] copies of the value that `value` appends, with an output limit in bytes.
   private ColumnBatch fetch(FieldSchema field, long limit, Consumer<ColumnBuilder> value) {
     ColumnBuilder sample = new ColumnBuilder(field.type(), field.dim(), 1);
     value.accept(sample);
@@ -72,6 +73,7 @@ class OutputMaterializerTest {
     ColumnBatch vectors = fetch(VECTOR, 8 * ROWS, ColumnBuilder::addNull);
 
     assertThat(vectors.rows()).isEqualTo(ROWS);
+    // Only the validity bitmap remains.
     assertThat(vectors.sizeBytes()).isEqualTo(ROWS / 8);
   }
 }

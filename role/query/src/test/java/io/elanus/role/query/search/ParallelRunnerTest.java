@@ -25,7 +25,10 @@ class ParallelRunnerTest {
     final AtomicIntegerArray runCounts;
     final CompletableFuture<@Nullable Throwable> completion = new CompletableFuture<>();
     final AtomicInteger completions = new AtomicInteger();
+
+    /// The unit that throws, or -1 for none.
     int failAt = -1;
+
     int helpers;
     Runnable inUnit = () -> {};
     final Cancellation cancellation = new Cancellation();
@@ -68,10 +71,10 @@ class ParallelRunnerTest {
   @Test
   void runsEachUnitOnceAndCompletesOnce() throws Exception {
     try (SystemThreads threads = new SystemThreads("t", (c, e) -> {})) {
-      FairPool pool = new FairPool(threads, "p", 3, 100);
+      FairPool pool = new FairPool(threads, "p", /* size= */ 3, /* queueBound= */ 100);
       for (int i = 0; i < 500; i++) {
         CountingWork work = new CountingWork(1 + i % 7);
-        pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, 5));
+        pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 5));
         assertThat(work.completion.get(10, TimeUnit.SECONDS)).isNull();
         for (int unit = 0; unit < work.unitCount(); unit++) {
           assertThat(work.runCounts.get(unit)).isEqualTo(1);
@@ -84,11 +87,11 @@ class ParallelRunnerTest {
   @Test
   void stopsAtFirstFailure() {
     TestThreads threads = new TestThreads();
-    FairPool pool = new FairPool(threads, "p", 2, 100);
+    FairPool pool = new FairPool(threads, "p", /* size= */ 2, /* queueBound= */ 100);
     CountingWork work = new CountingWork(5);
     work.failAt = 1;
 
-    work.runOn(pool, 0);
+    work.runOn(pool, /* extraThreads= */ 0);
 
     assertThat(work.completion.join()).hasMessage("unit 1");
     assertThat(work.runCounts.get(0)).isEqualTo(1);
@@ -98,7 +101,7 @@ class ParallelRunnerTest {
   @Test
   void usesOnlyIdleThreads() {
     TestThreads threads = new TestThreads();
-    FairPool pool = new FairPool(threads, "p", 2, 100);
+    FairPool pool = new FairPool(threads, "p", /* size= */ 2, /* queueBound= */ 100);
     pool.execute("c", Cancellation.NONE, () -> {});
     pool.execute("c", Cancellation.NONE, () -> {});
 
@@ -112,7 +115,8 @@ class ParallelRunnerTest {
     TestThreads threads = new TestThreads();
     CountingWork work = new CountingWork(0);
 
-    work.runOn(new FairPool(threads, "p", 2, 100), 4);
+    work.runOn(
+        new FairPool(threads, "p", /* size= */ 2, /* queueBound= */ 100), /* extraThreads= */ 4);
 
     assertThat(work.completions).hasValue(1);
   }
@@ -120,7 +124,7 @@ class ParallelRunnerTest {
   @Test
   void queuedTaskRunsAfterOneTimeSlice() {
     TestThreads threads = new TestThreads();
-    FairPool pool = new FairPool(threads, "p", 1, 100);
+    FairPool pool = new FairPool(threads, "p", /* size= */ 1, /* queueBound= */ 100);
     List<String> order = new ArrayList<>();
     CountingWork work = new CountingWork(3);
     work.inUnit =
@@ -128,7 +132,7 @@ class ParallelRunnerTest {
           order.add("unit");
           threads.clock().advance(ParallelRunner.TIME_SLICE);
         };
-    pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, 0));
+    pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, /* extraThreads= */ 0));
     pool.execute("c", Cancellation.NONE, () -> order.add("other"));
 
     threads.pump();
@@ -143,7 +147,9 @@ class ParallelRunnerTest {
     DbException reason = DbException.of(ErrorCode.CANCELED);
     work.inUnit = () -> work.cancellation.cancel(reason);
 
-    work.runOn(new FairPool(new TestThreads(), "p", 1, 100), 0);
+    work.runOn(
+        new FairPool(new TestThreads(), "p", /* size= */ 1, /* queueBound= */ 100),
+        /* extraThreads= */ 0);
 
     assertThat(work.completion.join()).isSameAs(reason);
     assertThat(work.runCounts.get(1)).isZero();

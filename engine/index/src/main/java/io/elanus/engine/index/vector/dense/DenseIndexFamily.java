@@ -59,12 +59,15 @@ public abstract class DenseIndexFamily implements IndexFamily {
   /// Estimates the build's working memory on the heap. The index itself is off-heap.
   private static long estimateHeapBytes(VectorRows rows, BuildParams params, int threads) {
     long candidates = Math.min(rows.count(), params.efConstruction());
+    // Rough allowances for vector buffers (per dimension), the visited set (a bit per row), the
+    // candidate arrays (per candidate), and the scoring and pruning arrays (per neighbor).
     long perThread =
         HEAP_BYTES_PER_THREAD
             + 32L * rows.dim()
             + rows.count() / 8
             + 32 * candidates
             + 160L * params.m();
+    // Per IVF list: four shared 4-byte counters or norms, and a float score for each thread.
     long lists = (16L + 4L * threads) * Math.min(params.nlist(), rows.count());
     Quantization quantization = params.quantization();
     // An index whose lookup tables do not fit would build, and then exhaust the heap in searches.

@@ -93,6 +93,7 @@ public final class ExactScan {
     }
   }
 
+  /// Gathers the accepted rows in `ids`, relative to the chunk, and scores them a tile at a time.
   private void scanFiltered(RowSet filter) {
     long[] words = filter.words();
     int firstWord = firstRow >> 6;
@@ -171,7 +172,8 @@ public final class ExactScan {
         }
       }
       rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
-      offerGathered(rows, 0, SearchParams.DEFAULT, scratch.ids, scratch.similarities, n, out);
+      offerGathered(
+          rows, /* firstRow= */ 0, SearchParams.DEFAULT, scratch.ids, scratch.similarities, n, out);
     }
   }
 

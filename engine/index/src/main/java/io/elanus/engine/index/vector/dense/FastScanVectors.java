@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// and Le Scouarnec, "Cache Locality Is Not Enough: High-Performance Nearest Neighbor Search with
 /// Product Quantization Fast Scan" (2015).
 ///
+/// A *position* is an index in IVF list order. [QuantizedVectors] defines factors and corrections.
+///
 /// | region | content |
 /// | --- | --- |
 /// | codes | one [FastScanKernels] group per 16 positions |
@@ -25,7 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class FastScanVectors extends QuantizedVectors {
   private static final int LANES = 16;
 
+  /// The native address of the factors region; `corrections` is that of the next region.
   private final long factors;
+
   private final long corrections;
 
   FastScanVectors(
@@ -71,6 +75,7 @@ public final class FastScanVectors extends QuantizedVectors {
     if (count == 0) {
       return;
     }
+    // Scores the whole span from the enclosing group on, then picks the requested positions.
     int first = from / LANES * LANES;
     int n = (ids == null ? from + count : ids[count - 1] + 1) - first;
     float[] products = query.dotProducts(codes.address() + (long) codeBytes * first, codeBytes, n);
@@ -80,6 +85,7 @@ public final class FastScanVectors extends QuantizedVectors {
         products[i] *= rowFactors[i];
       }
     }
+    // -|q - x|² = 2 q·x - |x|² - |q|²; the other terms are in the correction and in `base`.
     if (isL2) {
       float[] rowCorrections = query.copyFloats(corrections + 4L * first, n);
       for (int i = 0; i < n; i++) {

@@ -131,6 +131,7 @@ public final class MaxSimSearcher {
       if (count == 0) {
         return;
       }
+      // The kernels write results in multiples of four.
       if (scores.length < count + 3) {
         scores = new float[2 * count + 4];
       }
@@ -152,6 +153,7 @@ public final class MaxSimSearcher {
     boolean searchNearest(SearchParams params, @Nullable RowSet accepted) {
       long matching = accepted == null ? vectors.count() : accepted.cardinality();
       int k = out.k();
+      // For MAX_SIM, refineK holds retrieval_ann_ratio, or 0 if the client did not set it.
       boolean hasExplicitRatio = params.refineK() > 0;
       long nearest =
           hasExplicitRatio
@@ -161,7 +163,9 @@ public final class MaxSimSearcher {
         WorkScope.reserve(queryVectors.rows() * TopK.sizeBytes(MIN_NEAREST));
         TopK[] found = new TopK[queryVectors.rows()];
         Arrays.setAll(found, i -> new TopK());
+        // Index cost divided by selectivity (matching / count), against a scan of `matching`.
         while (nearest * INDEX_HIT_COST * vectors.count() < matching * matching) {
+          // The index reads refineK as refine_k, so the retrieval ratio must not reach it.
           SearchParams inner = params.withRefineK(1).withEf(Math.max(params.ef(), (int) nearest));
           index.searchAll(queryVectors, 0, found.length, (int) nearest, inner, accepted, found);
           int[][] rows = new int[found.length][];

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class NormWriter {
+  /// Widens float16, bfloat16 or int8 rows to float32; null if they already are float32.
   private final @Nullable NarrowKernels narrow;
+
   private final long wideRow;
 
   /// Creates a writer for vectors of `type`.

@@ -21,8 +21,11 @@ public final class QuantizationParams {
   /// Parses `m` and `nbits`, the parameters of a product quantizer.
   public static Quantization parseProduct(
       Map<String, String> params, int defaultSubspaces, int stages, boolean isRefined) {
-    int subspaces = IndexParamParser.buildInt(params, "m", defaultSubspaces, 1, MAX_SUBSPACES);
-    int bits = IndexParamParser.buildInt(params, "nbits", 8, 1, Quantization.MAX_BITS);
+    int subspaces =
+        IndexParamParser.buildInt(params, "m", defaultSubspaces, /* min= */ 1, MAX_SUBSPACES);
+    int bits =
+        IndexParamParser.buildInt(
+            params, "nbits", /* defaultValue= */ 8, /* min= */ 1, Quantization.MAX_BITS);
     return Quantization.product(subspaces, bits, stages, isRefined);
   }
 
@@ -44,7 +47,7 @@ public final class QuantizationParams {
   ///
   /// @param allowSq4 whether `sq4u` is a valid `refine_type`
   public static boolean parseRefine(Map<String, String> params, boolean allowSq4) {
-    boolean isRefined = IndexParamParser.buildFlag(params, "refine", false);
+    boolean isRefined = IndexParamParser.buildFlag(params, "refine", /* defaultValue= */ false);
     String name = params.get("refine_type");
 
     String common = "sq6, sq8, fp16, bf16, fp32, flat";
@@ -62,6 +65,7 @@ public final class QuantizationParams {
       return quantization;
     }
 
+    // A negative count -d requests subspaces of d dimensions; see Quantization.productBySubDim.
     if (quantization.subspaces() < 0) {
       int subDim = -quantization.subspaces();
       if (dim % subDim != 0) {
@@ -96,6 +100,7 @@ public final class QuantizationParams {
     }
     float refineK = IndexParamParser.searchFloat(params, key);
     if (refineK < 1) {
+      // The upper bound is Float.MAX_VALUE, written out in full.
       throw IndexParamParser.outOfRange(
           params, key, "[1.000000, 340282346638528859811704183484516925440.000000]");
     }

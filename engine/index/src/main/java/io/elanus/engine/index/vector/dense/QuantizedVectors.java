@@ -118,7 +118,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   void subtractCentroidTerm(QuantizedQuery centroid, int from, int to, float[] products) {
     for (int position = from; position < to; position += products.length) {
       int count = Math.min(products.length, to - position);
-      estimate(centroid, 0, null, position, count, products);
+      estimate(centroid, /* base= */ 0, /* ids= */ null, position, count, products);
       for (int i = 0; i < count; i++) {
         long correction = correctionAddress(position + i);
         float negatedSquaredNorm = NativeMemory.floatAt(correction);

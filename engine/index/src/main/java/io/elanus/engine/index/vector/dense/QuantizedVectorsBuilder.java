@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// Trains a quantizer on a sample and encodes all rows. The result does not depend on the
 /// parallelism.
 ///
+/// A *position* is an index into the concatenated IVF lists, or the row number without lists.
+///
 /// Thread-safe: workers write disjoint ranges.
 public final class QuantizedVectorsBuilder {
   private static final int SAMPLE_ROWS = 8192;
@@ -84,6 +86,7 @@ public final class QuantizedVectorsBuilder {
     return quantized;
   }
 
+  /// Returns the residuals at evenly spaced positions, or one zero vector if there are no rows.
   private RowMatrix sample(Workspace training) {
     long stride = 4L * rows.dim();
     int count =

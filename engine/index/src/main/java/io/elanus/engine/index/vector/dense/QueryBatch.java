@@ -13,7 +13,10 @@ import java.util.Arrays;
 /// Not thread-safe.
 public final class QueryBatch {
   private MemorySegment memory = MemorySegment.NULL;
+
+  /// Holds one float16, bfloat16 or int8 query while it is widened to float32.
   private MemorySegment staging = MemorySegment.NULL;
+
   private float[] factors = new float[1];
   private TopK[] outs = {TopK.NONE};
   private int count;

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// Stores the code, scale factor and correction of each vector contiguously, which suits the random
 /// access of a graph search.
 ///
+/// The code is followed by a float32 scale factor for RaBitQ only, and a float32 correction for L2
+/// only. The correction is the query-independent part of `-|q - x|² = 2 q·x - |x|² - |q|²`.
+///
 /// Immutable once built.
 public final class RowMajorVectors extends QuantizedVectors {
   private final RowMatrix matrix;

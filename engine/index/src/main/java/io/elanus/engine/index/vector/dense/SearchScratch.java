@@ -87,6 +87,7 @@ public final class SearchScratch {
 
   /// Returns the heap size of the buffers that grow with the segment or the search parameters.
   public long sizeBytes() {
+    // ids, auxIds and similarities have the same length and 4 bytes per entry each.
     return 12L * ids.length
         + 8L * (visited.length + pool.keys.length)
         + quantizedQuery.sizeBytes()

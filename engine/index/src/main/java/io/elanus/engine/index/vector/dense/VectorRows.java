@@ -40,6 +40,8 @@ public final class VectorRows {
   private final long normsAddress;
   private final boolean isFloat32;
   private final boolean isDistance;
+
+  /// The kernels for float16, bfloat16 or int8 rows; null for float32 and binary rows.
   private final @Nullable NarrowKernels narrow;
 
   private VectorRows(

@@ -91,6 +91,8 @@ public final class FlatIndex implements DenseIndex {
     }
   }
 
+  /// Scans for the queries in `scratch`. If this fails, the scratch is garbage-collected instead of
+  /// returning to the pool.
   private void scan(SearchScratch scratch, SearchParams params, @Nullable RowSet filter) {
     try {
       ExactScan.scan(rows, params, filter, scratch);

@@ -99,6 +99,7 @@ final class FilterPlanner {
   /// Negatively correlated filters and distant ranges cause such long traversals.
   static int visitLimit(HnswGraph graph, @Nullable RowSet filter) {
     int matching = filter == null ? graph.rows : filter.cardinality();
+    // Random access costs about twice as much per row, so this is roughly the cost of a scan.
     return matching / 2;
   }
 }

@@ -13,6 +13,9 @@ import java.util.SplittableRandom;
 
 /// Builds the graph of an [HnswIndex] (Malkov and Yashunin, algorithm 1).
 ///
+/// Level 0 identifies nodes by row. The upper levels identify them by *slot*, their index among the
+/// nodes above level 0; see [HnswGraph].
+///
 /// A node's level depends only on the seed and its row number, so all levels are known in advance.
 /// The highest node is the entry point from the start, and concurrent inserts never have to replace
 /// it. The other nodes are inserted in row order. The first 1,000 are inserted on one thread, so
@@ -82,7 +85,8 @@ final class HnswBuilder {
   static HnswGraph build(VectorRows rows, int m, int efConstruction, BuildContext context) {
     int serial = Math.min(rows.count(), SERIAL_ROWS);
     BuildContext serialContext =
-        new BuildContext(context.seed(), context.executor(), 1, context.workspace());
+        new BuildContext(
+            context.seed(), context.executor(), /* parallelism= */ 1, context.workspace());
     try (Workspace temporary = context.workspace().phase()) {
       HnswBuilder builder = new HnswBuilder(rows, m, efConstruction, context, temporary);
       ParallelRows.run(0, serial, serialContext, builder::worker);
@@ -131,6 +135,7 @@ final class HnswBuilder {
       }
     }
 
+    /// Links a row with its selected neighbors, in both directions, on each of its levels.
     private void connectAll(int row) {
       int slot = graph.slotOfRow(row);
       int level = slot < 0 ? 0 : graph.levelOfSlot(slot);

@@ -13,10 +13,12 @@ import java.lang.foreign.MemorySegment;
 
 /// Stores an [HnswIndex].
 ///
+/// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
+///
 /// | kind | version | index types | level 0 section | additional sections |
 /// | --- | --- | --- | --- | --- |
 /// | 2 | 1 | HNSW | 10, see [HnswGraph] | none |
-/// | 4 | 1 | AUTOINDEX | 14, see [NeighbourCodes] | 15, the codebooks |
+/// | 4 | 1 | AUTOINDEX | 14, see [NeighborCodes] | 15, the codebooks |
 /// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [DenseSections] |
 /// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [DenseSections] |
 ///

@@ -53,9 +53,9 @@ public final class HnswFamily extends DenseIndexFamily {
     }
     BuildParams graph =
         BuildParams.hnsw(
-            IndexParamParser.buildInt(params, M, DEFAULT_M, 2, MAX_M),
+            IndexParamParser.buildInt(params, M, DEFAULT_M, /* min= */ 2, MAX_M),
             IndexParamParser.buildInt(
-                params, EF_CONSTRUCTION, DEFAULT_EF_CONSTRUCTION, 1, Integer.MAX_VALUE));
+                params, EF_CONSTRUCTION, DEFAULT_EF_CONSTRUCTION, /* min= */ 1, Integer.MAX_VALUE));
     return type == IndexType.HNSW
         ? graph
         : graph.withQuantization(type, parseQuantization(type, params));
@@ -78,7 +78,7 @@ public final class HnswFamily extends DenseIndexFamily {
               params,
               DEFAULT_PRQ_SUBSPACES,
               IndexParamParser.buildInt(
-                  params, "nrq", DEFAULT_PRQ_STAGES, 1, Quantization.MAX_STAGES),
+                  params, "nrq", DEFAULT_PRQ_STAGES, /* min= */ 1, Quantization.MAX_STAGES),
               QuantizationParams.parseRefine(params, /* allowSq4= */ false));
       default -> throw new IllegalArgumentException(type + " is not a quantized HNSW type");
     };
@@ -93,6 +93,7 @@ public final class HnswFamily extends DenseIndexFamily {
     // One byte per two dimensions is an eighth of the size of float32 vectors.
     Quantization quantization =
         Quantization.productBySubDim(/* subDim= */ 2, /* bits= */ 8, /* isRefined= */ true);
+    // Level 0 has 2M neighbors per node, so M is half of max_degree.
     return BuildParams.hnsw(Math.max(2, (maxDegree + 1) / 2), listSize)
         .withQuantization(IndexType.DISKANN, quantization);
   }

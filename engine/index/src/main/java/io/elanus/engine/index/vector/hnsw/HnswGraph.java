@@ -39,6 +39,7 @@ final class HnswGraph {
 
   /// Creates a graph from the four sections, in the order of the table above.
   HnswGraph(Shape shape, MemorySegment[] sections) {
+    // A level 0 list has 2M int32 entries.
     this(shape, sections, 8L * shape.m());
   }
 

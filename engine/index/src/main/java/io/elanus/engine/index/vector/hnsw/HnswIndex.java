@@ -176,6 +176,8 @@ public final class HnswIndex implements DenseIndex {
     collect(scratch, accepted, out);
   }
 
+  /// Runs the traversal that suits the codes, filter and range. A filtered or range traversal that
+  /// exceeds its visit limit is replaced by a scan.
   private void traverse(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int ef, TopK out) {
     boolean isUnfiltered = accepted == null && !params.isRange();
@@ -185,7 +187,8 @@ public final class HnswIndex implements DenseIndex {
     } else if (isUnfiltered && quantized != null) {
       searcher.searchLevel0(ef);
       int reranked = rerankCount(quantized, out.k(), ef, params);
-      ExactScan.rescore(rerankRows, scratch, Math.min(reranked, scratch.pool.size), null, out);
+      ExactScan.rescore(
+          rerankRows, scratch, Math.min(reranked, scratch.pool.size), /* filter= */ null, out);
     } else if (isUnfiltered) {
       searcher.searchLevel0(ef);
       collect(scratch, null, out);
@@ -217,6 +220,7 @@ public final class HnswIndex implements DenseIndex {
         < FilterPlanner.NEGATIVE_CORRELATION_THRESHOLD * accepted.cardinality() / accepted.rows();
   }
 
+  /// Offers the accepted candidates that a search has left in the pool.
   private void collect(SearchScratch scratch, @Nullable RowSet accepted, TopK out) {
     for (int i = 0; i < scratch.pool.size; i++) {
       long key = scratch.pool.keys[i];

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// Best-first search of an [HnswGraph], used by queries and by the builder (Malkov and Yashunin,
 /// algorithm 2). Call [#setQuery], then [#descend], then one of the search methods.
 ///
+/// Nodes are identified by row on level 0 and by *slot* above it. A negative id ends a neighbor
+/// list. In the loops, `floor` is the similarity that a candidate must beat, and all candidates
+/// before `cursor` are expanded.
+///
 /// Candidates are [ScoredId] keys in `scratch.pool`, with [#EXPANDED] as the flag bit. The pool is
 /// both the candidate queue and the result list, because a candidate that drops out of the best
 /// `ef` would never be expanded.
@@ -31,7 +35,10 @@ final class HnswSearcher {
   private final SearchScratch scratch;
   private final Cancellation cancellation;
   private long query;
+
+  /// The query's inverse norm for COSINE, otherwise 1.
   private float factor;
+
   private @Nullable QuantizedVectors codes;
 
   /// The current entry point; set by [#descend].
@@ -70,7 +77,8 @@ final class HnswSearcher {
     if (quantized == null) {
       rows.scoreRows(query, factor, ids, count, scratch.similarities);
     } else {
-      quantized.estimate(scratch.quantizedQuery, 0, ids, 0, count, scratch.similarities);
+      quantized.estimate(
+          scratch.quantizedQuery, /* base= */ 0, ids, /* from= */ 0, count, scratch.similarities);
     }
   }
 
@@ -207,6 +215,7 @@ final class HnswSearcher {
     entrySimilarity = ScoredId.similarity(pool.keys[0]);
   }
 
+  /// Like [#unvisitedNeighbors] for an upper level; also stores the slots in `scratch.auxIds`.
   private int unvisitedSlots(int slot, int level) {
     cancellation.check();
     long[] visited = scratch.visited;
@@ -280,6 +289,8 @@ final class HnswSearcher {
     }
   }
 
+  /// Collects in `scratch.ids` the unvisited accepted neighbors of `row` and of its rejected
+  /// neighbors, and returns their number.
   private int acceptedWithinTwoHops(int row, RowSet filter) {
     cancellation.check();
     int[] ids = scratch.ids;

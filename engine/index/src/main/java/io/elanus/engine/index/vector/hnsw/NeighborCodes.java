@@ -112,11 +112,13 @@ final class NeighborCodes {
   }
 
   static int blockBytes(int dim, int subDim, int m) {
+    // Per group: 16 int32 links, and 16 four-bit codes (8 bytes) per subspace.
     int bytes = groups(m) * (4 * GROUP + 8 * subspaces(dim, subDim));
     return (bytes + 63) / 64 * 64;
   }
 
   static long codebookBytes(int dim, int subDim) {
+    // 16 float32 centroid values per coordinate.
     return 64L * subspaces(dim, subDim) * subDim;
   }
 
@@ -159,6 +161,7 @@ final class NeighborCodes {
     }
   }
 
+  /// Gives each subspace's best centroid [#MAX_ENTRY], and 0 to those at least `clipRange` worse.
   private void fillClipped(float[] partialScores, byte[] table) {
     float scale = MAX_ENTRY / clipRange;
     for (int from = 0; from < 16 * subspaces; from += 16) {

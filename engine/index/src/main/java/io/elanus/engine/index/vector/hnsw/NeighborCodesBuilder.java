@@ -25,6 +25,9 @@ final class NeighborCodesBuilder {
   private final BuildContext context;
   private final int subDim;
   private final int subspaces;
+
+  /// The codebooks, with 16 centroids per subspace for 4-bit codes. Dimension `x` of centroid `k`
+  /// is at `16x + k`.
   private final float[] centroids;
 
   private NeighborCodesBuilder(VectorRows rows, HnswGraph graph, BuildContext context) {
@@ -106,6 +109,7 @@ final class NeighborCodesBuilder {
     }
   }
 
+  /// Stores the code of every row and subspace in `codes`, one byte each, in row order.
   private void encode(MemorySegment codes) {
     ParallelRows.run(
         0,
@@ -154,6 +158,8 @@ final class NeighborCodesBuilder {
     return built;
   }
 
+  /// Writes a row's links, padded with -1, and its neighbors' codes. Neighbor `i` is vector `i %
+  /// 16` of group `i / 16`; each pair of subspaces shares a 16-byte row of the group.
   private void writeBlock(NeighborCodes built, int row, MemorySegment codes) {
     long list = graph.list0(row);
     long block = built.block(row);

@@ -32,6 +32,8 @@ final class NeighborCodesTrial {
     return preservesRecall(quantized, plain) ? quantized : plain;
   }
 
+  /// Counts a hit as correct if it scores at least as well as the plain graph's last hit, so ties
+  /// do not matter.
   private static boolean preservesRecall(HnswIndex quantized, HnswIndex plain) {
     Column column = plain.vectors();
     SearchParams params = SearchParams.ofEf(EF);

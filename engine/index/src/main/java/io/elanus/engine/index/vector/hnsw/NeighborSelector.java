@@ -19,12 +19,19 @@ final class NeighborSelector {
   private final Workspace workspace;
   private final float[] similarities = new float[BATCH];
   private final int[] batch = new int[BATCH];
+
+  /// A buffer for one row converted to float32.
   private final MemorySegment wideRow;
+
+  // Parallel arrays of `count` candidates: the node id (a slot above level 0), the row of its
+  // vector, its similarity to the node, and whether it is known to be diverse.
   int[] ids;
   int[] rowIds;
   float[] scores;
   boolean[] diverse;
   int count;
+
+  /// The indexes of the candidates that [#select] has kept so far.
   private int[] kept;
 
   NeighborSelector(VectorRows rows, int capacity, Workspace workspace) {

@@ -17,6 +17,9 @@ import io.elanus.engine.index.vector.util.ScoredId;
 /// Best-first search of level 0 with [NeighborCodes]. Neighbors are ranked by their codes, and only
 /// the final candidates are scored with the original vectors.
 ///
+/// Codes are scored in groups of 16 neighbors. `floor` is the code score that a neighbor must beat,
+/// or -1 until the pool is full. An entry point's key is its bare row, which ranks first.
+///
 /// A key holds `0x7FFF - code score` in its high half and the row in its low half, with
 /// [HnswSearcher#EXPANDED] as the flag bit.
 ///
@@ -51,7 +54,7 @@ final class QuantizedHnswSearcher {
   void search(int entryRow, int ef, TopK out) {
     codes.fillTable(scratch.queries.address(0), rows.isL2(), scratch);
     traverse(entryRow, ef);
-    ExactScan.rescore(rows, scratch, scratch.pool.size, null, out);
+    ExactScan.rescore(rows, scratch, scratch.pool.size, /* filter= */ null, out);
   }
 
   /// Searches through all nodes until no candidate beats the worst of `ef` accepted rows. For a
@@ -131,6 +134,8 @@ final class QuantizedHnswSearcher {
     return scratch.ids[best];
   }
 
+  /// Leaves the entry points and the best accepted rows in the pool. Returns false if it exceeds
+  /// the visit limit.
   private boolean traverseFiltered(int entryRow, FilteredSearch search) {
     RowSet filter = search.filter;
     scratch.resetVisited(rows.count());

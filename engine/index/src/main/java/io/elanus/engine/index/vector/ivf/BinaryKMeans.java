@@ -45,6 +45,8 @@ final class BinaryKMeans {
     }
     for (int i = 0; i < ITERATIONS; i++) {
       try (Workspace iteration = context.workspace().phase()) {
+        // For members(): an int per sampled row, and an array header, reference and size per
+        // cluster.
         iteration.reserveHeap(4L * sampled + 24L * k);
         update(assign(step, iteration), step);
       }
@@ -52,6 +54,8 @@ final class BinaryKMeans {
     return memory;
   }
 
+  /// Sets each centroid to the majority bits of its members. Entry `i` of `nearest` is the cluster
+  /// of row `i × step`.
   private void update(IntArray nearest, int step) {
     int[][] members = members(nearest);
     int[] counts = new int[8 * bytes];

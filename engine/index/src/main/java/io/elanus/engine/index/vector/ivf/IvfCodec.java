@@ -14,6 +14,8 @@ import java.lang.foreign.MemorySegment;
 /// Stores an [IvfIndex]. The only header parameter is `nlist`. Sections 20 to 23 hold the
 /// [IvfLists]; the quantized kinds leave section 23 empty and add the sections of [DenseSections].
 ///
+/// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
+///
 /// Thread-safe: stateless.
 final class IvfCodec implements IndexCodec {
   private static final int KIND_FLAT = 3;

@@ -48,7 +48,8 @@ public final class IvfFamily extends DenseIndexFamily {
   @Override
   public BuildParams parseBuild(IndexType type, Map<String, String> params) {
     BuildParams lists =
-        BuildParams.ivfFlat(IndexParamParser.buildInt(params, NLIST, DEFAULT_NLIST, 1, MAX_NLIST));
+        BuildParams.ivfFlat(
+            IndexParamParser.buildInt(params, NLIST, DEFAULT_NLIST, /* min= */ 1, MAX_NLIST));
     return type == IndexType.IVF_FLAT || type == IndexType.BIN_IVF_FLAT
         ? lists
         : lists.withQuantization(type, parseQuantization(type, params));
@@ -70,9 +71,9 @@ public final class IvfFamily extends DenseIndexFamily {
       case SCANN ->
           Quantization.productBySubDim(
               IndexParamParser.buildInt(
-                  params, "sub_dim", DEFAULT_SCANN_SUB_DIM, 1, MAX_SCANN_SUB_DIM),
+                  params, "sub_dim", DEFAULT_SCANN_SUB_DIM, /* min= */ 1, MAX_SCANN_SUB_DIM),
               /* bits= */ 4,
-              IndexParamParser.buildFlag(params, "with_raw_data", true));
+              IndexParamParser.buildFlag(params, "with_raw_data", /* defaultValue= */ true));
       default -> throw new IllegalArgumentException(type + " is not a quantized IVF type");
     };
   }
@@ -84,9 +85,11 @@ public final class IvfFamily extends DenseIndexFamily {
 
   @Override
   public int parseNprobe(Map<String, String> params) throws InvalidParamException {
-    return IndexParamParser.searchInt(params, "nprobe", IvfIndex.DEFAULT_NPROBE, 1, MAX_NLIST);
+    return IndexParamParser.searchInt(
+        params, "nprobe", IvfIndex.DEFAULT_NPROBE, /* min= */ 1, MAX_NLIST);
   }
 
+  /// SCANN's `reorder_k` is a candidate count, so it is converted to a multiple of `k`.
   @Override
   public float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
       throws InvalidParamException {
@@ -96,7 +99,8 @@ public final class IvfFamily extends DenseIndexFamily {
               1, (float) IndexParamParser.candidateCount(params, "reorder_k", k, k, minEf) / k);
       case IVF_RABITQ -> {
         // Validated for compatibility only: the query vector itself is not quantized.
-        IndexParamParser.searchInt(params, "rbq_bits_query", 0, 0, 8);
+        IndexParamParser.searchInt(
+            params, "rbq_bits_query", /* defaultValue= */ 0, /* min= */ 0, /* max= */ 8);
         yield QuantizationParams.parseRefineK(params);
       }
       case IVF_SQ8 -> QuantizationParams.parseRefineK(params);

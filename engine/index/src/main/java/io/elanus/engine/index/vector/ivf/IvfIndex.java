@@ -45,6 +45,7 @@ public final class IvfIndex implements DenseIndex {
   /// The maximum number of queries that share one pass over the lists.
   private static final int QUERY_BATCH_SIZE = 64;
 
+  /// Bounds `queries × nprobe`, the length of the array that [#probeBatch] sorts.
   private static final int MAX_PROBES_PER_BATCH = 1 << 16;
 
   private final VectorRows rows;
@@ -161,11 +162,13 @@ public final class IvfIndex implements DenseIndex {
       if (outs[q].isFull()) {
         outs[q].finish();
       } else {
+        // Too few hits in nprobe lists: repeat as a single search, which probes further.
         search(queries, q, k, params, filter, outs[q]);
       }
     }
   }
 
+  /// Sorts the (list, query) pairs by list and scores each list for all of its queries.
   private void probeBatch(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe) {
     QueryBatch queries = scratch.queries;
@@ -191,7 +194,13 @@ public final class IvfIndex implements DenseIndex {
           int q = (int) probes[i];
           score(scratch, q, accepted, from, n);
           ExactScan.offerGathered(
-              rows, 0, params, scratch.ids, scratch.similarities, n, queries.out(q));
+              rows,
+              /* firstRow= */ 0,
+              params,
+              scratch.ids,
+              scratch.similarities,
+              n,
+              queries.out(q));
         }
       }
     }
@@ -217,6 +226,7 @@ public final class IvfIndex implements DenseIndex {
     }
   }
 
+  /// Ranks the rows of the nearest lists by their codes, then rescores the best ones exactly.
   private void probeQuantized(
       SearchScratch scratch,
       QuantizedVectors quantized,
@@ -247,7 +257,8 @@ public final class IvfIndex implements DenseIndex {
         scratch.ids[i] = ScoredId.id(best.key(from + i));
       }
       scoreVectors(scratch, n);
-      ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
+      ExactScan.offerGathered(
+          rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
     }
   }
 
@@ -304,7 +315,8 @@ public final class IvfIndex implements DenseIndex {
     for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
       int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
       score(scratch, 0, accepted, from, n);
-      ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
+      ExactScan.offerGathered(
+          rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
       for (int i = 0; i < n; i++) {
         nearest = Math.max(nearest, scratch.similarities[i]);
       }

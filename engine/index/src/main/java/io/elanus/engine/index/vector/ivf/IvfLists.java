@@ -136,6 +136,8 @@ final class IvfLists implements CoarseClustering {
     }
   }
 
+  /// Converts kernel results to similarities: negates L2 distances, and otherwise applies `factor`,
+  /// the query's inverse norm for COSINE or 1.
   private void scale(float factor, int count, float[] out) {
     float multiplier = isL2 ? -1 : factor;
     for (int i = 0; i < count; i++) {

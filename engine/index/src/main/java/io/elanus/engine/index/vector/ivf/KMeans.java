@@ -28,6 +28,8 @@ final class KMeans {
   private final BuildContext context;
   private final MemorySegment memory;
   private final RowMatrix centroids;
+
+  /// The term `|c|²/2` of each centroid; 0 for spherical k-means.
   private final float[] halfNorms;
 
   KMeans(RowMatrix sample, int k, boolean spherical, BuildContext context) {
@@ -57,11 +59,13 @@ final class KMeans {
     IntArray nearest = IntArray.allocate(training, sample.rows());
     MemorySegment sums = training.allocate(8L * k * sample.dim());
     for (int i = 0; i < ITERATIONS; i++) {
+      // The sample is already float32, so it needs no conversion buffer.
       update(assign(nearest, 0, (row, _) -> sample.addressOf(row)), sums);
     }
     return memory;
   }
 
+  /// Moves each centroid to the mean of its rows. `sums` is scratch space for `k × dim` doubles.
   private void update(IntArray nearest, MemorySegment sums) {
     int dim = sample.dim();
     sums.fill((byte) 0);

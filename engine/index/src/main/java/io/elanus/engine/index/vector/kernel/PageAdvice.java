@@ -39,6 +39,7 @@ public final class PageAdvice {
     if (MADVISE == null || memory.byteSize() == 0) {
       return;
     }
+    // madvise requires a page-aligned address.
     long from = memory.address() & -PAGE_BYTES;
     long bytes = memory.address() + memory.byteSize() - from;
     try {

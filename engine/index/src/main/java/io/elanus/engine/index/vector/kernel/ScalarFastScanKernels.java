@@ -5,6 +5,9 @@ import java.util.Arrays;
 
 /// The fallback for [SimdFastScanKernels] when the Vector API is unavailable.
 ///
+/// A group has 16 vectors `v`, and a subspace `s` has 16 centroids `k`. Two subspaces share a
+/// 16-byte row, one per nibble, so the row of `s` starts at `8s`. See [FastScanKernels].
+///
 /// Thread-safe: stateless.
 public final class ScalarFastScanKernels implements FastScanKernels {
   @Override

@@ -12,6 +12,10 @@ import jdk.incubator.vector.VectorSpecies;
 /// SIMD kernels for bfloat16 rows. A bfloat16 value is the upper half of a float32, so widening is
 /// a shift. The tail of a row is handled as in [SimdKernels].
 ///
+/// The kernels score four rows at once: `r0` to `r3` are the row addresses and `s0` to `s3` their
+/// running sums. The loops are duplicated per element type so that the JIT compiler specializes
+/// them.
+///
 /// Thread-safe: stateless.
 final class SimdBFloat16Kernels extends NarrowKernels {
   private static final VectorSpecies<Float> S = FloatVector.SPECIES_PREFERRED;

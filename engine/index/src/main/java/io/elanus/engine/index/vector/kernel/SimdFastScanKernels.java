@@ -40,6 +40,7 @@ public final class SimdFastScanKernels implements FastScanKernels {
     ShortVector all = ShortVector.zero(SHORTS);
     ShortVector odd = all;
     for (int s = 0; s < subspaces; s += 4) {
+      // Each 16-byte row holds two subspaces of all 16 vectors, one per nibble.
       ByteVector a = load(codes + 8L * s);
       ByteVector b = load(codes + 8L * s + 16);
       ByteVector sum =
@@ -52,6 +53,7 @@ public final class SimdFastScanKernels implements FastScanKernels {
       odd = odd.add(pairs.lanewise(VectorOperators.LSHR, 8));
     }
     ShortVector even = all.sub(odd.lanewise(VectorOperators.LSHL, 8));
+    // Even bytes hold the vectors 0 to 7, and odd bytes the vectors 8 to 15.
     even.intoArray(out, pos);
     odd.intoArray(out, pos + 8);
     long lower = even.compare(VectorOperators.GT, (short) floor).toLong();
@@ -65,6 +67,7 @@ public final class SimdFastScanKernels implements FastScanKernels {
     FloatVector widest = FloatVector.zero(FLOATS);
     int end = query.length / subDim;
     for (int s = 0; s < end; s++) {
+      // `a` accumulates the subspace's centroids 0 to 7, and `b` the centroids 8 to 15.
       FloatVector a = FloatVector.zero(FLOATS);
       FloatVector b = a;
       for (int x = s * subDim; x < (s + 1) * subDim; x++) {

@@ -12,6 +12,10 @@ import jdk.incubator.vector.VectorSpecies;
 
 /// SIMD kernels for float16 rows. The tail of a row is handled as in [SimdKernels].
 ///
+/// The kernels score four rows at once: `r0` to `r3` are the row addresses and `s0` to `s3` their
+/// running sums. The loops are duplicated per element type so that the JIT compiler specializes
+/// them.
+///
 /// The Vector API has no float16 conversion, so values are widened with bit operations. A subnormal
 /// value is given the smallest normal exponent, whose implicit leading one is then subtracted. This
 /// is exact and avoids subnormal float32 operands, which are slow on some CPUs.
@@ -38,6 +42,7 @@ final class SimdFloat16Kernels extends NarrowKernels {
         (IntVector)
             ShortVector.fromMemorySegment(HALF, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN)
                 .convertShape(VectorOperators.S2I, IntVector.SPECIES_PREFERRED, 0);
+    // Aligns the 10-bit mantissa with float32's 23 bits and drops the sign.
     IntVector magnitude = bits.lanewise(VectorOperators.LSHL, 13).and(0x7FFF << 13);
     VectorMask<Integer> subnormal = magnitude.compare(VectorOperators.LT, ONE_EXPONENT);
     FloatVector value =

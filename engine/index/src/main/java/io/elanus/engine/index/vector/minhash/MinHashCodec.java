@@ -12,6 +12,8 @@ import java.util.Objects;
 /// Stores a [MinHashIndex]. The header parameters are the band count and the bytes per signature
 /// element. Section 50 holds the band tables.
 ///
+/// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
+///
 /// Thread-safe: stateless.
 final class MinHashCodec implements IndexCodec {
   private static final int KIND = 10;

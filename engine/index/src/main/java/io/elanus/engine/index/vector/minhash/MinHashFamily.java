@@ -69,15 +69,25 @@ public final class MinHashFamily implements IndexFamily {
       throw new InvalidParamException("minhash not support range search");
     }
     // Validated for compatibility only: every row with a matching band is scored.
-    IndexParamParser.searchInt(params, "refine_k", 1, 1, Integer.MAX_VALUE);
+    IndexParamParser.searchInt(
+        params, "refine_k", /* defaultValue= */ 1, /* min= */ 1, Integer.MAX_VALUE);
     MinHashParams bands =
         parseBands(params, IndexParamParser.searchFlag(params, "mh_search_with_jaccard"));
-    return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, SparseParams.DEFAULT, bands);
+    return new SearchParams(
+        /* ef= */ 0,
+        /* nprobe= */ 0,
+        Float.NaN,
+        Float.NaN,
+        /* refineK= */ 1,
+        SparseParams.DEFAULT,
+        bands);
   }
 
   /// Accepts any band count; [MinHashSignatures] clamps it to the length of the signature.
   private static MinHashParams parseBands(Map<String, String> params, boolean scoreByJaccard) {
-    int bits = IndexParamParser.buildInt(params, ELEMENT_BITS, DEFAULT_ELEMENT_BITS, 8, 256);
+    int bits =
+        IndexParamParser.buildInt(
+            params, ELEMENT_BITS, DEFAULT_ELEMENT_BITS, /* min= */ 8, /* max= */ 256);
     if (bits % 8 != 0) {
       throw DbException.invalid(ELEMENT_BITS + " (" + bits + ") should be a multiple of 8");
     }

@@ -34,6 +34,8 @@ public final class MinHashIndex implements VectorIndex {
 
   private final Column column;
   final MinHashParams params;
+
+  /// The concatenated band tables, or null for a brute-force index.
   final @Nullable MemorySegment entries;
 
   MinHashIndex(Column column, MinHashParams params, @Nullable MemorySegment entries) {
@@ -45,6 +47,7 @@ public final class MinHashIndex implements VectorIndex {
   static MinHashIndex build(Column column, MinHashParams params, Workspace workspace) {
     MinHashSignatures rows = new MinHashSignatures(column, params);
     MemorySegment entries = workspace.allocate(entryBytes(column, params));
+    // For bandEntries, in which one table at a time is sorted.
     workspace.reserveHeap(8L * rows.count());
     long[] bandEntries = new long[rows.count()];
     byte[] signature = new byte[column.type().widthBytes(column.dim())];

@@ -25,6 +25,9 @@ final class BitQuantizer extends Quantizer {
   private final int bits;
   private final int codeBytes;
   private final float[] parameters;
+
+  /// Non-null only for RaBitQ, whose levels 0 and 1 represent -1 and +1: a low of -1 and a step of
+  /// 2.
   private final @Nullable HadamardRotation rotation;
 
   BitQuantizer(Quantization.Kind kind, int dim, float[] parameters) {
@@ -87,6 +90,8 @@ final class BitQuantizer extends Quantizer {
     return squaredNorm;
   }
 
+  /// Stores the level of dimension `i` in the zeroed code at `to`. A 6-bit level may span two
+  /// bytes.
   private void put(int level, int i, long to) {
     int pos = i * bits;
     long address = to + (pos >> 3);

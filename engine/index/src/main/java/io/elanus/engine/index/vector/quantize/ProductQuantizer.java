@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// Splits a vector into subvectors and encodes each one as its nearest centroid. See Jégou, Douze
 /// and Schmid, "Product Quantization for Nearest Neighbor Search" (2011).
 ///
+/// In the private methods, `start` is a codebook's offset in floats and `count` its number of
+/// centroids, at most 256. A query's table has 256 entries per code byte.
+///
 /// Each further stage encodes the residual of the previous stages. A stage of more than eight bits
 /// is split into several with the same total. Codes of up to four bits share bytes.
 ///
@@ -114,6 +117,7 @@ final class ProductQuantizer extends Quantizer {
       this.sample = sample;
       this.random = new SplittableRandom(seed);
       this.workspace = workspace;
+      // One double per coordinate of up to 256 centroids.
       this.sums = workspace.allocate(8L * 256 * subDim);
     }
 

@@ -29,7 +29,10 @@ public final class QuantizedQuery {
   /// A constant that is added to every dot product.
   float offset;
 
+  /// The Fast Scan tables, one per [#MAX_NIBBLES] nibbles. A sum of their entries represents the
+  /// dot product `nibbleOffset + nibbleScale × sum`.
   private byte[][] nibbleTables = new byte[0][];
+
   private float nibbleOffset;
   private float nibbleScale;
   private short[] scores = new short[0];
@@ -120,6 +123,7 @@ public final class QuantizedQuery {
       int width = Math.min(MAX_NIBBLES, 2 * bytes - nibble);
       byte[] table = nibbleTables[nibble / MAX_NIBBLES];
       for (int pos = 0; pos < count; pos += 16) {
+        // A group stores 16 vectors, so each nibble of the code takes 8 bytes.
         long group = codes + (long) bytes * pos + 8L * nibble;
         KERNELS.scoreGroup(new FastScanKernels.Group(group, width), table, 0, scores, pos);
       }

@@ -139,6 +139,8 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     }
   }
 
+  /// Sums the entries of one code. Each word holds four code bytes with 256 entries each, so it
+  /// covers 1,024 entries of `table`.
   private static float sum(float[] table, int[] codes, int from, int words) {
     float even = 0;
     float odd = 0;

@@ -100,6 +100,8 @@ final class ScalarQuantizer extends Quantizer {
     };
   }
 
+  /// Splits `q · (low + level × step)` into a constant offset and the weights `q × step`, which
+  /// apply directly to the stored values.
   @Override
   public void prepareQuery(long query, QuantizedQuery out) {
     out.ensureWeights(dim);

@@ -34,8 +34,14 @@ final class MaxScoreSearcher {
   private final SearchParams params;
   private final SparseQuery query;
   private final Cancellation cancellation = WorkScope.cancellation();
+
+  /// The score accumulators, indexed by row offset within the window.
   private final double[] sums;
+
+  /// Window offsets until [#collect] converts them to rows, whose partial scores are in
+  /// `candidateSums`.
   private final int[] candidates;
+
   private final double[] candidateSums;
   private int candidateCount;
 
@@ -123,6 +129,7 @@ final class MaxScoreSearcher {
       }
     }
     double worst = out.isFull() ? out.worstScore() / ROUNDING_SLACK : 0;
+    // Discards the samples, which the search finds again. BM25 orders hits like IP.
     out.reset(out.k(), MetricType.IP);
     return worst;
   }

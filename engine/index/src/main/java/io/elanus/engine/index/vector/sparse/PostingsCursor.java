@@ -5,6 +5,9 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 
 /// A cursor over the postings of one query term, which advances one window of rows at a time.
 ///
+/// A *posting* is an index into the arrays of [SparsePostings]. A block entry holds the block's
+/// first posting as int32, followed at offset 4 by its score bound.
+///
 /// Not thread-safe.
 final class PostingsCursor {
   /// The term's document frequency in the segment.
@@ -151,6 +154,7 @@ final class PostingsCursor {
     }
     int posting = NativeMemory.intAt(blockOf(row));
     int last = row >> 6;
+    // Starts at the bitmap word of the block's first row.
     for (int word = row >> shift << shift >> 6; word < last; word++) {
       posting += Long.bitCount(word(word));
     }

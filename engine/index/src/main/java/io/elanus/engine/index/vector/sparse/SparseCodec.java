@@ -13,6 +13,8 @@ import java.lang.foreign.MemorySegment;
 /// and the length of the skip data in units of 4 bytes. Sections 30 to 36 hold the
 /// [SparsePostings].
 ///
+/// The *kind* is the number in the file header that identifies the layout; see [IndexCodec].
+///
 /// Thread-safe: stateless.
 final class SparseCodec implements IndexCodec {
   /// Postings without skip data. No longer written; on open, they are rebuilt from the column.
@@ -65,6 +67,7 @@ final class SparseCodec implements IndexCodec {
       throw file.corrupt("invalid counts: " + terms + " terms, " + postings + " postings");
     }
     long lengths = file.metric() == MetricType.BM25 ? file.vectors().rows() : 0;
+    // The 4-byte values in: terms, starts, rows, values, skipStarts, skipData and lengths.
     long[] counts = {terms, terms + 1, postings, postings, terms + 1, skipData, lengths};
     MemorySegment[] sections = new MemorySegment[SparsePostings.SECTION_COUNT];
     for (int i = 0; i < sections.length; i++) {

@@ -57,6 +57,7 @@ final class SparsePostingsBuilder {
       starts.set(i + 1, starts.get(i) + terms.count(id));
       skipStarts.set(i + 1, Math.addExact(skipStarts.get(i), skipDataBytes(terms.count(id)) / 4));
     }
+    // In the order of SparsePostings: terms, starts, rows, values, skipStarts, skipData, lengths.
     MemorySegment[] sections = {
       sorted.memory(),
       starts.memory(),
@@ -81,6 +82,8 @@ final class SparsePostingsBuilder {
         + Long.BYTES * SparsePostings.bitmapWords(postings, rows.count());
   }
 
+  /// Writes a term's overall bound, block entries and bitmap; see [SparsePostings]. A block entry
+  /// is its first posting as int32, then a bound: the maximum value and minimum length as float32.
   private void writeSkipData(SparsePostings filled, int term) {
     int first = filled.start(term);
     int end = filled.start(term + 1);
@@ -116,6 +119,8 @@ final class SparsePostingsBuilder {
     }
   }
 
+  /// Fills the rows (section 2), values (3) and document lengths (6). `next` holds the next free
+  /// posting of each term id.
   private void writePostings(MemorySegment[] sections, IntArray next) {
     for (int row = 0; row < rows.count(); row++) {
       if (hasLengths) {

@@ -31,6 +31,8 @@ final class SparseQuery {
   int count;
   private int[] slotTerms = new int[0];
   private float[] slotWeights = new float[0];
+
+  /// Reduces a 32-bit hash to a slot by keeping its top bits.
   private int shift;
 
   /// Loads one row of a SPARSE_FLOAT_VECTOR column and drops the fraction `dropRatio` of its
@@ -38,6 +40,7 @@ final class SparseQuery {
   void set(Column queries, int row, float dropRatio) {
     MemorySegment data = queries.data();
     int from = queries.offsetAt(row);
+    // An entry has 8 bytes: a uint32 term, then a float32 weight.
     int entries = queries.lengthBytesAt(row) / SparseRows.ENTRY_BYTES;
     if (terms.length < entries) {
       WorkScope.reserve(TERM_BYTES * (entries - terms.length));

@@ -96,6 +96,7 @@ public final class SparseRows {
 
   /// Offers a row if its score is in range and positive, that is, if it contains a query term.
   static void offer(int row, float score, SearchParams params, TopK out) {
+    // IP stands for both sparse metrics: only the direction of the range matters.
     if (score > 0 && params.inRange(score, MetricType.IP)) {
       out.offer(row, score);
     }

@@ -13,6 +13,8 @@ final class SparseScratch {
       new ScratchPool<>(SparseScratch::new, scratch -> scratch.query.sizeBytes());
 
   final SparseQuery query = new SparseQuery();
+
+  /// The score accumulators of [MaxScoreSearcher], indexed by row offset within the window.
   final double[] sums = new double[WINDOW];
 
   /// Has one spare entry, because the branchless append writes past the last candidate.

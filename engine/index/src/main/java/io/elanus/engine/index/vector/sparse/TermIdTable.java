@@ -13,7 +13,9 @@ final class TermIdTable {
   /// Holds id + 1, or 0 for an empty slot. The load factor is at most 0.5.
   private IntArray slots;
 
+  /// The term of each id; `counts` holds its number of occurrences.
   private IntArray terms;
+
   private IntArray counts;
   private int size;
 

@@ -29,7 +29,10 @@ import java.util.zip.CRC32C;
 final class IndexFileLayout {
   static final long MAGIC = 0x58444956_4E414C45L;
   static final int LATEST_VERSION = 6;
+
+  /// The version that introduced indexes over embedding lists.
   static final int EMBEDDING_LIST_VERSION = 6;
+
   static final int PARAM_COUNT = 6;
   static final int SECTION_TABLE_OFFSET = 56;
   static final int SECTION_ENTRY_BYTES = 24;

@@ -14,7 +14,7 @@ public final class CandidatePool {
   public void start(long key, int newLimit) {
     limit = newLimit;
     if (keys.length <= newLimit) {
-      WorkScope.reserve(8L * newLimit);
+      WorkScope.reserve((long) Long.BYTES * newLimit);
       keys = new long[newLimit + 1];
     }
     keys[0] = key;
@@ -33,6 +33,7 @@ public final class CandidatePool {
   /// Inserts `key` and returns its index. A full pool evicts its worst key; the caller ensures that
   /// `key` is better than that one.
   public int insert(long key) {
+    // A branchless binary search for the insertion point.
     int low = 0;
     int length = size;
     while (length > 1) {

@@ -19,7 +19,10 @@ public final class ParallelRows {
   private final AtomicInteger next;
   private final int to;
   private final BuildContext context;
+
+  /// Has one party for the calling thread and one for each helper that has started.
   private final Phaser running = new Phaser(1);
+
   private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
 
   private ParallelRows(int from, int to, BuildContext context) {

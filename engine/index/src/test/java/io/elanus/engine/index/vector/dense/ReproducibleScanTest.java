@@ -53,11 +53,12 @@ class ReproducibleScanTest {
 
     for (int row = 0; row < ROWS; row++) {
       float score = expected(metric, vectors.floatVectorAt(0), vectors.floatVectorAt(row));
+      // The radius is exclusive and the range filter inclusive, so only this exact score matches.
       float radius = metric.isLargerBetter() ? Math.nextDown(score) : Math.nextUp(score);
       index.search(
           vectors,
           0,
-          5,
+          /* k= */ 5,
           SearchParams.DEFAULT.withReproducibleScores().withRange(radius, score),
           null,
           out);

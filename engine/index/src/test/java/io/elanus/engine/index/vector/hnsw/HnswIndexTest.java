@@ -17,15 +17,19 @@ import org.junit.jupiter.api.Test;
 class HnswIndexTest {
   private static VectorIndex build(BuildParams params, MetricType metric, TestVectors vectors) {
     return VectorIndexBuilder.build(
-        params, metric, vectors.column(), BuildContext.singleThreaded(7));
+        params, metric, vectors.column(), BuildContext.singleThreaded(/* seed= */ 7));
   }
 
   @Test
   void singleThreadedBuildIsDeterministic() {
     TestVectors base =
         TestVectors.clustered(/* seed= */ 8, /* count= */ 3000, /* dim= */ 10, /* clusters= */ 30);
-    HnswIndex first = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
-    HnswIndex second = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
+    HnswIndex first =
+        (HnswIndex)
+            build(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 50), MetricType.L2, base);
+    HnswIndex second =
+        (HnswIndex)
+            build(BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 50), MetricType.L2, base);
 
     assertThat(first.graph().links0.mismatch(second.graph().links0)).isEqualTo(-1);
     assertThat(first.graph().upperLinks.mismatch(second.graph().upperLinks)).isEqualTo(-1);
@@ -36,11 +40,17 @@ class HnswIndexTest {
     TestVectors base =
         TestVectors.clustered(/* seed= */ 17, /* count= */ 3000, /* dim= */ 40, /* clusters= */ 12);
     HnswIndex index =
-        (HnswIndex) build(new BuildParams(IndexType.AUTOINDEX, 6, 40, 0), MetricType.L2, base);
+        (HnswIndex)
+            build(
+                new BuildParams(
+                    IndexType.AUTOINDEX, /* m= */ 6, /* efConstruction= */ 40, /* nlist= */ 0),
+                MetricType.L2,
+                base);
     int entry = index.graph().rowOfSlot(index.graph().entrySlot);
     TopK out = new TopK();
     for (int row : new int[] {entry, 0, 1, 1500, 2999}) {
-      index.search(TestVectors.column(base.rows[row]), 0, 1, SearchParams.ofEf(64), null, out);
+      index.search(
+          TestVectors.column(base.rows[row]), 0, /* k= */ 1, SearchParams.ofEf(64), null, out);
       assertThat(out.rowAt(0)).isEqualTo(row);
       assertThat(out.scoreAt(0)).isZero();
     }

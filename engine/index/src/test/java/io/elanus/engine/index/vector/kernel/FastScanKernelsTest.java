@@ -11,6 +11,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /// Tests the SIMD and scalar implementations of [FastScanKernels].
+///
+/// A group has 16 vectors with a 4-bit code per subspace, so it takes 8 bytes per subspace. The
+/// kernels accept up to 512 subspaces and table entries up to 63.
 class FastScanKernelsTest {
   private final SplittableRandom random = new SplittableRandom(5);
 
@@ -34,6 +37,7 @@ class FastScanKernelsTest {
           table[i] = (byte) random.nextInt(64);
         }
         table[5] = 63;
+        // Slightly below the expected sum, as entries average 31.5.
         int floor = 30 * subspaces;
 
         for (FastScanKernels kernels :

@@ -102,6 +102,8 @@ class NarrowKernelsTest {
     }
   }
 
+  /// Stores a random element `i` in the row at byte offset `row` and returns its exact value. Some
+  /// float16 values are subnormal.
   private static float put(
       DataType type, MemorySegment memory, long row, int i, SplittableRandom random) {
     float value = random.nextFloat() * 2 - 1;

@@ -56,6 +56,7 @@ class VectorKernelsTest {
     for (int dim : DIMS) {
       for (int pad : new int[] {0, 5}) {
         try (Arena arena = Arena.ofConfined()) {
+          // 8 + 8 + 4 + 3 rows exercise both batch sizes and the remainder.
           int count = 23;
           RowMatrix rows = rows(arena, count, dim, dim + pad, dim % 3);
           long query = rows(arena, 1, dim, dim, 0).address();

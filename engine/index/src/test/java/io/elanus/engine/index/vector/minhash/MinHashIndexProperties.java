@@ -39,7 +39,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MinHashIndexProperties {
   private static final int ROWS = 700;
   private static final int BYTES = 48;
+
+  /// The 56 fixed bytes, one 24-byte section entry and the checksum. No checksum covers the padding
+  /// that follows.
   private static final int HEADER_BYTES = 84;
+
   private static final int FIRST_SECTION_OFFSET = 128;
 
   /// Returns signatures with few distinct values per byte, so that bands of every size sometimes
@@ -96,12 +100,21 @@ class MinHashIndexProperties {
 
   private static SearchParams params(MinHashParams bands) {
     return new SearchParams(
-        /* ef= */ 0, /* nprobe= */ 0, Float.NaN, Float.NaN, 1, SparseParams.DEFAULT, bands);
+        /* ef= */ 0,
+        /* nprobe= */ 0,
+        Float.NaN,
+        Float.NaN,
+        /* refineK= */ 1,
+        SparseParams.DEFAULT,
+        bands);
   }
 
   private static VectorIndex build(Column rows, MinHashParams bands) {
     return VectorIndexBuilder.build(
-        BuildParams.minHash(bands), MetricType.MHJACCARD, rows, BuildContext.singleThreaded(1));
+        BuildParams.minHash(bands),
+        MetricType.MHJACCARD,
+        rows,
+        BuildContext.singleThreaded(/* seed= */ 1));
   }
 
   @ParameterizedTest
@@ -219,7 +232,7 @@ class MinHashIndexProperties {
             IndexParams.parseSearch(
                     IndexType.MINHASH_LSH,
                     MetricType.MHJACCARD,
-                    10,
+                    /* k= */ 10,
                     Map.of("mh_search_with_jaccard", "\"True\""))
                 .minHash())
         .isEqualTo(
@@ -228,7 +241,7 @@ class MinHashIndexProperties {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(
-                IndexType.FLAT, MetricType.MHJACCARD, 10, Map.of("radius", "0.5")))
+                IndexType.FLAT, MetricType.MHJACCARD, /* k= */ 10, Map.of("radius", "0.5")))
         .withMessageContaining("minhash not support range search");
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->

@@ -50,7 +50,7 @@ class SparseIndexProperties {
 
   private static VectorIndex build(Column rows, MetricType metric) {
     return VectorIndexBuilder.build(
-        BuildParams.sparse(), metric, rows, BuildContext.singleThreaded(1));
+        BuildParams.sparse(), metric, rows, BuildContext.singleThreaded(/* seed= */ 1));
   }
 
   private static double score(Map<Long, Float> query, Map<Long, Float> row, SparseParams params) {
@@ -176,7 +176,7 @@ class SparseIndexProperties {
               /* integerValues= */ false);
       VectorIndex pruned = build(rows, metric);
       VectorIndex scanned = VectorIndexBuilder.exact(rows, metric);
-      RowSet half = TestVectors.randomSet(8, rows.rows(), 0.5);
+      RowSet half = TestVectors.randomSet(/* seed= */ 8, rows.rows(), /* fraction= */ 0.5);
       TopK expected = new TopK();
       TopK found = new TopK();
       for (int query = 0; query < queries.rows(); query++) {
@@ -207,9 +207,10 @@ class SparseIndexProperties {
     VectorIndex index = build(rows.build(), MetricType.IP);
     TopK out = new TopK();
 
-    index.search(queries, 0, 9, SearchParams.DEFAULT, null, out);
+    index.search(queries, 0, /* k= */ 9, SearchParams.DEFAULT, null, out);
     assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2, 0);
 
+    // Dropping half would remove 0.1 and one 0.5, but both weights of 0.5 are kept.
     SparseParams half =
         new SparseParams(
             /* dropRatio= */ 0.5f,
@@ -217,7 +218,7 @@ class SparseIndexProperties {
             /* k1= */ 0,
             /* b= */ 0,
             /* averageLength= */ 1);
-    index.search(queries, 0, 9, params(half), null, out);
+    index.search(queries, 0, /* k= */ 9, params(half), null, out);
     assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2);
   }
 

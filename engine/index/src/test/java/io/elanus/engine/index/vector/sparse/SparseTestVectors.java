@@ -24,6 +24,7 @@ public final class SparseTestVectors {
         int term = (int) (terms * Math.pow(random.nextDouble(), 4));
         float value =
             integerValues ? 1 + random.nextInt(6) : (float) -Math.log(random.nextDouble());
+        // Every fifth term maps to the top of the uint32 range; the others are spread out.
         vector.put(term % 5 == 4 ? 0xFFFFFFFEL - term : 7L * term, value);
       }
       out.addBytes(bytes(vector));

@@ -20,6 +20,8 @@ class TermStatisticsTest {
   /// The last two terms are negative as signed integers.
   private static final int[] TERMS = {7, 0xF0000000, 0xF0000001};
 
+  /// Returns 100 rows of length 4. Every second row has the first of [#TERMS], every fifth the
+  /// second, and none the third.
   private static Column rows() {
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 100);
     for (int i = 0; i < 100; i++) {
@@ -41,7 +43,10 @@ class TermStatisticsTest {
   void postingsAndScanYieldSameStatistics() {
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.sparse(), MetricType.BM25, rows(), BuildContext.singleThreaded(1));
+            BuildParams.sparse(),
+            MetricType.BM25,
+            rows(),
+            BuildContext.singleThreaded(/* seed= */ 1));
     RowSet firstTen = RowSet.of(new long[] {1023, 0}, 100);
 
     TermStatistics byIndex = new TermStatistics(TERMS);

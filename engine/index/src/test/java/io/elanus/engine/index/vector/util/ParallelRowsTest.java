@@ -27,7 +27,8 @@ class ParallelRowsTest {
   void processesEveryRowOnce() {
     AtomicIntegerArray seen = new AtomicIntegerArray(1000);
     try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
-      ParallelRows.run(7, 1000, new BuildContext(0, pool, 4), () -> mark(seen));
+      ParallelRows.run(
+          7, 1000, new BuildContext(/* seed= */ 0, pool, /* parallelism= */ 4), () -> mark(seen));
     }
     for (int row = 0; row < 1000; row++) {
       assertThat(seen.get(row)).isEqualTo(row < 7 ? 0 : 1);
@@ -44,17 +45,21 @@ class ParallelRowsTest {
   void toleratesLateOrRejectedHelpers() {
     AtomicIntegerArray seen = new AtomicIntegerArray(1000);
     List<Runnable> late = new ArrayList<>();
-    ParallelRows.run(0, 1000, new BuildContext(0, late::add, 4), () -> mark(seen));
+    ParallelRows.run(
+        0,
+        1000,
+        new BuildContext(/* seed= */ 0, late::add, /* parallelism= */ 4),
+        () -> mark(seen));
     late.forEach(Runnable::run);
     ParallelRows.run(
         0,
         1000,
         new BuildContext(
-            0,
+            /* seed= */ 0,
             task -> {
               throw new RejectedExecutionException("full");
             },
-            4),
+            /* parallelism= */ 4),
         () -> mark(seen));
 
     for (int row = 0; row < 1000; row++) {
@@ -70,7 +75,7 @@ class ParallelRowsTest {
               ParallelRows.run(
                   0,
                   100_000,
-                  new BuildContext(0, pool, 4),
+                  new BuildContext(/* seed= */ 0, pool, /* parallelism= */ 4),
                   () ->
                       row -> {
                         if (row >= 50_000) {
@@ -89,7 +94,7 @@ class ParallelRowsTest {
             ParallelRows.run(
                 0,
                 1000,
-                new BuildContext(0, Runnable::run, 2),
+                new BuildContext(/* seed= */ 0, Runnable::run, /* parallelism= */ 2),
                 () ->
                     row -> {
                       throw new StackOverflowError("helper");
@@ -125,7 +130,11 @@ class ParallelRowsTest {
                   };
               try {
                 ParallelRows.run(
-                    0, 1000, new BuildContext(0, Thread.ofPlatform()::start, 2), factory);
+                    0,
+                    1000,
+                    new BuildContext(
+                        /* seed= */ 0, Thread.ofPlatform()::start, /* parallelism= */ 2),
+                    factory);
               } catch (RuntimeException e) {
                 thrown.complete(e);
               }
@@ -164,7 +173,7 @@ class ParallelRowsTest {
               ParallelRows.run(
                   0,
                   1000,
-                  new BuildContext(0, Runnable::run, 1, workspace),
+                  new BuildContext(/* seed= */ 0, Runnable::run, /* parallelism= */ 1, workspace),
                   () ->
                       row -> {
                         seen.add(row);
