@@ -91,7 +91,7 @@ public final class ByteReader {
 
   /// Reads a varint length and returns a copy of that many bytes.
   public byte[] blob() {
-    int length = length();
+    int length = readLength();
     byte[] value = Arrays.copyOfRange(bytes, position, position + length);
     position += length;
     return value;
@@ -99,14 +99,14 @@ public final class ByteReader {
 
   /// Reads a length-prefixed UTF-8 string.
   public String string() {
-    int length = length();
+    int length = readLength();
     String value = new String(bytes, position, length, StandardCharsets.UTF_8);
     position += length;
     return value;
   }
 
   /// Reads a varint length and checks that this many bytes remain.
-  private int length() {
+  private int readLength() {
     long length = varint();
     // A length that overflows an int is passed as -1, which always fails.
     requireRemaining(length > Integer.MAX_VALUE ? -1 : (int) length);

@@ -70,7 +70,7 @@ public record IntArray(MemorySegment memory) {
     int left = 0;
     int out = from;
     while (left < half) {
-      workspace.check();
+      workspace.checkCancelled();
       boolean takeLeft = right == to || comparator.applyAsInt(buffer.get(left), get(right)) <= 0;
       set(out++, takeLeft ? buffer.get(left++) : get(right++));
     }

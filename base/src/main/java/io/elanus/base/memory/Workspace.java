@@ -78,7 +78,7 @@ public final class Workspace implements AutoCloseable {
   }
 
   /// Throws the reason if the task was cancelled.
-  public void check() {
+  public void checkCancelled() {
     cancellation.check();
   }
 
@@ -91,7 +91,7 @@ public final class Workspace implements AutoCloseable {
   ///
   /// @see SpillArena#allocate(long, long)
   public MemorySegment allocate(long sizeBytes) {
-    check();
+    checkCancelled();
     return arena().allocate(Math.max(ALIGNMENT, sizeBytes), ALIGNMENT).asSlice(0, sizeBytes);
   }
 
@@ -99,7 +99,7 @@ public final class Workspace implements AutoCloseable {
   ///
   /// @see Reservation#grow
   public void reserveHeap(long bytes) {
-    check();
+    checkCancelled();
     heap.grow(bytes);
     heapBytes.addAndGet(bytes);
   }
@@ -115,7 +115,7 @@ public final class Workspace implements AutoCloseable {
     return new WritableByteChannel() {
       @Override
       public int write(ByteBuffer bytes) throws IOException {
-        check();
+        checkCancelled();
         return channel.write(bytes);
       }
 

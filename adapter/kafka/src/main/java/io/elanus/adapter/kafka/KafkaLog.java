@@ -180,7 +180,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       bytes += record.remaining();
     }
     Batch batch = new Batch(records.size(), bytes);
-    List<ByteBuffer> kept = List.copyOf(records);
+    List<ByteBuffer> payloads = List.copyOf(records);
     synchronized (lock) {
       if (closeReason != null) {
         return CompletableFuture.failedFuture(closeReason);
@@ -190,7 +190,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       }
       try {
         // Submit under the lock so that batches are sent in call order.
-        sendLoop.execute(() -> send(batch, kept));
+        sendLoop.execute(() -> send(batch, payloads));
       } catch (RejectedExecutionException e) {
         return CompletableFuture.failedFuture(WalErrors.tooManyAppends(pchannel).causedBy(e));
       }

@@ -169,7 +169,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         var _ = stopping.onCancel(cancellation::cancel);
         Workspace workspace =
             Workspace.open(memory, "the task '" + context.requestId() + "'", cancellation)) {
-      workspace.check();
+      workspace.checkCancelled();
       value = task.apply(workspace);
     } catch (DbException e) {
       response.completeExceptionally(e);

@@ -6,7 +6,7 @@ import static io.elanus.role.streaming.StreamingFixtures.delete;
 import static io.elanus.role.streaming.StreamingFixtures.drop;
 import static io.elanus.role.streaming.StreamingFixtures.insert;
 import static io.elanus.role.streaming.StreamingFixtures.manualFlush;
-import static io.elanus.role.streaming.StreamingFixtures.write;
+import static io.elanus.role.streaming.StreamingFixtures.withWriteHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -105,8 +105,8 @@ final class ChannelRecoveryTest {
         case 6, 7 -> {
           WriteHeader header = new WriteHeader(1 + rng.nextInt(2), i, i - rng.nextInt(9));
           harness.appendTxn(
-              write(header, delete(collectionId, i)),
-              write(header, insert(collectionId, 100L * i, 1)));
+              withWriteHeader(header, delete(collectionId, i)),
+              withWriteHeader(header, insert(collectionId, 100L * i, 1)));
         }
         default -> harness.appendOne(insert(collectionId, 100L * i, 1 + rng.nextInt(3)));
       }

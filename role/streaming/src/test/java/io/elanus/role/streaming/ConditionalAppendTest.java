@@ -3,7 +3,7 @@ package io.elanus.role.streaming;
 import static io.elanus.role.streaming.StreamingFixtures.delete;
 import static io.elanus.role.streaming.StreamingFixtures.insert;
 import static io.elanus.role.streaming.StreamingFixtures.vchannel;
-import static io.elanus.role.streaming.StreamingFixtures.write;
+import static io.elanus.role.streaming.StreamingFixtures.withWriteHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
@@ -63,9 +63,9 @@ final class ConditionalAppendTest {
       long writer, HybridTs readTs, long firstKey, int count) {
     List<WalMessage> messages =
         List.of(
-            write(
+            withWriteHeader(
                 header(writer), delete(1, LongStream.range(firstKey, firstKey + count).toArray())),
-            write(header(writer), insert(1, firstKey, count)));
+            withWriteHeader(header(writer), insert(1, firstKey, count)));
     CompletableFuture<AppendResponse> response =
         harness.node.append(
             StreamingHarness.CONTEXT,
@@ -80,7 +80,7 @@ final class ConditionalAppendTest {
 
   private CompletableFuture<AppendResponse> appendUnconditionally(long writer, WalMessage message) {
     CompletableFuture<AppendResponse> response =
-        harness.append(/* atomic= */ false, write(header(writer), message));
+        harness.append(/* atomic= */ false, withWriteHeader(header(writer), message));
     harness.threads.pump();
     return response;
   }

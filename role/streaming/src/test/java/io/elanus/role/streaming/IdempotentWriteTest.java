@@ -2,7 +2,7 @@ package io.elanus.role.streaming;
 
 import static io.elanus.role.streaming.StreamingFixtures.delete;
 import static io.elanus.role.streaming.StreamingFixtures.insert;
-import static io.elanus.role.streaming.StreamingFixtures.write;
+import static io.elanus.role.streaming.StreamingFixtures.withWriteHeader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,7 +35,9 @@ final class IdempotentWriteTest {
   }
 
   private static WalMessage[] upsert(WriteHeader header, long key) {
-    return new WalMessage[] {write(header, delete(1, key)), write(header, insert(1, key, 1))};
+    return new WalMessage[] {
+      withWriteHeader(header, delete(1, key)), withWriteHeader(header, insert(1, key, 1))
+    };
   }
 
   @Test

@@ -128,7 +128,7 @@ public final class StreamingFixtures {
   }
 
   /// Returns `message` tagged as part of a proxy's write.
-  static WalMessage write(WriteHeader write, WalMessage message) {
+  static WalMessage withWriteHeader(WriteHeader write, WalMessage message) {
     return message.withHeader(message.header().withWrite(write));
   }
 

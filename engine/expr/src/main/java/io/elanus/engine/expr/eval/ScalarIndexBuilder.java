@@ -67,7 +67,7 @@ public final class ScalarIndexBuilder {
             forEachValue(
                 column,
                 (row, text) -> {
-                  workspace.check();
+                  workspace.checkCancelled();
                   json.add(row, text, path);
                 });
           };

@@ -43,7 +43,7 @@ public final class SpatialGrid {
     MemorySegment bounds = workspace.allocate(32L * column.rows());
     Envelope columnBounds = new Envelope();
     for (int row = 0; row < column.rows(); row++) {
-      workspace.check();
+      workspace.checkCancelled();
       Envelope box =
           column.isNull(row)
               ? new Envelope()

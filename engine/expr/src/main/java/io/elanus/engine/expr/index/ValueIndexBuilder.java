@@ -101,7 +101,7 @@ public final class ValueIndexBuilder {
     IntArray next = IntArray.allocate(temporary, keyCount);
     int start = 0;
     for (int ordinal = 0; ordinal < keyCount; ordinal++) {
-      workspace.check();
+      workspace.checkCancelled();
       starts.set(INT, 4L * ordinal, start);
       next.set(order.get(ordinal), start);
       start += counts.get(order.get(ordinal));
@@ -121,7 +121,7 @@ public final class ValueIndexBuilder {
     MemorySegment sortedKeys = workspace.allocate(keyCount == 0 ? 0 : ends.get(keyCount - 1));
     long offset = 0;
     for (int ordinal = 0; ordinal < keyCount; ordinal++) {
-      workspace.check();
+      workspace.checkCancelled();
       int from = startOf(order.get(ordinal));
       int length = ends.get(order.get(ordinal)) - from;
       MemorySegment.copy(bytes, from, sortedKeys, offset, length);
@@ -144,7 +144,7 @@ public final class ValueIndexBuilder {
     IntArray dense = IntArray.allocate(temporary, keyCount);
     int denseCount = 0;
     for (int ordinal = 0; ordinal < keyCount; ordinal++) {
-      workspace.check();
+      workspace.checkCancelled();
       if (counts.get(order.get(ordinal)) > rows / ValueIndex.DENSE_RATIO) {
         dense.set(denseCount++, ordinal);
       }
@@ -204,7 +204,7 @@ public final class ValueIndexBuilder {
 
   /// Returns the id of a key, adding it if it is new. Ids are assigned in insertion order.
   private int idOf(byte[] key, int from, int to) {
-    workspace.check();
+    workspace.checkCancelled();
     long prefix = prefix(key, from, to);
     int slot = hash(key, from, to) & (table.length() - 1);
     while (table.get(slot) != 0) {
@@ -264,7 +264,7 @@ public final class ValueIndexBuilder {
   private void rehash() {
     table = IntArray.allocate(temporary, 2 * table.length());
     for (int id = 0; id < keyCount; id++) {
-      workspace.check();
+      workspace.checkCancelled();
       int slot = hash(keyCopy, 0, copyKey(id, keyCopy)) & (table.length() - 1);
       while (table.get(slot) != 0) {
         slot = (slot + 1) & (table.length() - 1);

@@ -33,6 +33,6 @@ public record BuildContext(long seed, Executor executor, int parallelism, Worksp
 
   /// Throws the reason for the cancellation if the build was cancelled.
   public void checkCancelled() {
-    workspace.check();
+    workspace.checkCancelled();
   }
 }

@@ -46,7 +46,7 @@ public interface SegmentMemory extends AutoCloseable {
 
       @Override
       public MemorySegment open(StoredFile file) {
-        task.check();
+        task.checkCancelled();
         return store.map(file.key(), arena);
       }
 

@@ -47,7 +47,7 @@ public final class TermFile {
         new TermIndexWriter(FieldAnalyzer.of(field).defaultAnalyzer(), scratch.arena());
     for (Column column : columns) {
       for (int row = 0; row < column.rows(); row++) {
-        scratch.check();
+        scratch.checkCancelled();
         writer.add(column.isNull(row) ? null : column.stringAt(row));
       }
     }

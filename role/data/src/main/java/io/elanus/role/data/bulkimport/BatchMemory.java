@@ -75,7 +75,7 @@ final class BatchMemory {
 
   /// Accounts for values that live as long as the batch.
   void add(long bytes) {
-    workspace.check();
+    workspace.checkCancelled();
     batchBytes += bytes;
     long missing = COPIES * (batchBytes + scratchBytes) - reservedBytes;
     if (missing > 0) {

@@ -74,7 +74,7 @@ record EmbeddingFiller(
       Thread.currentThread().interrupt();
       throw DbException.of(ErrorCode.CANCELED).causedBy(e); // The node is stopping.
     } catch (ExecutionException | DbException e) {
-      workspace.check();
+      workspace.checkCancelled();
       DbException error = WireStatus.classify(e);
       throw error.isRetriable() || error.code() == ErrorCode.DEADLINE_EXCEEDED
           ? error

@@ -126,7 +126,7 @@ final class NpyColumn {
     int itemBytes = header.itemBytes();
     byte[] rows = new byte[count * rowBytes];
     for (int element = 0; element < rowBytes / itemBytes; element++) {
-      memory.workspace().check();
+      memory.workspace().checkCancelled();
       long offset = header.dataOffset() + (element * header.rows() + from) * itemBytes;
       byte[] items = files.range(path, offset, count * itemBytes);
       for (int row = 0; row < count; row++) {

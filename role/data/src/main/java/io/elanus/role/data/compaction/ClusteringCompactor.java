@@ -233,7 +233,7 @@ final class ClusteringCompactor {
       int[] counts = new int[runs.size()];
       Column column = RowGatherer.columnOf(field, rows);
       for (int i = 0; i < outputs.length; i++) {
-        workspace.check();
+        workspace.checkCancelled();
         PrimaryKeys key = ClusteringKeys.of(column, rows.rows()[i]);
         outputs[i] = splitPoints.outputOf(key, /* row= */ 0, first + rows.rows()[i]);
         counts[outputs[i]]++;

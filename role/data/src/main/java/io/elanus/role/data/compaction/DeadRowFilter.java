@@ -45,7 +45,7 @@ record DeadRowFilter(
       try (Workspace phase = workspace.phase()) {
         DeltaLogEntries log = DeltaLogEntries.read(store, meta, readTs, phase);
         for (SealedSegment segment : segments) {
-          phase.check();
+          phase.checkCancelled();
           log.applyTo(segment, partition);
         }
       }

@@ -70,7 +70,7 @@ final class InputSegments implements AutoCloseable {
   void verify() {
     for (SealedSegment segment : open) {
       for (StoredFile file : segment.files()) {
-        workspace.check();
+        workspace.checkCancelled();
         segment.verify(file);
       }
     }

@@ -88,7 +88,7 @@ final class RowGatherer {
       Column column = columns.get(source);
       for (int segmentRow : sources.get(source).rows()) {
         int row = rowIn(column, segmentRow);
-        workspace.check();
+        workspace.checkCancelled();
         int position = positions[i++];
         boolean isPresent = !column.isNull(row);
         if (isPresent) {

@@ -69,7 +69,7 @@ final class FileBuffers implements AutoCloseable {
           "an offset is outside of the file");
       MemorySegment target = resize(length);
       for (long done = 0; done < length; done += READ_BYTES) {
-        workspace.check();
+        workspace.checkCancelled();
         byte[] part = source.read(offset + done, (int) Math.min(READ_BYTES, length - done));
         target.asSlice(done).copyFrom(MemorySegment.ofArray(part));
       }

@@ -76,7 +76,7 @@ enum ParquetCodec {
     try (stream) {
       byte[] step = new byte[STEP_BYTES];
       for (int count = stream.read(step); count > 0; count = stream.read(step)) {
-        workspace.check();
+        workspace.checkCancelled();
         if (count > out.remaining()) {
           return -1;
         }

@@ -154,7 +154,7 @@ public final class ParquetReader implements AutoCloseable {
   }
 
   private void open(ThriftStruct group) {
-    workspace.check();
+    workspace.checkCancelled();
     leftInGroup = group.nonNegativeInt(GROUP_ROWS);
     if (leftInGroup == 0) {
       return; // The offsets of an empty group point nowhere.

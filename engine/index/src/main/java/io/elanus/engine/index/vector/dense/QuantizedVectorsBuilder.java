@@ -97,7 +97,7 @@ public final class QuantizedVectorsBuilder {
     MemorySegment buffer = training.allocate(rows.queryBytes());
     float[] vector = new float[rows.dim()];
     for (int i = 0; i < count && rows.count() > 0; i++) {
-      training.check();
+      training.checkCancelled();
       readResidual((int) ((long) rows.count() * i / count), buffer, vector);
       NativeMemory.copy(vector, 0, sample.addressOf(i), vector.length);
     }

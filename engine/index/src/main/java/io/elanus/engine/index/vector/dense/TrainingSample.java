@@ -21,7 +21,7 @@ public record TrainingSample(MemorySegment memory, RowMatrix matrix) {
     SplittableRandom random = new SplittableRandom(seed);
     int taken = 0;
     for (int row = 0; row < count && taken < n; row++) {
-      workspace.check();
+      workspace.checkCancelled();
       if (random.nextInt(count - row) < n - taken) {
         copyRow(rows, row, memory.address() + stride * taken++);
       }

@@ -30,7 +30,7 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
     DiskNodeBlocks blocks = of(rows, graph.m, workspace.allocate((long) stride * rows.count()));
     try {
       for (int row = 0; row < rows.count(); row++) {
-        workspace.check();
+        workspace.checkCancelled();
         long to = blocks.memory.address() + (long) stride * row;
         copy(graph.list0(row), to, blocks.linkBytes);
         copy(rows.matrix().addressOf(row), to + blocks.linkBytes, rows.matrix().strideBytes());

@@ -84,7 +84,7 @@ final class NeighborSelector {
   void select(int limit) {
     int n = 0;
     for (int i = 0; i < count && n < limit; i++) {
-      workspace.check();
+      workspace.checkCancelled();
       if (!isOccluded(i, n)) {
         kept[n++] = i;
       }

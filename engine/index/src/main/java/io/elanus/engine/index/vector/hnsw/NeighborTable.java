@@ -24,7 +24,7 @@ final class NeighborTable {
     this.width = width;
     links = result.allocate(4L * lists * width);
     for (int list = 0; list < lists; list++) {
-      result.check();
+      result.checkCancelled();
       links.asSlice(4L * list * width, 4L * width).fill((byte) -1);
     }
     similarities = temporary.allocate(4L * lists * width);

@@ -53,7 +53,7 @@ public final class MinHashIndex implements VectorIndex {
     byte[] signature = new byte[column.type().widthBytes(column.dim())];
     for (int band = 0; band < rows.bands; band++) {
       for (int row = 0; row < bandEntries.length; row++) {
-        workspace.check();
+        workspace.checkCancelled();
         rows.copy(row, signature);
         bandEntries[row] = key(signature, band, rows.bandBytes) | row;
       }

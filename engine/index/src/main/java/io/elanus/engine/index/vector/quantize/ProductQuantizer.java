@@ -138,7 +138,7 @@ final class ProductQuantizer extends Quantizer {
     }
 
     private void read(int row, int subspace) {
-      workspace.check();
+      workspace.checkCancelled();
       NativeMemory.copyOut(sample.addressOf(row) + 4L * subspace * subDim, vector, subDim);
     }
 

@@ -38,7 +38,7 @@ final class SparsePostingsBuilder {
     long first = rows.entriesAddress(0);
     int postings = (int) ((rows.entriesAddress(rows.count()) - first) / SparseRows.ENTRY_BYTES);
     for (long i = 0; i < postings; i++) {
-      workspace.check();
+      workspace.checkCancelled();
       terms.add(NativeMemory.intAt(first + SparseRows.ENTRY_BYTES * i));
     }
     int size = terms.size();
@@ -50,7 +50,7 @@ final class SparsePostingsBuilder {
     IntArray skipStarts = IntArray.allocate(workspace, size + 1);
     IntArray next = IntArray.allocate(temporary, size);
     for (int i = 0; i < size; i++) {
-      workspace.check();
+      workspace.checkCancelled();
       int id = order.get(i);
       sorted.set(i, terms.term(id));
       next.set(id, starts.get(i));
@@ -70,7 +70,7 @@ final class SparsePostingsBuilder {
     writePostings(sections, next);
     SparsePostings filled = new SparsePostings(sections);
     for (int i = 0; i < size; i++) {
-      workspace.check();
+      workspace.checkCancelled();
       writeSkipData(filled, i);
     }
     return filled;
@@ -130,7 +130,7 @@ final class SparsePostingsBuilder {
       for (long address = rows.entriesAddress(row);
           address < end;
           address += SparseRows.ENTRY_BYTES) {
-        workspace.check();
+        workspace.checkCancelled();
         int posting = next.getAndIncrement(terms.idOf(NativeMemory.intAt(address)));
         float value = NativeMemory.floatAt(address + 4);
         NativeMemory.putInt(sections[2].address() + 4L * posting, row);

@@ -71,7 +71,7 @@ final class TermIdTable {
     counts = counts.doubled(workspace);
     slots = IntArray.allocate(workspace, 2 * slots.length());
     for (int id = 0; id < size; id++) {
-      workspace.check();
+      workspace.checkCancelled();
       slots.set(slotOf(terms.get(id)), id + 1);
     }
   }

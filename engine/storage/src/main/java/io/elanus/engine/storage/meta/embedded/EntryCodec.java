@@ -44,10 +44,10 @@ final class EntryCodec {
     return new byte[] {LEASE_MARKER_PREFIX + 1};
   }
 
-  private static byte[] withPrefix(byte kind, String key) {
+  private static byte[] withPrefix(byte prefix, String key) {
     byte[] utf8 = key.getBytes(StandardCharsets.UTF_8);
     byte[] stored = new byte[utf8.length + 1];
-    stored[0] = kind;
+    stored[0] = prefix;
     System.arraycopy(utf8, 0, stored, 1, utf8.length);
     return stored;
   }
