@@ -21,7 +21,10 @@ public final class AccessLog {
           .withZone(ZoneOffset.UTC);
 
   private final boolean enabled;
+
+  /// The format of the methods that have none in `byMethod`.
   private final AccessLogFormat base;
+
   private final Map<String, AccessLogFormat> byMethod = new TreeMap<>();
   private final Consumer<String> sink;
 
@@ -91,6 +94,7 @@ public final class AccessLog {
           "partial_update" ->
           orUnknown(entry.fields().apply(placeholder));
       case "partition_name" -> orUnknown(firstNonEmpty(entry, "partition_name", "partition_names"));
+      // The filter is called `dsl` in a search request and `expr` elsewhere.
       case "method_expr" -> orUnknown(firstNonEmpty(entry, "expr", "dsl"));
       default -> "$" + placeholder;
     };

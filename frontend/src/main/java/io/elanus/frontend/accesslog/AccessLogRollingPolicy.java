@@ -48,6 +48,8 @@ final class AccessLogRollingPolicy extends RollingPolicyBase implements Triggeri
     return path.toString();
   }
 
+  /// Called by Logback before each line is written, so it also tracks the file size. An empty file
+  /// is never rotated.
   @Override
   public boolean isTriggeringEvent(File activeFile, byte[] line) {
     long nowMs = clock.wallMs();

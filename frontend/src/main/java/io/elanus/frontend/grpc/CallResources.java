@@ -16,7 +16,9 @@ import java.util.function.Supplier;
 /// @param offloadExecutor builds and serializes responses that are too large for an event loop
 public record CallResources(
     Cancellation cancellation, Reservation heap, Reservation network, Executor offloadExecutor) {
+  /// The largest reservation whose task may run on the calling thread, which may be an event loop.
   private static final int INLINE_BYTES = 512 * 1024;
+
   private static final int LOOKUP_BYTES = 8 * 1024;
   private static final Context.Key<CallResources> KEY =
       Context.keyWithDefault(

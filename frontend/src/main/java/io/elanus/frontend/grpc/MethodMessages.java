@@ -47,6 +47,7 @@ public final class MethodMessages {
     Message status = WireStatus.of(error, "");
     Descriptors.Descriptor type = schemaOf(method).getOutputType();
     if (type.equals(status.getDescriptorForType())) {
+      // Serializing and parsing yields an R without knowing its class.
       return method.parseResponse(status.toByteString().newInput());
     }
     for (Descriptors.FieldDescriptor field : type.getFields()) {

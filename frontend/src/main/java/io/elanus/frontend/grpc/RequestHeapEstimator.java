@@ -29,13 +29,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class RequestHeapEstimator {
+  /// Overhead of a message object, which also takes [#FIELD_BYTES] per declared field, set or not.
   private static final int MESSAGE_BYTES = 32;
+
   private static final int FIELD_BYTES = 4;
   private static final int NUMBER_BYTES = 8;
 
   /// Overhead of a string or byte string, excluding its content.
   private static final int STRING_BYTES = 56;
 
+  /// Overhead of an entry in protobuf's `UnknownFieldSet`, excluding its content.
   private static final int UNKNOWN_BYTES = 160;
 
   /// The recursion limit of the protobuf parser.
@@ -93,6 +96,7 @@ final class RequestHeapEstimator {
     while (true) {
       int tag = in.readTag();
       int wireType = WireFormat.getTagWireType(tag);
+      // Tag 0 marks the end of the input or of the current limit.
       if (tag == 0 || wireType == WireFormat.WIRETYPE_END_GROUP) {
         return;
       }

@@ -17,6 +17,7 @@ public final class TrainingCalls {
     MilvusServiceBlockingStub milvus = MilvusServiceGrpc.newBlockingStub(channel);
     milvus.connect(ConnectRequest.getDefaultInstance());
     milvus.showCollections(ShowCollectionsRequest.getDefaultInstance());
+    // The collection need not exist: only the classes that the calls load matter.
     milvus.hasCollection(HasCollectionRequest.newBuilder().setCollectionName("t").build());
   }
 }

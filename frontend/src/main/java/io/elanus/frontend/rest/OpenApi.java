@@ -51,6 +51,7 @@ final class OpenApi {
     schemes.putObject("basic").put("type", "http").put("scheme", "basic");
     components.putObject("schemas").set("Response", responseSchema());
     ArrayNode security = document.putArray("security");
+    // The empty requirement makes authentication optional, because it can be disabled.
     security.addObject();
     security.addObject().putArray("token");
     security.addObject().putArray("basic");

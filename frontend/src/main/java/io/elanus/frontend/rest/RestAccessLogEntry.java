@@ -72,6 +72,8 @@ final class RestAccessLogEntry {
             name -> fields.getOrDefault(name, "")));
   }
 
+  /// Returns the loggable members under their protobuf field names, by which [AccessLog] looks them
+  /// up.
   private static Map<String, String> fields(RestCall call) {
     JsonNode data = call.body().get("data");
     return Map.of(

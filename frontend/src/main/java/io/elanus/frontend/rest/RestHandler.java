@@ -160,6 +160,8 @@ public final class RestHandler implements HttpHandler {
         : v1Routes.findHandler(method, path);
   }
 
+  /// Reserves memory for the body, parses it and calls `handler`. A request that is large or had to
+  /// wait for memory continues on `offloadExecutor`.
   private CompletableFuture<ObjectNode> run(
       RouteHandler handler, HttpCall call, String user, RestAccessLogEntry logEntry) {
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : offloadExecutor;
@@ -171,7 +173,8 @@ public final class RestHandler implements HttpHandler {
                 granted.isDone() ? executor : offloadExecutor));
   }
 
-  /// Estimates the heap for a body's JSON tree, the parser's buffers and the resulting columns.
+  /// Estimates the heap for a body's JSON tree, plus twice the body's length for the parser's
+  /// buffers and the resulting columns.
   private static long parsedBytes(byte[] body) {
     return JsonHeapEstimator.estimateBytes(body, 0, body.length) + 2L * body.length;
   }
@@ -191,6 +194,7 @@ public final class RestHandler implements HttpHandler {
       status = 401;
     }
     JsonChunks chunks = new JsonChunks(body);
+    // The first chunk is serialized now; the transport requests the others as it sends them.
     return new HttpReply(status, CONTENT_TYPE, FIXED_HEADERS, chunks.next(), chunks);
   }
 

@@ -30,6 +30,7 @@ class AccessLogWriterTest {
         threads.clock());
   }
 
+  /// Queues all `lines` before the writer runs, so those beyond [#QUEUE_CAPACITY] are dropped.
   private void write(AccessLogWriter writer, String... lines) {
     List.of(lines).forEach(writer);
     threads.pump();
@@ -63,6 +64,7 @@ class AccessLogWriterTest {
 
   @Test
   void countsFailedWritesAndRecovers(@TempDir Path directory) throws IOException {
+    // Every write to this device fails as if the disk were full.
     Path fullDevice = Path.of("/dev/full");
     assumeTrue(Files.exists(fullDevice));
     Path file = Files.createSymbolicLink(directory.resolve("access.log"), fullDevice);

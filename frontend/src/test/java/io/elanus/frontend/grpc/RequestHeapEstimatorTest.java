@@ -26,6 +26,9 @@ import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 /// Compares the estimated heap size of requests with their wire size.
+///
+/// The factors are loose bounds, not exact sizes. An empty message, for example, takes two bytes on
+/// the wire but a whole object on the heap.
 class RequestHeapEstimatorTest {
   private static final int MANY = 10_000;
 
@@ -51,6 +54,7 @@ class RequestHeapEstimatorTest {
     UnknownFieldSet.Builder numbers = UnknownFieldSet.newBuilder();
     UnknownFieldSet.Builder groups = UnknownFieldSet.newBuilder();
     for (int i = 0; i < MANY; i++) {
+      // InsertRequest defines no field numbers from 1000 up.
       numbers.mergeVarintField(1000 + i, 1);
       groups.mergeField(
           1000,

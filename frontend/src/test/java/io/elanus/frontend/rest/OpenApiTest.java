@@ -130,6 +130,8 @@ class OpenApiTest {
     return body;
   }
 
+  /// Returns a placeholder for a member of a JSON type. An object has the members that a field
+  /// schema requires.
   private static JsonNode example(String type) {
     return switch (type) {
       case "array" -> RestJson.NODES.arrayNode();

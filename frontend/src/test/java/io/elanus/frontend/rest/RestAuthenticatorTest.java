@@ -20,6 +20,9 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 /// Checks that every REST route is authenticated and authorized.
+///
+/// The stub proxy denies every operation with the same error. In response bodies, code 1800 is
+/// NEED_AUTHENTICATE, and 65535 is the generic code that a denial has.
 class RestAuthenticatorTest {
 
   private boolean passwordMatches;

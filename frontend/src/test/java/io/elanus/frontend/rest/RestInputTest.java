@@ -28,6 +28,7 @@ import tools.jackson.databind.JsonNode;
 /// Checks that well-formed JSON with invalid values is rejected with a specific error code, instead
 /// of being ignored or causing an internal error.
 class RestInputTest {
+  /// 9e400 written out, which exceeds the range of both `long` and `double`.
   private static final String HUGE_INTEGER = "9" + "0".repeat(400);
 
   private static JsonNode json(String text) {

@@ -39,8 +39,9 @@ final class ArrayFieldConverter {
       element = element == null ? elementOf(array) : element;
     }
     DataType expected = element;
+    // INT32 is arbitrary: without a typed row, the writer is never used.
     ArrayRows.Writer writer = new ArrayRows.Writer(expected == null ? DataType.INT32 : expected);
-    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, 0, arrays.size());
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, arrays.size());
     FieldDataReader.expand(
         field,
         arrays.size(),
@@ -86,6 +87,8 @@ final class ArrayFieldConverter {
     };
   }
 
+  /// Appends the elements of one row. The payload is a oneof, so at most one of the lists is
+  /// non-empty.
   private static void addElements(ScalarField array, ArrayRows.Writer out) {
     array.getBoolData().getDataList().forEach(out::addBool);
     array.getIntData().getDataList().forEach(out::addInteger);
@@ -104,6 +107,7 @@ final class ArrayFieldConverter {
     return out.build();
   }
 
+  /// Converts one row, which is encoded as in [ArrayRows] and starts at offset 0 of `bytes`.
   private static ScalarField writeArray(DataType element, byte[] bytes) {
     ScalarField.Builder out = ScalarField.newBuilder();
     int length = ArrayRows.length(element, bytes, 0, bytes.length);

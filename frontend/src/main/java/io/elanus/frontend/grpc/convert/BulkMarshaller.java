@@ -134,6 +134,7 @@ public final class BulkMarshaller<T extends Message>
       int inner = from + in.getTotalBytesRead();
       in.skipRawBytes(length); // Throws if the message is truncated.
       if (number == DATA) {
+        // A second packed run means that the floats are not contiguous.
         if (extracted.floats != null) {
           return null;
         }

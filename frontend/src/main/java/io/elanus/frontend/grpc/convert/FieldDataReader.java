@@ -128,7 +128,8 @@ final class FieldDataReader {
   private static Column readScalars(FieldData field, DataType type) {
     ScalarField scalars = field.getScalars();
     int size = sizeOf(scalars);
-    ColumnBuilder out = new ColumnBuilder(type, 0, Math.max(size, field.getValidDataCount()));
+    ColumnBuilder out =
+        new ColumnBuilder(type, /* dim= */ 0, Math.max(size, field.getValidDataCount()));
     expand(field, size, out, adder(field, type, out));
     return out.build();
   }
@@ -188,6 +189,7 @@ final class FieldDataReader {
     };
   }
 
+  /// Returns a callback that appends the payload value at a given index to `out`.
   private static IntConsumer adder(FieldData field, DataType type, ColumnBuilder out) {
     ScalarField scalars = field.getScalars();
     return switch (type) {
@@ -261,6 +263,8 @@ final class FieldDataReader {
       expand(field, vectors.rows(), out, i -> out.addFrom(vectors, i));
       return out.build();
     }
+    // A dense vector column omits null rows, as the compact payload does, so only a bitmap is
+    // added: bit i, least significant first, is set if row i is not null.
     byte[] validity = new byte[(rows + 7) / 8];
     for (int i = 0; i < rows; i++) {
       if (field.getValidData(i)) {

@@ -68,6 +68,7 @@ final class FieldDataWriter {
   /// Returns whether the message refers to the column's bytes instead of copying them.
   static boolean isZeroCopy(Column column) {
     MemorySegment data = column.data();
+    // Of the heap segments, only those backed by a byte[] have alignment 1 and a ByteBuffer view.
     boolean inByteArray = !data.isNative() && data.maxByteAlignment() == 1;
     return column.type() == DataType.FLOAT_VECTOR
         && inByteArray
@@ -78,6 +79,7 @@ final class FieldDataWriter {
     return switch (column.type()) {
       case FLOAT_VECTOR -> {
         FloatArray.Builder data = FloatArray.newBuilder();
+        // The ordinal after the last row is the number of non-null vectors.
         long values = (long) column.ordinalAt(column.rows()) * column.dim();
         if (isZeroCopy(column)) {
           // Packed floats have the column's layout. An unknown field is the only way to pass them

@@ -65,7 +65,9 @@ public final class RequestReader {
         readColumns(request.getFieldsDataList(), bulk, rows),
         rows,
         new WriteRequest.Upsert.Options(
-            request.getSchemaTimestamp(), request.getPartialUpdate() || !ops.isEmpty(), ops));
+            request.getSchemaTimestamp(),
+            /* partial= */ request.getPartialUpdate() || !ops.isEmpty(),
+            ops));
   }
 
   /// Converts a Delete request in the resolved `database`.
@@ -254,6 +256,7 @@ public final class RequestReader {
             ids.getIntId().getDataList().stream().mapToLong(Long::longValue).toArray());
   }
 
+  /// Parses the placeholder group, the serialized message that holds the query vectors or strings.
   private static SearchRequest.Queries readQueries(
       io.elanus.wire.proto.milvus.SearchRequest request) {
     PlaceholderGroup group;

@@ -28,14 +28,16 @@ public final class ResponseHeapEstimator {
     return estimateColumns(response.columns());
   }
 
-  /// Returns the estimate for a Search or HybridSearch response.
+  /// Returns the estimate for a Search or HybridSearch response. The key and score of each hit
+  /// count twice, to allow for the growth of their lists.
   public static long estimate(SearchResponse response) {
     return (long) response.scores().length * (Long.BYTES + Float.BYTES) * 2
         + estimateColumns(response.fields().columns())
         + estimateColumns(response.fields().groups());
   }
 
-  /// Returns the estimate for a RunAnalyzer response.
+  /// Returns the estimate for a RunAnalyzer response: one message per input string and one per
+  /// token.
   public static long estimateTokens(List<List<Token>> results) {
     return results.stream().mapToLong(tokens -> (1L + tokens.size()) * OBJECT_BYTES).sum();
   }
@@ -44,6 +46,7 @@ public final class ResponseHeapEstimator {
     long bytes = 0;
     for (NamedColumn named : columns) {
       Column column = named.column();
+      // Only variable-width columns have offsets. Each of their rows becomes an object.
       if (column.offsets() != null) {
         bytes +=
             (column.type() == DataType.ARRAY ? ARRAY_EXPANSION : 1) * column.sizeBytes()

@@ -71,6 +71,7 @@ public final class ResultWriter {
     data.addAllFieldsData(StructFieldConverter.write(response.fields().columns()));
     List<NamedColumn> groups = response.fields().groups();
     SearchResultDataPart.Builder extension = SearchResultDataPart.newBuilder();
+    // The 2.6 message has room for only one group-by field.
     if (groups.size() == 1) {
       data.setGroupByFieldValue(FieldDataWriter.write(groups.getFirst()));
     } else {

@@ -149,6 +149,7 @@ public final class SchemaConverter {
   /// Converts a field schema.
   public static FieldSchema readField(io.elanus.wire.proto.schema.FieldSchema proto) {
     rejectUnsupported(UNSUPPORTED_FIELD_OPTIONS, proto.getUnknownFields(), proto.getName());
+    // 0 is the data type None, which fields other than arrays have.
     int element = proto.getElementTypeValue();
     DataType type = DataType.ofNumber(proto.getDataTypeValue());
     return new FieldSchema(

@@ -81,11 +81,13 @@ final class StructFieldConverter {
       }
     }
     int element = lists.getElementTypeValue();
+    // 0 is the data type None.
     return element == 0 ? DataType.FLOAT_VECTOR : DataType.ofNumber(element);
   }
 
   private static Column readVectorArrays(String name, DataType element, FieldData member) {
     VectorArray lists = member.getVectors().getVectorArray();
+    // Clamping keeps an oversized dimension from overflowing; the first non-null row rejects it.
     int dim = (int) Math.clamp(lists.getDim(), 0, Short.MAX_VALUE + 1L);
     int width = element.isVariableWidth() ? 0 : element.widthBytes(dim);
     ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, dim, lists.getDataCount());

@@ -31,6 +31,7 @@ final class VectorFieldConverter {
 
   private static Column readVectors(FieldData field, DataType type) {
     VectorField vectors = field.getVectors();
+    // A column in which every row is null may have no payload.
     if (vectors.getDataCase() == VectorField.DataCase.DATA_NOT_SET
         && field.getValidDataCount() > 0) {
       return type == DataType.SPARSE_FLOAT_VECTOR
@@ -54,6 +55,7 @@ final class VectorFieldConverter {
 
   private static Column readDense(FieldData field, DataType type, ByteString bytes) {
     long dim = field.getVectors().getDim();
+    // The bound keeps the row width in bytes from overflowing an int.
     boolean validDim = dim > 0 && dim <= Integer.MAX_VALUE / 4;
     int width = validDim ? type.widthBytes((int) dim) : 0;
     if (width == 0 || bytes.size() % width != 0) {
@@ -64,7 +66,8 @@ final class VectorFieldConverter {
   }
 
   private static Column sparse(SparseFloatArray data) {
-    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, data.getContentsCount());
+    ColumnBuilder out =
+        new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, /* dim= */ 0, data.getContentsCount());
     for (ByteString row : data.getContentsList()) {
       out.addBytes(row.toByteArray());
     }

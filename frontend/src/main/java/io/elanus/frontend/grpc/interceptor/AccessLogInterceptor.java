@@ -64,9 +64,11 @@ public final class AccessLogInterceptor implements ServerInterceptor {
   /// Records the request and the response of a call.
   private final class LoggedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final AccessLogEntry.Client client;
-    private final String database =
-        CallContextInterceptor.database(
-            ""); // Captured now, because the call may end outside its gRPC context.
+
+    /// The database in the call's metadata. Captured now, because the call may end outside its gRPC
+    /// context.
+    private final String database = CallContextInterceptor.database("");
+
     private final AtomicBoolean logged = new AtomicBoolean();
     private final long startedMs = clock.wallMs();
     private final long startedNanos = clock.nanoTime();

@@ -84,6 +84,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     } catch (IllegalArgumentException e) {
       return reject(call, Status.UNAUTHENTICATED, "invalid token format");
     }
+    // A token without a colon is an API key, which is not supported.
     if (credentials == null) {
       return reject(
           call, Status.UNAUTHENTICATED, "auth check failure, please check api key is correct");
@@ -105,6 +106,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
                   ? Contexts.interceptCall(context, call, headers, next)
                   : rejectCredentials(call, callContext.requestId());
             });
+    // Defers the call's events until the password is verified. The guard itself rejects nothing.
     return listener.isDone()
         ? listener.join()
         : new GuardedListener<>(

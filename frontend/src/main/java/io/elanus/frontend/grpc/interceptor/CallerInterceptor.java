@@ -44,6 +44,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             AuthenticationInterceptor.user(), operation, CallContextInterceptor.database(""));
     CallContext context = CallContextInterceptor.current().withCaller(caller);
     Context scope = CallContextInterceptor.with(context);
+    // Rejects a caller who holds the privilege on no object before the request is converted.
     return new GuardedListener<>(
         call,
         CompletableFuture.completedFuture(Contexts.interceptCall(scope, call, headers, next)),

@@ -20,7 +20,11 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
 
   private final ServerCall<Q, ?> call;
   private final Function<Q, CompletableFuture<Optional<Status>>> guard;
+
+  /// Completes with the delegate once all events so far are delivered. Each new event is chained to
+  /// it.
   private CompletableFuture<ServerCall.Listener<Q>> tail;
+
   private boolean failed;
 
   /// Creates a listener.

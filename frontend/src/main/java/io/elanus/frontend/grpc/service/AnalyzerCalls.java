@@ -75,6 +75,7 @@ final class AnalyzerCalls {
               .setPositionLength(token.positionLength());
         }
         if (request.getWithHash()) {
+          // The hash is the term's dimension in BM25 sparse vectors, an unsigned 32-bit number.
           message.setHash((int) TermId.of(token.term()));
         }
         result.addTokens(message);

@@ -227,6 +227,8 @@ final class CollectionCalls {
         status -> BatchDescribeCollectionResponse.newBuilder().setStatus(status).build());
   }
 
+  /// Returns one entry of a batch. A failed lookup becomes the entry's status instead of failing
+  /// the batch.
   private static CompletableFuture<DescribeCollectionResponse> describeOrFailure(
       CallContext context,
       Map<CollectionId, DescribeCollectionResponse> descriptions,
@@ -264,13 +266,17 @@ final class CollectionCalls {
   private record ListedCollection(
       CollectionView view, QueryCoordService.@Nullable LoadStatus load) {}
 
+  /// Returns the loading or loaded collections among `names`, or among all if it is empty.
   private CompletableFuture<List<ListedCollection>> withLoadStatus(
       CallContext context, List<CollectionView> views, Set<String> names) {
     List<CompletableFuture<ListedCollection>> results = new ArrayList<>();
     for (CollectionView view : views) {
       if (names.isEmpty() || names.contains(view.meta().name())) {
         CollectionTarget target =
-            new CollectionTarget(view.meta().owner().databaseName(), view.meta().name(), List.of());
+            new CollectionTarget(
+                view.meta().owner().databaseName(),
+                view.meta().name(),
+                /* partitions= */ List.of());
         results.add(
             proxy.loadStatus(context, target).thenApply(load -> new ListedCollection(view, load)));
       }
@@ -314,7 +320,7 @@ final class CollectionCalls {
         new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
-            List.of());
+            /* partitions= */ List.of());
     GrpcResponses.respond(
         observer,
         () -> proxy.countRows(context, target),

@@ -63,6 +63,7 @@ final class DataCalls {
   }
 
   void search(SearchRequest request, StreamObserver<SearchResults> observer) {
+    // Sub-requests encode a hybrid search. With a highlighter or ids, readSearch rejects them.
     if (request.getSubReqsCount() > 0 && !request.hasHighlighter() && !request.hasIds()) {
       hybridSearch(RequestReader.toHybridMessage(request), observer);
       return;

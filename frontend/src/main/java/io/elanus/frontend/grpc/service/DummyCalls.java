@@ -58,6 +58,8 @@ final class DummyCalls {
     return DummyResponse.newBuilder().setResponse("{\"status\": \"" + status + "\"}").build();
   }
 
+  /// Parses the RPC's `request_type` field, which holds the whole JSON request. Returns null unless
+  /// it is a query.
   private static @Nullable QueryRequest parseQuery(String text) {
     try {
       JsonNode json = JSON.readTree(text);

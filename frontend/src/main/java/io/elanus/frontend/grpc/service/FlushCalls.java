@@ -61,6 +61,7 @@ final class FlushCalls {
     HybridTs minTimeTick = flushed.effectiveTs();
     ClusterInfo.Builder cluster = ClusterInfo.newBuilder();
     FlushAllResponse.Builder out = FlushAllResponse.newBuilder().setStatus(WireStatus.success());
+    // The broadcast appended a copy of its message to each channel, with that channel's time tick.
     for (DdlResponse.Copy copy : flushed.copies()) {
       String pchannel = copy.vchannel().pchannel().name();
       minTimeTick = HybridTs.min(minTimeTick, copy.tick());
@@ -186,6 +187,7 @@ final class FlushCalls {
       DataCoordService.FlushResponse response = result.response();
       out.putCollSegIDs(result.collection(), ids(response.sealed()));
       out.putFlushCollSegIDs(result.collection(), ids(response.flushed()));
+      // In epoch seconds.
       out.putCollSealTimes(result.collection(), response.flushTs().physicalMs() / 1000);
       out.putCollFlushTs(result.collection(), response.flushTs().value());
     }

@@ -57,7 +57,7 @@ final class GrantCalls {
                       entity.getGrantor().getPrivilege().getName(),
                       grantor),
                   /* typed= */ true,
-                  request.getType() == OperatePrivilegeType.Revoke));
+                  /* revoke= */ request.getType() == OperatePrivilegeType.Revoke));
         });
   }
 
@@ -81,7 +81,9 @@ final class GrantCalls {
             proxy.ddl(
                 context,
                 new DdlRequest.OperatePrivilege(
-                    grant, /* typed= */ false, request.getType() == OperatePrivilegeType.Revoke)));
+                    grant,
+                    /* typed= */ false,
+                    /* revoke= */ request.getType() == OperatePrivilegeType.Revoke)));
   }
 
   void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {

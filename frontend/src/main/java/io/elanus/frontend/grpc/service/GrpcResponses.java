@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 final class GrpcResponses {
   private static final Logger log = LoggerFactory.getLogger(GrpcResponses.class);
 
+  /// Up to this serialized size, [#reserveIfLarge] never rejects a response.
   private static final int SMALL_BYTES = 4096;
 
   private GrpcResponses() {}

@@ -56,7 +56,7 @@ final class IndexCalls {
                     request.getFieldName(),
                     request.getIndexName(),
                     KeyValuePairs.toMap(request.getExtraParamsList()),
-                    Map.of())));
+                    /* buildParams= */ Map.of())));
   }
 
   private record CollectionIndexes(List<IndexStatus> indexes, Map<FieldId, String> fieldNames) {}
@@ -97,6 +97,7 @@ final class IndexCalls {
     if (!name.equals(CollectionSchema.DYNAMIC_FIELD) || !path.startsWith("/")) {
       return name;
     }
+    // The path is an RFC 6901 JSON pointer. Take its first key and undo the escapes.
     int end = path.indexOf('/', 1);
     return path.substring(1, end < 0 ? path.length() : end).replace("~1", "/").replace("~0", "~");
   }

@@ -113,6 +113,7 @@ final class LoadCalls {
             GetLoadingProgressResponse.newBuilder()
                 .setStatus(WireStatus.success())
                 .setProgress(load.progress())
+                // A refresh is treated as a plain load, so none is ever pending.
                 .setRefreshProgress(100)
                 .build(),
         status -> GetLoadingProgressResponse.newBuilder().setStatus(status).build());
@@ -184,6 +185,7 @@ final class LoadCalls {
               .setReplicaID(collection.value() + out.getReplicasCount())
               .setCollectionID(collection.value())
               .setResourceGroupName(placement.resourceGroup());
+      // An empty list means that the whole collection is loaded.
       if (shards.loadedPartitions().size() < partitions.size()) {
         shards.loadedPartitions().forEach(id -> replica.addPartitionIds(id.value()));
       }
@@ -198,6 +200,7 @@ final class LoadCalls {
     return out.build();
   }
 
+  /// Reports this proxy's address for the leader, because the shard list has only node IDs.
   private ShardReplica toShardReplica(
       QueryCoordService.Shard shard, QueryCoordService.Replica replica) {
     Set<Long> nodes = new LinkedHashSet<>(List.of(shard.leader().value()));

@@ -94,6 +94,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     this.rbacBackups = new RbacBackupCalls(proxy);
   }
 
+  /// Returns `name` or, if it is empty, the database in the call's metadata or the default one.
   private static String db(String name) {
     return CallContextInterceptor.database(name);
   }
@@ -489,7 +490,8 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   @Override
   public void releaseCollection(ReleaseCollectionRequest request, StreamObserver<Status> out) {
     ddl(
-        new DdlRequest.Release(db(request.getDbName()), request.getCollectionName(), List.of()),
+        new DdlRequest.Release(
+            db(request.getDbName()), request.getCollectionName(), /* partitions= */ List.of()),
         out);
   }
 
@@ -509,7 +511,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     loads.loadState(request, out);
   }
 
-  // Data.
+  // Data. MilvusServiceHandler replaces insert and upsert with variants that do not copy vectors.
 
   @Override
   public void insert(InsertRequest request, StreamObserver<MutationResult> out) {

@@ -68,6 +68,8 @@ final class PartitionCalls {
 
   private record ListedPartition(PartitionMeta partition, int percent) {}
 
+  /// Lists all partitions or, if `inMemory` is set, the loaded ones, each with the load progress of
+  /// the whole collection.
   private CompletableFuture<List<ListedPartition>> listPartitions(
       CallContext context, CollectionMeta meta, boolean inMemory) {
     if (!inMemory) {
@@ -75,7 +77,7 @@ final class PartitionCalls {
           meta.partitions().stream().map(p -> new ListedPartition(p, /* percent= */ 0)).toList());
     }
     CollectionTarget target =
-        new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
+        new CollectionTarget(meta.owner().databaseName(), meta.name(), /* partitions= */ List.of());
     return proxy
         .loadStatus(context, target)
         .thenApply(load ->

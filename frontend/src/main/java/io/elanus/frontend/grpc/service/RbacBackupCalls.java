@@ -95,6 +95,8 @@ final class RbacBackupCalls {
                         .toList())));
   }
 
+  /// Converts a user, whose `password` is a bcrypt hash. Its cost is limited, because verification
+  /// time grows exponentially with it.
   private static UserMeta toUser(UserInfo info) {
     int cost = Bcrypt.cost(info.getPassword());
     if (cost > Bcrypt.MAX_COST) {

@@ -180,6 +180,7 @@ final class ResourceGroupCalls {
                     request.getCollectionName(),
                     request.getSourceResourceGroup(),
                     request.getTargetResourceGroup(),
+                    // Narrows to an int while keeping an invalid count invalid.
                     Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE))));
   }
 
@@ -200,6 +201,8 @@ final class ResourceGroupCalls {
                         checkBalance(request, shards.shards(), segments.segments())));
   }
 
+  /// Throws for an unknown node or segment, or for a move to another node. The result is always
+  /// true and only completes the future.
   private static boolean checkBalance(
       LoadBalanceRequest request, List<Shard> shards, List<LoadedSegment> segments) {
     TreeSet<Long> nodes = new TreeSet<>();

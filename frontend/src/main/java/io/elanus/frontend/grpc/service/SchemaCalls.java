@@ -89,6 +89,7 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
     if (fields > 1) {
       throw DbException.invalid("For now, only one field info is supported");
     }
+    // One function together with its output field.
     if (fields + functions == 2) {
       return toAddFunctionField(database, collection, add);
     }
@@ -119,7 +120,7 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
             field.getFieldSchema().getName().strip(),
             field.getIndexName(),
             KeyValuePairs.toMap(field.getExtraParamsList()),
-            Map.of()));
+            /* buildParams= */ Map.of()));
   }
 
   private static DbException unsupported(String feature) {

@@ -84,6 +84,7 @@ final class SegmentCalls {
         status -> GetQuerySegmentInfoResponse.newBuilder().setStatus(status).build());
   }
 
+  /// Returns one entry per segment, with all nodes that have loaded a copy of it.
   private static GetQuerySegmentInfoResponse toQuerySegments(
       QueryCoordService.LoadedSegmentList list, CollectionId collection) {
     Map<SegmentId, QuerySegmentInfo.Builder> infos = new TreeMap<>();

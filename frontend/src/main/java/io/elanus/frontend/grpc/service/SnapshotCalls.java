@@ -165,6 +165,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
         response ->
             PinSnapshotDataResponse.newBuilder()
                 .setStatus(WireStatus.success())
+                // The response of this DDL carries the pin's ID in place of a job ID.
                 .setPinId(response.jobId())
                 .build(),
         status -> PinSnapshotDataResponse.newBuilder().setStatus(status).build());
@@ -185,7 +186,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
         new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
-            List.of());
+            /* partitions= */ List.of());
     GrpcResponses.respond(
         observer,
         () -> {
@@ -265,6 +266,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
   }
 
   private static RestoreSnapshotInfo toInfo(RestoreStatus restore) {
+    // Restore jobs share the status type of import jobs.
     ImportStatus job = restore.job();
     ImportStatus.Times times = job.times();
     return RestoreSnapshotInfo.newBuilder()

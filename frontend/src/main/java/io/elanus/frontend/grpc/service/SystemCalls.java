@@ -102,6 +102,7 @@ final class SystemCalls {
         observer,
         () -> {
           checkMetricType(request.getRequest());
+          // The empty name selects all groups, which together list the query nodes.
           return proxy.listResourceGroups(context, "").thenApply(this::systemInfo);
         },
         text ->

@@ -27,6 +27,8 @@ public final class JsonChunks implements Iterator<byte[]> {
 
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream(512);
   private final JsonGenerator out = RestJson.JSON.createGenerator(buffer);
+
+  /// The stack of unfinished arrays and objects, innermost first.
   private final ArrayDeque<Cursor> open = new ArrayDeque<>();
 
   /// Starts serializing `root`, which must not be modified until the last chunk is returned.
@@ -59,6 +61,7 @@ public final class JsonChunks implements Iterator<byte[]> {
     return chunk;
   }
 
+  /// Writes a scalar, or only opens a container, whose contents [#next] then writes step by step.
   private void write(JsonNode node) {
     if (node instanceof POJONode pojo && pojo.getPojo() instanceof LazyArray lazy) {
       openArray(IntStream.range(0, lazy.size()).<JsonNode>mapToObj(lazy.element()).iterator());

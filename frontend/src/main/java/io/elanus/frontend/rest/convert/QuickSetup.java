@@ -63,6 +63,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
       keyParams.put(TypeParamKeys.MAX_LENGTH, length);
     }
     boolean autoId = call.getBoolean("autoID", false);
+    // Field IDs are 0 until the coordinator assigns them.
     return FieldSchema.of(
             0,
             call.getString("primaryFieldName", "id"),

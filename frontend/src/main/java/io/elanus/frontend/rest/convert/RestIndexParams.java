@@ -35,7 +35,8 @@ public final class RestIndexParams {
   /// Returns the DDL that creates an index. An empty `name` selects the default name.
   public static DdlRequest.CreateIndex toDdl(
       RestCall call, String collection, String field, String name, Map<String, String> params) {
-    return new DdlRequest.CreateIndex(call.database(), collection, field, name, params, Map.of());
+    return new DdlRequest.CreateIndex(
+        call.database(), collection, field, name, params, /* buildParams= */ Map.of());
   }
 
   /// Returns the DDL that creates the index described by `entry` on `field`.

@@ -59,6 +59,7 @@ public final class RestPrimaryKeys {
     return DbException.invalid("invalid id at index " + index, key.type().wireName(), id);
   }
 
+  /// Converts an ID to the key's type. An INT64 key also accepts forms such as `"7"` and `7.0`.
   private static JsonNode keyNode(FieldSchema key, JsonNode id) {
     if (key.type() == DataType.VARCHAR) {
       return NODES.stringNode(JsonMembers.asString(id));

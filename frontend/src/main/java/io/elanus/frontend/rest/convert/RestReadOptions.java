@@ -44,8 +44,10 @@ public final class RestReadOptions {
     if (lowerBound < 0) {
       throw DbException.outOfRange("guaranteeTimestamp", lowerBound, 0, Long.MAX_VALUE);
     }
+    // STRONG is a placeholder that `useDefault` overrides. The timestamp is passed as a lower
+    // bound, so that it applies at every level.
     return new Consistency(
-        name.isEmpty(),
+        /* useDefault= */ name.isEmpty(),
         name.isEmpty() ? ConsistencyLevel.STRONG : parseConsistencyLevel(name),
         /* guaranteeTimestamp= */ 0,
         lowerBound);
@@ -76,6 +78,7 @@ public final class RestReadOptions {
   }
 
   private static TemplateArgument template(String name, JsonNode json) {
+    // Numbers such as 2.0 and 1e3 count as integers.
     JsonNode node = RestValues.integral(json);
     if (node.isBoolean()) {
       return new TemplateArgument.Bool(node.booleanValue());

@@ -50,6 +50,7 @@ public final class RestRowWriter {
     long bytes = 0;
     for (NamedColumn named : columns) {
       Column column = named.column();
+      // The size of a dense vector or, in a variable-width column, of the longest row.
       long widest = (long) Float.BYTES * column.dim();
       for (int row = 0; column.offsets() != null && row < column.rows(); row++) {
         widest = Math.max(widest, column.lengthBytesAt(row));
@@ -134,7 +135,8 @@ public final class RestRowWriter {
     };
   }
 
-  /// Renders a sparse vector as an object such as `{"3":0.5,"7":1.0}`.
+  /// Renders a sparse vector, stored as (uint32 index, float32 value) pairs, as an object such as
+  /// `{"3":0.5,"7":1.0}`.
   private static JsonNode sparse(byte[] entries) {
     ObjectNode out = NODES.objectNode();
     ByteBuffer bytes = ByteBuffer.wrap(entries).order(ByteOrder.LITTLE_ENDIAN);

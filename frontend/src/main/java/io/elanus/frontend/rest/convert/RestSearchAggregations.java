@@ -123,6 +123,8 @@ public final class RestSearchAggregations {
     return metrics;
   }
 
+  /// Reads the sort keys in the array `member`. Each element names its sort key in `key`; `path` is
+  /// for error messages.
   private static List<BucketRequest.Order> readOrders(
       ObjectNode object, String member, String key, String path) {
     return JsonMembers.getObjects(object, member).stream()

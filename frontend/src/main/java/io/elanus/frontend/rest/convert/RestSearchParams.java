@@ -153,6 +153,8 @@ public final class RestSearchParams {
     return vector;
   }
 
+  /// Reads the queries of an ARRAY_OF_VECTOR field. The first query decides whether all are lists
+  /// of vectors or single vectors.
   private static SearchRequest.Queries readEmbeddingLists(JsonNode data, FieldSchema element) {
     JsonNode first = data.get(0);
     boolean areLists = first.isArray() && !first.isEmpty() && !first.get(0).isNumber();

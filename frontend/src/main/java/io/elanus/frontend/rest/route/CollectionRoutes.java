@@ -111,13 +111,19 @@ final class CollectionRoutes {
 
   private static DdlRequest alter(RestCall call) {
     return new DdlRequest.AlterCollection(
-        call.database(), call.collectionName(), call.requireProperties("properties"), List.of());
+        call.database(),
+        call.collectionName(),
+        call.requireProperties("properties"),
+        /* deleteKeys= */ List.of());
   }
 
   private static DdlRequest dropProperties(RestCall call) {
     call.requireNode("propertyKeys");
     return new DdlRequest.AlterCollection(
-        call.database(), call.collectionName(), Map.of(), call.getStrings("propertyKeys"));
+        call.database(),
+        call.collectionName(),
+        /* set= */ Map.of(),
+        call.getStrings("propertyKeys"));
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
@@ -138,7 +144,7 @@ final class CollectionRoutes {
 
   private CompletableFuture<ObjectNode> stats(RestCall call) {
     CollectionTarget target =
-        new CollectionTarget(call.database(), call.collectionName(), List.of());
+        new CollectionTarget(call.database(), call.collectionName(), /* partitions= */ List.of());
     return proxy
         .countRows(call.context(), target)
         .thenApply(count -> {
@@ -156,7 +162,8 @@ final class CollectionRoutes {
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
           CollectionTarget target =
-              new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
+              new CollectionTarget(
+                  meta.owner().databaseName(), meta.name(), /* partitions= */ List.of());
           CompletableFuture<QueryCoordService.LoadStatus> load =
               proxy.loadStatus(call.context(), target);
           CompletableFuture<DataCoordService.IndexList> indexes =

@@ -60,6 +60,7 @@ final class CreateCollectionHandler implements RouteHandler {
             && JsonMembers.getObjects(schemaJson, "fields").isEmpty())) {
       QuickSetup quick = QuickSetup.of(call, name);
       schema = quick.schema();
+      // The last field is the vector field. The empty index name selects the default.
       indexes =
           List.of(
               RestIndexParams.toDdl(
@@ -75,7 +76,8 @@ final class CreateCollectionHandler implements RouteHandler {
     }
     if (!indexes.isEmpty()) {
       DdlRequest load =
-          new DdlRequest.Load(call.database(), name, List.of(), /* replicas= */ 0, List.of());
+          new DdlRequest.Load(
+              call.database(), name, /* partitions= */ List.of(), /* replicas= */ 0, List.of());
       done = done.thenCompose(_ -> proxy.ddl(call.context(), load));
     }
     return done.thenApply(_ -> RestJson.empty());
@@ -84,6 +86,7 @@ final class CreateCollectionHandler implements RouteHandler {
   private static DdlRequest createRequest(RestCall call, CollectionSchema schema) {
     @Nullable ObjectNode params = JsonMembers.getObject(call.body(), "params");
     int shards = 1;
+    // 0 leaves the number of partitions to the proxy.
     int partitions = 0;
     Map<String, String> properties =
         new TreeMap<>(JsonMembers.getProperties(call.body(), "properties"));

@@ -70,12 +70,14 @@ final class DatabaseRoutes {
 
   private static DdlRequest alterProperties(RestCall call) {
     return new DdlRequest.AlterDatabase(
-        call.requireString("dbName"), call.requireProperties("properties"), List.of());
+        call.requireString("dbName"),
+        call.requireProperties("properties"),
+        /* deleteKeys= */ List.of());
   }
 
   private static DdlRequest dropProperties(RestCall call) {
     return new DdlRequest.AlterDatabase(
-        call.requireString("dbName"), Map.of(), call.getStrings("propertyKeys"));
+        call.requireString("dbName"), /* set= */ Map.of(), call.getStrings("propertyKeys"));
   }
 
   private CompletableFuture<ObjectNode> listDatabases(RestCall call) {

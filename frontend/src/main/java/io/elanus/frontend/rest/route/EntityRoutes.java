@@ -66,6 +66,7 @@ final class EntityRoutes {
     return findCollection(proxy, call)
         .thenCompose(meta -> {
           boolean acceptsKeys = PropertyKeys.allowsInsertAutoId(meta.options().properties());
+          // This is still an insert: the UPSERT mode only lets rows contain an auto-id key.
           JsonRows.Mode mode = acceptsKeys ? JsonRows.Mode.UPSERT : JsonRows.Mode.INSERT;
           JsonRows parsed = readRows(call.context(), meta.schema(), rows, mode);
           return proxy.insert(

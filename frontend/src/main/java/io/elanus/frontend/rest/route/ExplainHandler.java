@@ -24,6 +24,8 @@ record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
         .thenApply(members -> members.set("explain", toJson(root.snapshot())));
   }
 
+  /// Renders a span with its attributes (`facts`) and children (`steps`). `us` is its duration in
+  /// microseconds.
   private static ObjectNode toJson(RecordedSpan.Step step) {
     ObjectNode node = NODES.objectNode();
     node.put("step", step.name());

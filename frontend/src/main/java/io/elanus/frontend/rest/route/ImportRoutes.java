@@ -199,6 +199,8 @@ final class ImportRoutes {
     return out;
   }
 
+  /// Formats epoch milliseconds. 0, the completion time of an unfinished job, yields an empty
+  /// string.
   private static String formatTime(long ms) {
     return ms == 0 ? "" : Instant.ofEpochMilli(ms).truncatedTo(ChronoUnit.SECONDS).toString();
   }

@@ -73,7 +73,7 @@ final class IndexRoutes {
         call.collectionName(),
         call.requireString("indexName"),
         call.requireProperties("properties"),
-        List.of());
+        /* deleteKeys= */ List.of());
   }
 
   private static DdlRequest dropProperties(RestCall call) {
@@ -81,7 +81,7 @@ final class IndexRoutes {
         call.database(),
         call.collectionName(),
         call.requireString("indexName"),
-        Map.of(),
+        /* set= */ Map.of(),
         call.getStrings("propertyKeys"));
   }
 
@@ -144,6 +144,7 @@ final class IndexRoutes {
     };
   }
 
+  /// Creates the indexes one after another. If one fails, the earlier ones remain.
   private CompletableFuture<ObjectNode> createIndexes(RestCall call) {
     String collection = call.collectionName();
     call.requireNode("indexParams");

@@ -47,11 +47,16 @@ final class LoadRoutes {
 
   private static DdlRequest load(RestCall call) {
     return new DdlRequest.Load(
-        call.database(), call.collectionName(), List.of(), /* replicas= */ 0, List.of());
+        call.database(),
+        call.collectionName(),
+        /* partitions= */ List.of(),
+        /* replicas= */ 0,
+        List.of());
   }
 
   private static DdlRequest release(RestCall call) {
-    return new DdlRequest.Release(call.database(), call.collectionName(), List.of());
+    return new DdlRequest.Release(
+        call.database(), call.collectionName(), /* partitions= */ List.of());
   }
 
   private CompletableFuture<ObjectNode> loadState(RestCall call) {

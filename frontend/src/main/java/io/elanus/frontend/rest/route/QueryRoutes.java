@@ -77,6 +77,7 @@ final class QueryRoutes {
     boolean isCount =
         target.outputFields().size() == 1
             && target.outputFields().getFirst().equalsIgnoreCase("count(*)");
+    // The proxy rejects a count with a limit, so the default limit must not be added.
     if (!isCount) {
       putIfPositive(params, "limit", call.getLong("limit", Long.parseLong(DEFAULT_LIMIT)));
       putIfPositive(params, "offset", call.getLong("offset", 0));
@@ -90,6 +91,7 @@ final class QueryRoutes {
         .query(call.context(), request)
         .thenApply(response -> {
           RestRowWriter writer = new RestRowWriter(response.columns(), call.int64AsNumber());
+          // Rows are converted to JSON one at a time, so only the largest needs memory.
           call.context().memory().grow(writer.largestRowBytes());
           return RestJson.withCost(JsonChunks.lazyArray(writer.rows(), writer::row));
         });

@@ -76,6 +76,8 @@ public final class RestV1Routes {
     return handlers.get(method + " " + path);
   }
 
+  /// Registers `v1Route`, an HTTP method and path. It checks the `required` members, converts the
+  /// body with `translator` and calls the handler of `v2Path`.
   private void add(
       String v1Route, String v2Path, List<String> required, UnaryOperator<ObjectNode> translator) {
     handlers.put(

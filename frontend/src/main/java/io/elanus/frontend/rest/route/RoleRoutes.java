@@ -81,6 +81,7 @@ final class RoleRoutes {
     return call.requireString("roleName").strip();
   }
 
+  /// Builds a v1 grant or revocation, which is *typed*: the client supplies the object type.
   private static DdlRequest operatePrivilege(RestCall call, boolean revoke) {
     GrantMeta.Scope scope =
         new GrantMeta.Scope(
@@ -91,6 +92,7 @@ final class RoleRoutes {
         revoke);
   }
 
+  /// Builds a v2 grant or revocation, whose object type follows from the privilege.
   private static DdlRequest operatePrivilegeV2(RestCall call, boolean revoke) {
     String privilege = call.requireString("privilege");
     GrantMeta.Scope scope =
@@ -114,6 +116,7 @@ final class RoleRoutes {
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     String role = role(call);
+    // The empty object type and name select all objects of the database.
     return proxy
         .listGrants(call.context(), role, new GrantMeta.Scope(call.database(), "", ""))
         .thenCombine(

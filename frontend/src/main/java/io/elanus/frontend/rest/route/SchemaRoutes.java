@@ -80,7 +80,7 @@ final class SchemaRoutes {
         call.collectionName(),
         call.requireString("fieldName"),
         call.requireProperties("fieldParams"),
-        List.of());
+        /* deleteKeys= */ List.of());
   }
 
   private static DdlRequest addField(RestCall call) {

@@ -202,6 +202,7 @@ final class SearchRoutes {
   /// Returns the hits of all queries as one flat array, with the count per query in `topks`.
   private static ObjectNode searchResponse(RestCall call, SearchResponse response) {
     RestRowWriter writer = new RestRowWriter(response.fields().columns(), call.int64AsNumber());
+    // Rows are converted to JSON one at a time, so only the largest needs memory.
     call.context().memory().grow(writer.largestRowBytes());
     JsonNode rows =
         JsonChunks.lazyArray(
@@ -222,6 +223,8 @@ final class SearchRoutes {
     return members;
   }
 
+  /// Adds the grouping options. `strictGroupSize` is ignored, because groups are always filled as
+  /// far as possible.
   private static void putGrouping(Map<String, String> params, RestCall call) {
     String field = call.getString("groupingField", "");
     putIfSet(params, "group_by_field", field);

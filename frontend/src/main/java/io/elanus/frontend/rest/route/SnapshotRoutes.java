@@ -50,7 +50,7 @@ final class SnapshotRoutes {
 
   private CompletableFuture<ObjectNode> export(RestCall call) {
     CollectionTarget target =
-        new CollectionTarget(call.database(), call.collectionName(), List.of());
+        new CollectionTarget(call.database(), call.collectionName(), /* partitions= */ List.of());
     String name = call.requireString("snapshotName");
     String directory = call.requireString("targetS3Path");
     SnapshotRequestValidator.rejectExternalSpec(call.getString("externalSpec", ""));
@@ -89,6 +89,7 @@ final class SnapshotRoutes {
   }
 
   private static ObjectNode summary(RestoreStatus restore) {
+    // Restore jobs share the status type of import jobs.
     ImportStatus job = restore.job();
     return NODES
         .objectNode()

@@ -36,6 +36,8 @@ class BulkMarshallerTest {
         .build();
   }
 
+  /// Returns an insert above the zero-copy threshold with the fields `id`, `v`, `t` and `w`, of
+  /// which `v` and `w` are float vectors.
   private static InsertRequest request(Rng rng) {
     int rows = 200 + rng.nextInt(300);
     LongArray.Builder ids = LongArray.newBuilder();

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests the conversion of columns to and from protobuf.
 class FieldDataTest {
+  /// Returns fewer than 20 rows. About a quarter of the scalars are null; vectors never are.
   private static Column randomColumn(DataType type, Rng rng) {
     int dim = type == DataType.FLOAT_VECTOR ? 3 : type.isVector() ? 16 : 0;
     int rows = rng.nextInt(20);
@@ -55,6 +56,7 @@ class FieldDataTest {
         case FLOAT_VECTOR ->
             out.addFloatVector(
                 new float[] {(float) rng.nextDouble(), rng.nextInt(9), -rng.nextInt(9)}, 0);
+        // Up to two (index, value) pairs of eight bytes.
         case SPARSE_FLOAT_VECTOR -> out.addBytes(new byte[8 * rng.nextInt(3)]);
         case FLOAT16_VECTOR, BFLOAT16_VECTOR, INT8_VECTOR, BINARY_VECTOR -> {
           byte[] bytes = new byte[type.widthBytes(dim)];
@@ -150,7 +152,7 @@ class FieldDataTest {
   private static Column randomArrays(DataType element, Rng rng) {
     ArrayRows.Writer writer = new ArrayRows.Writer(element);
     int rows = rng.nextInt(20);
-    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, 0, rows);
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, rows);
     for (int row = 0; row < rows; row++) {
       if (rng.nextInt(4) == 0) {
         out.addNull();

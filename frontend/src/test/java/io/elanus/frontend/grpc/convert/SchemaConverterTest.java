@@ -19,6 +19,8 @@ class SchemaConverterTest {
   private static final int STRUCT_NULLABLE_FIELD_NUMBER = 6;
   private static final int ELEMENT_NULLABLE_FIELD_NUMBER = 19;
 
+  /// Converts a schema with the struct array `s`. Its `nullable` flag, 0 or 1, is an unknown field
+  /// in the 2.6 message.
   private static io.elanus.base.schema.CollectionSchema read(int nullable) {
     UnknownFieldSet extension =
         UnknownFieldSet.newBuilder()

@@ -25,6 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests gRPC calls whose authentication completes asynchronously.
+///
+/// The test completes `authentication` with the verdict. `events` records the events that reach the
+/// service, and `closed` the statuses with which the call is closed.
 class AuthenticationInterceptorTest {
   private final CompletableFuture<Boolean> authentication = new CompletableFuture<>();
   private final List<Status.Code> closed = new ArrayList<>();

@@ -16,7 +16,7 @@ class QuickSetupTest {
             RestJson.JSON.readTree(body.replace('\'', '"')),
             "default",
             /* int64AsNumber= */ false,
-            "",
+            /* user= */ "",
             CallContext.background("test")),
         "c");
   }

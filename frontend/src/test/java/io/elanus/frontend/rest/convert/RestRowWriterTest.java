@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 final class RestRowWriterTest {
   @Test
   void schemaFieldShadowsDynamicKey() {
-    ColumnBuilder year = new ColumnBuilder(DataType.INT64, 0, 1);
+    ColumnBuilder year = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
     year.addInteger(1999);
-    ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, 1);
+    ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, /* dim= */ 0, 1);
     dynamic.addString("{\"year\":1998}");
     List<NamedColumn> columns =
         List.of(

@@ -18,7 +18,7 @@ class RestSearchAggregationsTest {
             RestJson.JSON.readTree(body.replace('\'', '"')),
             "default",
             /* int64AsNumber= */ false,
-            "",
+            /* user= */ "",
             CallContext.background("test")));
   }
 

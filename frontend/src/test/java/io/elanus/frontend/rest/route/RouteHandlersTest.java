@@ -17,7 +17,7 @@ class RouteHandlersTest {
           RestJson.JSON.readTree("{\"collectionName\":\"c\"}"),
           "default",
           /* int64AsNumber= */ false,
-          "",
+          /* user= */ "",
           CallContext.background("test"));
 
   private static RouteHandler failing(ErrorCode code) {

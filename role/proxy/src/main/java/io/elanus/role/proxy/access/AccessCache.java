@@ -19,6 +19,8 @@ final class AccessCache {
 
   private final CatalogService catalog;
   private final Clock clock;
+
+  /// The loaded snapshot or its load in flight; null if the next request has to start a load.
   private final AtomicReference<@Nullable CompletableFuture<RbacSnapshot>> current =
       new AtomicReference<>();
 

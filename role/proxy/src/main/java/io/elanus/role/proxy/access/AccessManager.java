@@ -184,6 +184,8 @@ public final class AccessManager implements Authenticator, AutoCloseable {
         });
   }
 
+  /// Returns the source under which passwords in a request body are throttled: the caller, not its
+  /// address.
   private static Peer peer(CallContext context) {
     return Peer.ofCaller(context.caller().user());
   }

@@ -33,7 +33,9 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 final class Authorizer {
+  /// The wildcard `*`, which stands for all databases or all objects.
   private static final String ANY = GrantMeta.ANY;
+
   private static final int MAX_ATTEMPTS = 16;
 
   private final AccessConfig config;
@@ -180,6 +182,11 @@ final class Authorizer {
     return resolve(context, database, alias, /* mayBeAbsent= */ true);
   }
 
+  /// Looks up a name, authorizes its collection and binds the name. An unused name is bound to
+  /// [Caller#ABSENT], so that the request cannot reach a collection that appears later.
+  ///
+  /// @param mayBeAbsent whether an unused name is accepted without a grant on it, as for a new
+  ///   alias
   private CompletableFuture<Void> resolve(
       CallContext context, String database, String name, boolean mayBeAbsent) {
     Caller caller = context.caller();
@@ -244,6 +251,8 @@ final class Authorizer {
         .thenAccept(allowed -> check(context, context.caller().database(), allowed));
   }
 
+  /// Returns whether the operation may reveal a collection that the client did not name, as in a
+  /// listing.
   static boolean discloses(
       CallContext context, EffectivePrivileges privileges, CollectionMeta meta) {
     return privileges.discloses(

@@ -99,6 +99,7 @@ final class AuthorizingProxy implements ProxyApi {
     return authorizer
         .allows(context, id)
         .thenCompose(allowed -> {
+          // Ids are guessable, so a denial must not reveal that the collection exists.
           if (!allowed) {
             throw DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", id)
                 .asInput();
@@ -333,8 +334,8 @@ final class AuthorizingProxy implements ProxyApi {
   public CompletableFuture<DataCoordService.FlushState> flushState(
       CallContext context, DataCoordService.FindFlushState request) {
     String database = context.caller().database();
-    // Legacy clients send only segment ids. The response reveals no more than whether those are
-    // flushed.
+    // Legacy clients send only segment ids, which leaves the collection id 0. The response reveals
+    // no more than whether those segments are flushed.
     CompletableFuture<Void> authorized =
         request.collectionId().value() == 0
             ? authorizer.require(
@@ -383,6 +384,7 @@ final class AuthorizingProxy implements ProxyApi {
     return delegate
         .compactionStatus(context, compactionId)
         .thenCompose(status -> {
+          // Null for an unknown compaction, whose status reveals nothing.
           CollectionId id = status.collectionId();
           return id == null
               ? CompletableFuture.completedFuture(status)

@@ -31,11 +31,13 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
 
   private CompletableFuture<DdlResponse> run(
       CallContext original, DdlRequest request, int attempt) {
+    // Each attempt starts without name-to-id bindings, so that it resolves the names again.
     CallContext context = original.withCaller(original.caller().unbound());
     return authorize(context, request)
         .thenCompose(_ -> proxy.ddl(context, request))
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
+          // The coordinator reports a reassigned name with this code.
           if (error.code() != ErrorCode.COLLECTION_SCHEMA_MISMATCH) {
             throw error;
           }

@@ -19,6 +19,7 @@ import java.util.TreeSet;
 ///
 /// Immutable.
 final class EffectivePrivileges {
+  /// The wildcard `*`, which stands for all databases, objects or privileges.
   private static final String ANY = GrantMeta.ANY;
 
   /// The privileges of an administrator, who passes every check.
@@ -70,6 +71,8 @@ final class EffectivePrivileges {
     return result;
   }
 
+  /// Returns whether a grant is one of the initial grants of `public`, the role that every user
+  /// has.
   private static boolean isPublicDefault(GrantMeta grant) {
     return grant.role().equals(RoleMeta.PUBLIC)
         && grant.scope().database().equals(ANY)
@@ -107,6 +110,7 @@ final class EffectivePrivileges {
         }
       }
     } else if (rbac.group(name) == null && Privileges.legacyGroup(name) == null) {
+      // A single privilege: neither a group nor one of v1's ReadOnly, ReadWrite and Admin.
       permissions.add(
           new Permission(
               name, Privileges.isClusterWide(name) ? ANY : scope.database(), scope.object()));
@@ -186,6 +190,8 @@ final class EffectivePrivileges {
         : holds(explicit, operation, database, collection);
   }
 
+  /// Returns whether the user is an administrator or `granted` has any one of the operation's
+  /// privileges, each looked up at its own level: collection, database or cluster.
   private boolean holds(
       Set<Permission> granted, Operation operation, String database, String collection) {
     for (String privilege : operation.privileges()) {

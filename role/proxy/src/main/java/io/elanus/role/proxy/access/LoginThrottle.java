@@ -49,6 +49,7 @@ final class LoginThrottle {
     return true;
   }
 
+  /// Refunds the tokens of [#tryAcquire] after a successful login.
   void release(Source source) {
     limits.forEach(limit -> limit.take(source, -1));
   }
@@ -83,6 +84,7 @@ final class LoginThrottle {
       return debtNanos(source, clock.nanoTime()) <= (burst - 1) * nanosPerToken;
     }
 
+    /// Removes `tokens` from the source's bucket; a negative number refunds them.
     void take(Source source, int tokens) {
       long now = clock.nanoTime();
       long debt = debtNanos(source, now) + tokens * nanosPerToken;
@@ -93,6 +95,7 @@ final class LoginThrottle {
       }
     }
 
+    /// Returns the time until the source's bucket is full again.
     private long debtNanos(Source source, long now) {
       Long fullAt = fullAtNanos.get(key.apply(source));
       return fullAt == null ? 0 : Math.max(0, fullAt - now);

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 final class LruMap<K, V> {
   private final LinkedHashMap<K, V> entries =
-      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+      new LinkedHashMap<>(
+          /* initialCapacity= */ 16, /* loadFactor= */ 0.75f, /* accessOrder= */ true);
   private final int capacity;
 
   LruMap(int capacity) {

@@ -55,12 +55,15 @@ final class PasswordVerifier implements AutoCloseable {
   @GuardedBy("this")
   private final LoginThrottle throttle;
 
+  /// The digest of each user's verified password. A match avoids bcrypt.
   @GuardedBy("this")
   private final LruMap<String, byte[]> verifiedByUser = new LruMap<>(MAX_CACHED);
 
+  /// The same digests by user and network. A source with an entry may use the throttle's reserve.
   @GuardedBy("this")
   private final LruMap<Source, byte[]> verifiedBySource = new LruMap<>(MAX_CACHED);
 
+  /// The same digests by connection. A match bypasses the throttle.
   @GuardedBy("this")
   private final LruMap<Connection, byte[]> verifiedByConnection = new LruMap<>(MAX_CONNECTIONS);
 
@@ -177,6 +180,7 @@ final class PasswordVerifier implements AutoCloseable {
       return true;
     }
     if (Bcrypt.cost(hash) < Bcrypt.COST) {
+      // The result is unused: the call only makes this rejection as slow as any other.
       Bcrypt.matches(credentials.password(), DECOY_HASH);
     }
     return false;

@@ -19,6 +19,7 @@ public record Peer(String address, @Nullable String connection) {
 
   /// Returns the address, or for IPv6 its /64 prefix, which one host usually controls entirely.
   public String network() {
+    // The prefix is the first four 16-bit groups. An IPv4 address has no colons.
     String[] groups = address.split(":", 5);
     return groups.length < 5 ? address : String.join(":", Arrays.copyOf(groups, 4));
   }

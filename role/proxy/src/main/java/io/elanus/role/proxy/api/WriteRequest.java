@@ -21,8 +21,8 @@ public sealed interface WriteRequest {
   /// Inserts rows.
   ///
   /// @param rowCount the declared number of rows, which every column must have
-  /// @param schemaTimestamp the `updateTs` of the schema that the client used, or 0 to skip the
-  ///   check
+  /// @param schemaTimestamp identifies the schema that the client used by the `update_timestamp`
+  ///   that DescribeCollection returned with it; 0 to skip the check for a stale schema
   record Insert(
       String database,
       String collection,

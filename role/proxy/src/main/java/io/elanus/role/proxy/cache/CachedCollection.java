@@ -29,6 +29,8 @@ public final class CachedCollection {
   private final RowPartitioner partitioner;
   private final FilterPlanCache filters;
   private final TextFunctions functions;
+
+  /// Whether the analyzer of any field uses a file resource, such as a dictionary.
   private final boolean readsFiles;
 
   public CachedCollection(CatalogService.CollectionView view) {
@@ -87,6 +89,7 @@ public final class CachedCollection {
     return filters;
   }
 
+  /// Returns the BM25 and MinHash functions of the schema.
   public TextFunctions functions() {
     return functions;
   }

@@ -63,6 +63,7 @@ public final class CollectionCache {
     return find(byId, id, context, CatalogService.FindCollection.byId(id));
   }
 
+  /// Returns the entry of `key`, starting a load if there is none. A failed load removes its entry.
   private <K> CompletableFuture<CachedCollection> find(
       ConcurrentMap<K, CompletableFuture<CachedCollection>> entries,
       K key,
@@ -119,6 +120,8 @@ public final class CollectionCache {
     byId.clear();
   }
 
+  /// Returns false only for a loaded entry of another collection. A load in flight may yield any
+  /// id.
   private static boolean mayReferTo(CompletableFuture<CachedCollection> entry, CollectionId id) {
     return !entry.isDone() || entry.isCompletedExceptionally() || entry.join().id().equals(id);
   }

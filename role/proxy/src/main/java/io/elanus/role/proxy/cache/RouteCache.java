@@ -19,6 +19,9 @@ import java.util.concurrent.ConcurrentMap;
 /// Caches the routes of loaded collections. An entry is loaded on a miss and evicted after a DDL or
 /// a routing error. Loads that race with an invalidation are handled as in [CollectionCache].
 ///
+/// A route ([CollectionRoute]) lists the shard leaders, loaded partitions and indexes of a
+/// collection.
+///
 /// Thread-safe.
 public final class RouteCache {
   private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
@@ -47,6 +50,7 @@ public final class RouteCache {
     if (raced != null) {
       return raced;
     }
+    // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
     load(loadContext, id)

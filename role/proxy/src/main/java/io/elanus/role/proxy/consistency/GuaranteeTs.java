@@ -9,6 +9,10 @@ import java.time.Duration;
 /// Translates a consistency level into a guarantee timestamp and a read timestamp (rules C-02 to
 /// C-05). In the table, `now` is a timestamp allocated for the request.
 ///
+/// A shard waits until it has consumed the WAL up to the *guarantee timestamp*, and then reads the
+/// MVCC snapshot at the *read timestamp*. The *update timestamp* is the time tick of the
+/// collection's last schema change.
+///
 /// | Effective level | Guarantee timestamp | Read timestamp |
 /// | --- | --- | --- |
 /// | Strong | `now` | `now` |
@@ -59,6 +63,7 @@ public final class GuaranteeTs {
     if (requested.level() != ConsistencyLevel.STRONG) {
       return modeOf(requested.level(), requested);
     }
+    // Strong is the protobuf default, so the client may have set only the timestamp.
     if (clientTs == MARKER_STRONG) {
       return Mode.NOW;
     }

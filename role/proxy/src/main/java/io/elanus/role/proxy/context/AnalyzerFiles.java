@@ -100,6 +100,7 @@ public final class AnalyzerFiles implements FileResourceCache.Source {
     throw FileResourceRef.notFound(reference.resource());
   }
 
+  /// Fetches a file from the coordinator part by part, blocking the calling thread.
   @Override
   public byte[] read(String path) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();

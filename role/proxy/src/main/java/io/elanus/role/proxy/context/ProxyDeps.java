@@ -54,6 +54,8 @@ public record ProxyDeps(
   private CompletableFuture<CachedCollection> resolve(
       CallContext context, String database, String name) {
     CollectionCache collections = caches.collections();
+    // The id that authorization recorded for this name: null if none, ABSENT if the name was
+    // unused.
     Long bound = context.caller().boundId(database, name);
     if (bound == null) {
       return collections.byName(context, database, name);
@@ -122,7 +124,9 @@ public record ProxyDeps(
     }
   }
 
-  /// Runs `work` once the request has reserved the `bytes` that it allocates.
+  /// Runs `work` once the request has reserved the `bytes` that it allocates. It runs on the
+  /// calling thread if the reservation is small and granted immediately, and on the conversion pool
+  /// otherwise.
   public <T> CompletableFuture<T> withMemory(
       CallContext context,
       CachedCollection collection,

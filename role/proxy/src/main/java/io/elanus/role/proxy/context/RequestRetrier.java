@@ -103,6 +103,7 @@ public final class RequestRetrier {
                 });
     return onError(
         context,
+        // Memory contention is reported as RATE_LIMIT. Quotas were checked before this method.
         error ->
             error.code() == ErrorCode.RATE_LIMIT
                 && retries.incrementAndGet() <= MAX_MEMORY_RETRIES
@@ -131,6 +132,7 @@ public final class RequestRetrier {
         });
   }
 
+  /// Makes one call, then either completes `result` or schedules the next attempt after a backoff.
   private <T> void attempt(
       CallContext context,
       Predicate<DbException> retriable,

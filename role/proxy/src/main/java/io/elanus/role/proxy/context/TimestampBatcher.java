@@ -21,6 +21,8 @@ public final class TimestampBatcher {
   private final TsoService tso;
   private final DistributionSummary batchSizes;
   private List<Waiter> waiting = new ArrayList<>();
+
+  /// Whether [#drain] is running or waiting for the TSO, and will therefore serve new waiters.
   private boolean inFlight;
 
   private record Waiter(CallContext context, CompletableFuture<HybridTs> timestamp) {}

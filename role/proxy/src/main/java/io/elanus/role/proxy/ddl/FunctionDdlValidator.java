@@ -55,6 +55,8 @@ final class FunctionDdlValidator {
     };
   }
 
+  /// Validates a function that is added together with its output field, and resolves the field's
+  /// index.
   private DdlRequest prepareFunctionField(
       DdlRequest.AddFunctionField add, CollectionSchema schema) {
     FunctionSchema function = DdlTask.normalize(add.function());
@@ -88,6 +90,7 @@ final class FunctionDdlValidator {
     }
   }
 
+  /// Validates the schema that results from the request, then probes the model of `added` only.
   private CompletableFuture<DdlRequest> checkWithModel(
       CallContext context, DdlRequest.Functions request, FunctionSchema added) {
     return deps.resolveCollection(context, request.database(), request.collection())

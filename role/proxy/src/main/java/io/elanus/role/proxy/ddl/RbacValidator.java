@@ -84,6 +84,7 @@ final class RbacValidator {
         restore.groups().forEach(group -> NameValidator.checkPrivilegeGroup(group.name()));
         restore.grants().forEach(grant -> checkGrant(grant, /* typed= */ true));
       }
+      // AccessManager validates credentials before it hashes them, and prepare validates grants.
       case DdlRequest.CreateCredential _,
           DdlRequest.UpdateCredential _,
           DdlRequest.DeleteCredential _,
@@ -103,6 +104,8 @@ final class RbacValidator {
     }
   }
 
+  /// Checks the names in a grant. `typed` is true for Milvus's v1 API, in which the client supplies
+  /// the object type.
   private static void checkGrant(GrantMeta grant, boolean typed) {
     GrantMeta.Scope scope = grant.scope();
     NameValidator.checkIdentifier(grant.role(), "role name");

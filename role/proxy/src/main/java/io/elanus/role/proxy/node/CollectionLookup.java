@@ -20,6 +20,7 @@ import java.util.function.Function;
 ///
 /// Thread-safe: stateless.
 record CollectionLookup(ProxyDeps deps) {
+  /// Classifies a not-found error for a name as the client's fault instead of the server's.
   <T> CompletableFuture<T> markUnknownNamesAsInput(CompletableFuture<T> response) {
     return response.exceptionally(failure -> {
       throw ProxyDeps.markUnknownNameAsInput(failure);
@@ -106,6 +107,7 @@ record CollectionLookup(ProxyDeps deps) {
                 .thenApply(list -> filterByName(list, collection, indexName)));
   }
 
+  /// Keeps the index `indexName`, or all if it is empty. Throws INDEX_NOT_FOUND if none remains.
   private static DataCoordService.IndexList filterByName(
       DataCoordService.IndexList list, String collection, String indexName) {
     if (indexName.isEmpty()) {

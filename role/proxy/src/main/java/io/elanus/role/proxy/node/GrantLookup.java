@@ -17,6 +17,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe: stateless.
 record GrantLookup(ProxyDeps deps) {
+  /// Returns the grants of `role` within `scope`. An empty database means the default one, and an
+  /// empty object type means all objects. An alias is resolved, because grants use the collection's
+  /// own name.
   CompletableFuture<Collection<GrantMeta>> find(
       CallContext context, String role, GrantMeta.Scope scope) {
     NameValidator.checkIdentifier(role, "role name");

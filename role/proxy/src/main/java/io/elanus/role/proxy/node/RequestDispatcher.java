@@ -157,6 +157,7 @@ final class RequestDispatcher implements ProxyApi {
   @Override
   public CompletableFuture<CatalogService.DdlResponse> createUser(
       CallContext context, Credentials user, String description) {
+    // AccessManager sends the resulting DDL through the pipeline.
     return access.createUser(context, user, description);
   }
 
@@ -230,6 +231,7 @@ final class RequestDispatcher implements ProxyApi {
                     cached -> listImports(context, /* jobId= */ 0, cached.id())));
   }
 
+  /// Lists import jobs. A `jobId` of 0 and a null `collection` each match any job.
   private CompletableFuture<CatalogService.ImportList> listImports(
       CallContext context, long jobId, @Nullable CollectionId collection) {
     return services.catalog().imports(context, new CatalogService.FindImports(jobId, collection));
@@ -284,6 +286,7 @@ final class RequestDispatcher implements ProxyApi {
                     cached -> listRestores(context, /* jobId= */ 0, cached.id())));
   }
 
+  /// Lists restore jobs. A `jobId` of 0 and a null `collection` each match any job.
   private CompletableFuture<CatalogService.RestoreList> listRestores(
       CallContext context, long jobId, @Nullable CollectionId collection) {
     return services.catalog().restores(context, new CatalogService.FindImports(jobId, collection));
@@ -560,6 +563,7 @@ final class RequestDispatcher implements ProxyApi {
                 context, database, collection, cached -> call.apply(cached.id())));
   }
 
+  /// Returns the number of queries. A search by primary keys has none yet and costs 1.
   private static int quotaCost(SearchRequest request) {
     return Math.max(1, request.queries().values().size());
   }

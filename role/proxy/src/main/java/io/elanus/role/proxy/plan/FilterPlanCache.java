@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class FilterPlanCache {
+  /// The capacity of the cache, in which the length of a filter stands in for the size of its plan.
   private static final int CAPACITY_CHARS = 16 * 1024;
+
   private static final int ENTRY_OVERHEAD_CHARS = 64;
   private static final int MAX_FILTER_CHARS = 4096;
 
@@ -52,6 +54,7 @@ public final class FilterPlanCache {
       Map<String, Value> values = FilterTemplates.values(templates);
       return plan(parse(filter, values), FilterTemplates.substitute(filter, values));
     }
+    // Not cached if it may be large. The size of a compiled regex is not bounded by its length.
     if (filter.length() > MAX_FILTER_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
       return plan(parse(filter, Map.of()), filter);
     }

@@ -70,6 +70,7 @@ final class FilterTemplates {
     return out.toString();
   }
 
+  /// Returns the offset after the closing quote of the string literal that starts at `from`.
   private static int stringEnd(String filter, int from) {
     char quote = filter.charAt(from);
     int i = from + 1;

@@ -92,6 +92,7 @@ public record OutputPlan(
     return struct == null ? field.name() : struct.name();
   }
 
+  /// Returns whether `field` is a sub-field of the struct array `name`.
   private static boolean isMember(FieldSchema field, String name, CollectionSchema schema) {
     StructSchema struct = schema.structOf(field);
     return struct != null && struct.name().equals(name);
@@ -124,6 +125,7 @@ public record OutputPlan(
     if (!oneKey) {
       throw parseError(name);
     }
+    // Removes the bracket and the quote at each end.
     return inner.substring(2, inner.length() - 2);
   }
 

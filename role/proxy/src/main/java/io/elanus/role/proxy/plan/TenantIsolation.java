@@ -26,6 +26,7 @@ public final class TenantIsolation {
     }
   }
 
+  /// Returns whether `expr` requires `key == value`. Throws for an unsupported operator on the key.
   private static boolean selectsOneTenant(Expr expr, FieldId key) {
     return switch (expr) {
       case Expr.Compare(FieldRef field, CompareOp op, var _) when field.id().equals(key) -> {

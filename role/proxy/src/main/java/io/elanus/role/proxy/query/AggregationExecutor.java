@@ -66,6 +66,8 @@ final class AggregationExecutor {
   /// Aggregated columns, in the order of the requested output fields.
   record GroupResult(List<NamedColumn> columns, List<ReadResponse> responses) {}
 
+  /// Reads `fields` of all rows that match `filter`, in primary key order. `maxBytes` limits the
+  /// response of each shard.
   private CompletableFuture<RowResult> read(
       CallContext context,
       Source source,
@@ -102,7 +104,8 @@ final class AggregationExecutor {
     }
   }
 
-  /// Returns the sorted page of rows with the fields `outputs`.
+  /// Returns the sorted page of rows with the fields `outputs`. The first round reads only the sort
+  /// fields; the second reads the outputs of the page by primary key, at the same timestamps.
   CompletableFuture<RowResult> readOrdered(
       CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
     List<FieldId> fields = new ArrayList<>();
@@ -163,6 +166,7 @@ final class AggregationExecutor {
     return Arrays.stream(positions).filter(position -> position >= 0).toArray();
   }
 
+  /// Reads the group-by and aggregated fields of all matching rows, and returns one page of groups.
   CompletableFuture<GroupResult> readGrouped(
       CallContext context,
       Source source,
@@ -194,6 +198,8 @@ final class AggregationExecutor {
     List<Column> by = plan.groupBy().stream().map(rows::column).toList();
     Aggregation groups =
         new Aggregation(by, rows.keys().size(), deps.config().requests().maxGroups());
+    // Both maps are keyed by output name. A column is formatted like its field, which is null if
+    // the aggregate has a type of its own.
     Map<String, Column> columns = new HashMap<>();
     Map<String, @Nullable FieldSchema> fields = new HashMap<>();
     for (int i = 0; i < by.size(); i++) {

@@ -52,7 +52,7 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       throw DbException.invalid(
           "mixing aggregates with other output fields is not allowed without group_by_fields");
     }
-    List<OrderBy> order = OrderBy.parseAll(params, "must be");
+    List<OrderBy> order = OrderBy.parseAll(params, /* errorVerb= */ "must be");
     AggregationPlan plan = new AggregationPlan(groupBy, aggregates, order);
     if (!plan.isGrouped() && order.isEmpty()) {
       return null;
@@ -81,6 +81,7 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
     return field;
   }
 
+  /// Parses an output such as `sum(price)`. Returns null if it is not an aggregate.
   private static @Nullable Aggregate parseAggregate(String output, CollectionSchema schema) {
     Matcher matcher = AGGREGATE.matcher(output);
     if (schema.field(output) != null || !matcher.matches()) {

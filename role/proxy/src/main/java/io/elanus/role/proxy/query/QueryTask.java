@@ -233,7 +233,7 @@ public final class QueryTask {
                 response);
             total += ((ReadResponse.Counted) response).rows();
           }
-          ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
+          ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
           column.addInteger(total);
           return new QueryResponse(
               collection.meta().name(),
@@ -245,6 +245,8 @@ public final class QueryTask {
         });
   }
 
+  /// Runs a query that neither sorts nor aggregates. [Requery] decides whether the output fields
+  /// are read with all candidates, or afterwards for the final rows only.
   private CompletableFuture<QueryResponse> retrieve(
       CallContext context,
       CachedCollection collection,
@@ -253,7 +255,7 @@ public final class QueryTask {
       QueryRequest request) {
     Page page = plan.page();
     boolean firstPage = page.iterating() && GuaranteeTs.isFirstPage(request.consistency());
-    // Without a limit every candidate is returned.
+    // Without a limit every candidate is returned. Equal counts disable the requery.
     var counts =
         page.limit() < 0
             ? new Requery.Counts(/* candidates= */ 0, /* returned= */ 0)
@@ -299,6 +301,8 @@ public final class QueryTask {
                 .thenApply(rows -> new AggregationExecutor.RowResult(rows, responses)));
   }
 
+  /// Builds the response. `sessionTs` is the snapshot that an iterator sends with its later pages,
+  /// or zero unless this is a first page.
   private CompletableFuture<QueryResponse> respond(
       CallContext context,
       CachedCollection collection,

@@ -50,7 +50,10 @@ public final class QuotaManager implements AutoCloseable {
   private final Threads threads;
   private final MeterRegistry metrics;
   private final ConcurrentMap<BucketKey, TokenBucket> buckets = new ConcurrentHashMap<>();
+
+  /// Null if quotas are disabled.
   private final Timers.@Nullable Cancellable refreshTimer;
+
   private volatile UsageSnapshot usage = UsageSnapshot.NONE;
 
   /// Identifies a token bucket. `scope` names a database, collection or partition, or is empty for
@@ -251,6 +254,8 @@ public final class QuotaManager implements AutoCloseable {
 
   private record Charge(TokenBucket bucket, double cost) {}
 
+  /// Charges the cluster, database, collection and partition buckets. If one rejects the request,
+  /// the earlier ones are refunded.
   private void charge(
       QuotaRequest request,
       UsageSnapshot snapshot,
@@ -264,6 +269,7 @@ public final class QuotaManager implements AutoCloseable {
       charge(charges, request, "", rates.cluster());
       charge(charges, request, "database " + request.database(), rates.database());
       if (collection != null) {
+        // The rate from the collection's properties; negative if the configured rate applies.
         double override = -1;
         if (!rateClass.rateProperty().isEmpty()) {
           override =
@@ -282,6 +288,8 @@ public final class QuotaManager implements AutoCloseable {
     }
   }
 
+  /// Charges one bucket and records that in `charges`. An infinite rate admits every request, and a
+  /// rate of 0 denies every request.
   private void charge(List<Charge> charges, QuotaRequest request, String scope, double rate) {
     if (Double.isInfinite(rate)) {
       return;

@@ -109,7 +109,8 @@ public record RateTable(Map<RateClass, Rates> rates) {
     }
   }
 
-  /// Converts a configured rate to cost per second. A negative rate means unlimited.
+  /// Converts a configured rate, such as MB/s, to cost per second, such as bytes. A negative rate
+  /// means unlimited.
   static double limit(RateClass rateClass, double configured) {
     return configured < 0 ? Double.POSITIVE_INFINITY : configured * rateClass.unit();
   }

@@ -31,7 +31,7 @@ final class TokenBucket {
     return true;
   }
 
-  /// Returns the cost of a request that another bucket rejected.
+  /// Gives back the tokens of a request that another bucket rejected.
   synchronized void refund(double cost) {
     tokens += cost;
   }

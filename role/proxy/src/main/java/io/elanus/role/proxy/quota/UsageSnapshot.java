@@ -78,7 +78,8 @@ record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double me
     return full ? "disk quota exceeded" : null;
   }
 
-  /// The property `overrideMb` takes precedence over the setting.
+  /// Returns whether `bytes` has reached a quota in MiB; a negative quota is unlimited. The
+  /// property `overrideMb` takes precedence over the setting.
   private static boolean isFull(long bytes, double settingMb, @Nullable String overrideMb) {
     double quota = parseOrDefault(overrideMb, settingMb);
     return quota >= 0 && bytes >= quota * (1 << 20);

@@ -46,6 +46,8 @@ public final class AnalyzerTask {
     }
 
     if (request.collection().isEmpty()) {
+      // The parameters are parsed twice: to find the files that they name, and again with those
+      // files.
       long paramBytes = CHAR_BYTES * request.params().length();
       return steps
           .analyze(
@@ -95,6 +97,7 @@ public final class AnalyzerTask {
         CHAR_BYTES * texts.stream().mapToLong(String::length).sum(),
         () -> {
           List<Analyzer> analyzers = factory.get();
+          // Covers the token list of each string, which even an empty string has.
           WorkScope.reserve(CHAR_BYTES * texts.size());
           return IntStream.range(0, texts.size())
               .mapToObj(i -> analyzers.get(i).tokensWithByteOffsets(texts.get(i)))

@@ -46,7 +46,7 @@ public record OrderBy(String name, boolean descending, boolean nullsFirst) {
         };
     String nulls = parts.length < 3 ? "" : parts[2].strip().toLowerCase(Locale.ROOT);
     return switch (nulls) {
-      case "" -> new OrderBy(name, descending, descending);
+      case "" -> new OrderBy(name, descending, /* nullsFirst= */ descending);
       case "nulls_first" -> new OrderBy(name, descending, /* nullsFirst= */ true);
       case "nulls_last" -> new OrderBy(name, descending, /* nullsFirst= */ false);
       default ->

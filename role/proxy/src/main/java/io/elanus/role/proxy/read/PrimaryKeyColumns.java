@@ -13,7 +13,7 @@ public final class PrimaryKeyColumns {
 
   /// Returns `keys` as a column of the type of the field `key`.
   public static Column of(FieldSchema key, PrimaryKeys keys) {
-    ColumnBuilder column = new ColumnBuilder(key.type(), 0, keys.size());
+    ColumnBuilder column = new ColumnBuilder(key.type(), /* dim= */ 0, keys.size());
     switch (keys) {
       case PrimaryKeys.Longs(long[] values) -> {
         for (long value : values) {

@@ -20,6 +20,9 @@ import java.util.function.Supplier;
 /// Thread-safe.
 public final class ReadStepRunner implements AutoCloseable {
   private static final int QUEUE_CAPACITY = 4096;
+
+  /// The most bytes that a step may allocate and read on the calling thread, which may be an event
+  /// loop.
   private static final long INLINE_BYTES = 256 << 10;
 
   /// Estimated heap for the key, score and position of a merged row.
@@ -89,6 +92,7 @@ public final class ReadStepRunner implements AutoCloseable {
       Supplier<T> step) {
     RankedRows.Size size = rows.measure(outputs.fields());
     new OutputLimit(read, maxOutputBytes).check(size.bytes());
+    // The primary key column is built from the keys, at an estimated eight bytes each.
     long keyBytes = outputs.primaryKey() ? 8L * rows.keys().size() : 0;
     return run(
         context,
@@ -111,6 +115,8 @@ public final class ReadStepRunner implements AutoCloseable {
         context, collection.id(), expectedBytes, expectedBytes + readBytes <= INLINE_BYTES, step);
   }
 
+  /// Runs a step inline or on the pool. The pool shares its threads fairly among lanes; `lane` is
+  /// usually a collection id.
   private <T> CompletableFuture<T> run(
       CallContext context, Object lane, long expectedBytes, boolean inline, Supplier<T> step) {
     Execution execution = context.execution(pool, lane);

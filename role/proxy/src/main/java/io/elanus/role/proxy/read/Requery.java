@@ -63,7 +63,9 @@ public record Requery(
   /// Upper bounds on the number of rows returned by all shards and on the number in the response.
   public record Counts(long candidates, long returned) {}
 
-  /// Keys that are read from one shard at one timestamp.
+  /// Keys that are read from one shard at one timestamp. `index` is the batch's position in the
+  /// [Plan], `hits` holds one offset into the final rows per key, and `chars` estimates the length
+  /// of the filter.
   private static final class Batch {
     final int index;
     final Origin origin;
@@ -137,6 +139,7 @@ public record Requery(
   }
 
   /// Returns `rows` with `fields` added, or an empty result unless each key has exactly one row.
+  /// The rows are counted first, because a query returns only one row per key.
   private CompletableFuture<Optional<RankedRows>> fetch(RankedRows rows, List<FieldId> fields) {
     int size = rows.keys().size();
     if (size == 0) {
@@ -172,6 +175,8 @@ public record Requery(
                             : Optional.empty()));
   }
 
+  /// Divides the keys of `rows` into batches. A key that several queries hit is requested only
+  /// once.
   private Plan plan(RankedRows rows) {
     List<Batch> batches = new ArrayList<>();
     Map<Origin, Batch> open = new HashMap<>();
@@ -189,6 +194,7 @@ public record Requery(
           batches.add(batch);
           open.put(origin, batch);
         }
+        // A string key adds two quotes and a comma. Each character takes up to two bytes of heap.
         long chars = key instanceof String text ? text.length() + 3L : NUMBER_CHARS;
         WorkScope.reserve(ENTRY_BYTES + 2 * chars);
         batch.chars += chars;

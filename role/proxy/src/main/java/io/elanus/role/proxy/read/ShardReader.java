@@ -34,6 +34,9 @@ import java.util.function.Predicate;
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
 /// and retries when a shard has moved.
 ///
+/// A route ([CollectionRoute]) lists the shard leaders, loaded partitions and indexes of a
+/// collection.
+///
 /// Thread-safe.
 public final class ShardReader {
   private final ProxyDeps deps;
@@ -187,6 +190,8 @@ public final class ShardReader {
     return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
   }
 
+  /// Makes one attempt on the shards that pass `shardFilter`. A routing error evicts the cached
+  /// route.
   private CompletableFuture<List<ReadResponse>> readOnce(
       CallContext context,
       CachedCollection collection,

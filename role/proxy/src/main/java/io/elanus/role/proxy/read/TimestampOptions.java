@@ -84,7 +84,7 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
   }
 
   private Column extractFields(Column stored) {
-    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, 0, stored.rows());
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, stored.rows());
     for (int i = 0; i < stored.rows(); i++) {
       if (stored.isNull(i)) {
         out.addNull();

@@ -27,7 +27,10 @@ public final class Aggregation {
   /// Estimated heap for a boxed key value, excluding string contents.
   private static final long VALUE_BYTES = 40;
 
+  /// The group of each input row.
   private final int[] groupOf;
+
+  /// The first input row of each group, which supplies the group's key values.
   private final int[] firstRows;
 
   /// The aggregate functions. Only `COUNT` can be applied to `*`.
@@ -44,6 +47,7 @@ public final class Aggregation {
   ///
   /// @throws DbException PARAMETER_INVALID if there are more than `maxGroups` groups
   public Aggregation(List<Column> groupBy, int rows, int maxGroups) {
+    // One int per row, for groupOf.
     WorkScope.reserve(4L * rows);
     groupOf = new int[rows];
     if (groupBy.isEmpty()) {
@@ -68,6 +72,7 @@ public final class Aggregation {
         }
         long bytes = ENTRY_BYTES;
         for (Column column : groupBy) {
+          // A Java string takes up to two bytes per UTF-8 byte.
           bytes += VALUE_BYTES + 2L * column.dataBytesAt(row);
         }
         WorkScope.reserve(bytes);
@@ -133,7 +138,7 @@ public final class Aggregation {
   }
 
   private Column counts(@Nullable Column column) {
-    ColumnBuilder out = new ColumnBuilder(DataType.INT64, 0, groupCount());
+    ColumnBuilder out = new ColumnBuilder(DataType.INT64, /* dim= */ 0, groupCount());
     for (long count : countsOf(column)) {
       out.addInteger(count);
     }
@@ -160,7 +165,7 @@ public final class Aggregation {
     }
     DataType type = floating || mean ? DataType.DOUBLE : DataType.INT64;
     long[] counts = countsOf(column);
-    ColumnBuilder out = new ColumnBuilder(type, 0, counts.length);
+    ColumnBuilder out = new ColumnBuilder(type, /* dim= */ 0, counts.length);
     for (int group = 0; group < counts.length; group++) {
       if (counts[group] == 0) {
         out.addNull();

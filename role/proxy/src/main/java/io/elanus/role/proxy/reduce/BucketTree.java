@@ -27,7 +27,7 @@ public final class BucketTree {
   /// Estimated heap for a bucket, hit or value object, excluding string contents.
   private static final long OBJECT_BYTES = 64;
 
-  /// A pseudo-field that refers to the score of a hit.
+  /// A pseudo-field that refers to the score of a hit. Its id, -1, is that of no schema field.
   public static final FieldSchema SCORE = FieldSchema.of(-1, "_score", DataType.FLOAT);
 
   /// The sort key that orders buckets by their number of hits.
@@ -80,7 +80,7 @@ public final class BucketTree {
         outputs.stream().map(out -> Objects.requireNonNull(schema.field(out.name())).id()).toList();
     this.roundedScores = hits.scores().clone();
     SearchReduce.round(roundedScores, roundDigits);
-    ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT, 0, roundedScores.length);
+    ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT, /* dim= */ 0, roundedScores.length);
     for (float score : hits.scores()) {
       builder.addFloat(score);
     }
@@ -116,6 +116,8 @@ public final class BucketTree {
     return Arrays.stream(rows).mapToInt(Integer::intValue).toArray();
   }
 
+  /// Returns the buckets of level `depth` with their sub-buckets. `rows` holds offsets into `hits`,
+  /// best hit first.
   private List<Bucket> buildLevel(int depth, int[] rows) {
     Level level = levels.get(depth);
     List<Column> keys =
@@ -137,12 +139,14 @@ public final class BucketTree {
             case BY_KEY -> values;
             default -> List.of(Objects.requireNonNull(metrics.get(by.key)));
           };
-      columns.forEach(
-          column -> order.add(new RowOrder.SortKey(column, by.descending, !by.descending)));
+      columns.forEach(column ->
+          order.add(new RowOrder.SortKey(column, by.descending, /* nullsFirst= */ !by.descending)));
     }
     List<Bucket> buckets = new ArrayList<>();
     for (int group : RowOrder.sorted(order, groups.groupCount(), /* offset= */ 0, level.size)) {
+      // An estimate for the bucket and its collections. Values are reserved by valueAt.
       WorkScope.reserve(4 * OBJECT_BYTES);
+      // The group's members are positions in `rows`; convert them to offsets into `hits`.
       int[] members = groups.rowsOf(group);
       for (int i = 0; i < members.length; i++) {
         members[i] = rows[members[i]];
@@ -183,6 +187,7 @@ public final class BucketTree {
     }
     List<Bucket.Hit> topHits = new ArrayList<>();
     for (int position : RowOrder.sorted(order, rows.length, /* offset= */ 0, level.hits)) {
+      // The hit and its list of fields.
       WorkScope.reserve(2 * OBJECT_BYTES);
       int row = rows[position];
       List<Bucket.Value> fields = new ArrayList<>();
@@ -202,6 +207,7 @@ public final class BucketTree {
         : columns.computeIfAbsent(field.id(), id -> hits.column(field));
   }
 
+  /// Boxes a value and reserves its heap. A Java string takes up to two bytes per UTF-8 byte.
   private static @Nullable Object valueAt(Column column, int row) {
     WorkScope.reserve(OBJECT_BYTES + 2L * column.dataBytesAt(row));
     if (column.isNull(row)) {

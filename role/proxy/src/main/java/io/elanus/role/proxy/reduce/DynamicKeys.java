@@ -31,7 +31,7 @@ public final class DynamicKeys {
     if (keys.isEmpty()) {
       return column;
     }
-    ColumnBuilder builder = new ColumnBuilder(DataType.JSON, 0, column.rows());
+    ColumnBuilder builder = new ColumnBuilder(DataType.JSON, /* dim= */ 0, column.rows());
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
         builder.addBytes(EMPTY);
@@ -40,6 +40,7 @@ public final class DynamicKeys {
       WorkScope.checkCancelled();
       ObjectNode row = object(column.bytesAt(i));
       ObjectNode kept = JsonText.mapper().createObjectNode();
+      // Iterates over the smaller of the two key sets.
       for (String key : keys.size() <= row.size() ? keys : new TreeSet<>(row.propertyNames())) {
         JsonNode value = row.get(key);
         if (value != null && keys.contains(key)) {

@@ -10,10 +10,14 @@ import java.util.Map;
 /// Groups fused hits and ranks the groups by score, then by descending size, then by the primary
 /// key of their best hit.
 ///
+/// The hits come from [Fusion]. Each is row `entry.row` of search `entry.source`.
+///
 /// Not thread-safe.
 final class FusedGroups {
   private final Fusion.Grouping grouping;
   private final Fusion.Ranking ranking;
+
+  /// The group-by values, with one column per search and one row per hit.
   private final List<Column> values = new ArrayList<>();
 
   private record Group(List<Fusion.Entry> hits, double score) {}
@@ -59,6 +63,7 @@ final class FusedGroups {
       sum += hit.score;
     }
     return switch (grouping.score()) {
+      // Hits are ordered best first, even if the best score is the smallest.
       case MAX -> hits.getFirst().score;
       case SUM -> sum;
       case AVG -> sum / hits.size();

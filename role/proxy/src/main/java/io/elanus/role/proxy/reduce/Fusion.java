@@ -139,6 +139,7 @@ public final class Fusion {
     RowReferences references = new RowReferences(nq);
     List<Double> scores = new ArrayList<>();
     int[] counts = new int[nq];
+    // start[s] is the offset of the current query's first hit in search s.
     int[] start = new int[searches.size()];
     List<PrimaryKeys> keys = new ArrayList<>();
     for (Input input : searches) {
@@ -166,6 +167,7 @@ public final class Fusion {
           entry.add(contribution(scorer, s, rank, score, input.metric(), mixed));
         }
         start[s] += count;
+        // Hits that already had an entry needed no new one.
         WorkScope.release(ENTRY_BYTES * (before + count - entries.size()));
       }
       List<Entry> ranked = new ArrayList<>(entries.values());
@@ -263,6 +265,7 @@ public final class Fusion {
     };
   }
 
+  /// Returns the part of a hit's fused score that comes from one search. `rank` starts at 0.
   private static double contribution(
       Scorer scorer, int search, int rank, float score, MetricType metric, boolean mixed) {
     return switch (scorer) {

@@ -37,6 +37,7 @@ public final class GroupReduce {
       groups.add(groupsOf(hits, key));
     }
     int[] counts = new int[nq];
+    // The hits of the current query in shard s are the rows from next[s] to end[s], exclusive.
     int[] next = new int[shards.size()];
     RowReferences references =
         new RowReferences(
@@ -46,6 +47,7 @@ public final class GroupReduce {
       int before = references.size();
       long queryBytes = 0;
       for (int shard = 0; shard < end.length; shard++) {
+        // Per hit, one entry in the set of seen keys and about as much for its place in a group.
         queryBytes += 2 * SearchReduce.SET_ENTRY_BYTES * (end[shard] - next[shard]);
       }
       WorkScope.reserve(queryBytes);
@@ -62,6 +64,7 @@ public final class GroupReduce {
     return SearchReduce.toRankedRows(shards, counts, references);
   }
 
+  /// Returns the boxed group-by value of each hit of one shard.
   private static Object[] groupsOf(ReadResponse.Hits hits, GroupKey key) {
     Object[] groups = new Object[hits.scores().length];
     if (groups.length > 0) {
@@ -75,6 +78,8 @@ public final class GroupReduce {
     return groups;
   }
 
+  /// Merges one query's hits, best first, into the first `offset + limit` groups. The group-by
+  /// value of a hit is `groups.get(shard)[row]`.
   private static Iterable<List<Hit>> group(
       List<ReadResponse.Hits> shards,
       MetricType metric,

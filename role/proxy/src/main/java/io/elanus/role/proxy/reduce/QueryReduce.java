@@ -27,6 +27,7 @@ public final class QueryReduce {
     }
     RowReferences references = new RowReferences((int) Math.min(total, maxRows));
     long skipped = 0;
+    // The position of the previous distinct key; -1 before the first. Duplicates are adjacent.
     int lastShard = -1;
     int lastRow = -1;
     Cancellation cancellation = WorkScope.cancellation();
@@ -68,6 +69,8 @@ public final class QueryReduce {
         new RankedRows.Source(references, fields, origins));
   }
 
+  /// Returns the shard whose next key, at row `cursors[shard]`, is the smallest, or -1 if all are
+  /// exhausted.
   private static int smallest(List<ReadResponse.Rows> shards, int[] cursors) {
     int best = -1;
     for (int shard = 0; shard < cursors.length; shard++) {

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// @param counts the number of rows of each query; the rows of all queries are concatenated
 /// @param scores one score per row; empty for the result of a scalar query
 public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source source) {
-  /// Locates the field values of the rows.
+  /// Locates the field values of the rows: result row `i` is row `references.rowAt(i)` of the batch
+  /// `fields.get(references.sourceAt(i))`.
   public static final class Source {
     private final RowReferences references;
     private final List<ColumnBatch> fields;
@@ -101,6 +102,7 @@ public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source 
 
   /// Returns the rows at the given offsets, divided among the queries by `counts`.
   public RankedRows take(int[] rows, int[] counts) {
+    // A key and a score per row.
     WorkScope.reserve((long) (Long.BYTES + Float.BYTES) * rows.length);
     float[] taken = new float[scores.length == 0 ? 0 : rows.length];
     for (int i = 0; i < taken.length; i++) {

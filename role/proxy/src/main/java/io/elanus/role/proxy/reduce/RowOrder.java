@@ -46,6 +46,7 @@ public final class RowOrder {
     try (var _ = WorkScope.temporary()) {
       WorkScope.reserve(BOXED_ROW_BYTES * to);
       Comparator<Integer> order = comparator(sortKeys).thenComparing(Comparator.naturalOrder());
+      // Keeps the first `to` rows in sort order, with the last of them on top.
       PriorityQueue<Integer> heap = new PriorityQueue<>(to, order.reversed());
       for (int row = 0; row < rows; row++) {
         if (heap.size() < to) {
@@ -85,6 +86,7 @@ public final class RowOrder {
       RankedRows hits, List<SortKey> sortKeys, @Nullable Column groups, int offset, int limit) {
     Comparator<Integer> order = comparator(sortKeys);
     int[] counts = new int[hits.counts().length];
+    // Two ints per hit: `rows` and its trimmed copy.
     WorkScope.reserve(8L * hits.keys().size());
     int[] rows = new int[hits.keys().size()];
     int size = 0;
@@ -123,6 +125,7 @@ public final class RowOrder {
 
   /// Compares two non-null values.
   static int compareValues(Column column, int a, int b) {
+    // Only variable-width columns have offsets, and the sortable ones hold strings.
     if (column.offsets() != null) {
       return PrimaryKeys.compareUtf8(column.stringAt(a), column.stringAt(b));
     }

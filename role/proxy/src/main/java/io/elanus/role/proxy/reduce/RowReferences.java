@@ -117,6 +117,7 @@ final class RowReferences {
       return new RankedRows.Size(columns[sources[0]].sizeBytes(), /* copiedBytes= */ 0);
     }
     long bytes = dataBytes(field, columns);
+    // A variable-width column also has an offset per row and an end offset.
     bytes +=
         size > 0 && columns[sources[0]].offsets() != null ? (long) Integer.BYTES * (size + 1) : 0;
     return new RankedRows.Size(bytes, bytes);
@@ -134,6 +135,8 @@ final class RowReferences {
     return columns;
   }
 
+  /// Returns whether the references are exactly the rows of one of `columns`, which has an entry
+  /// per batch.
   private boolean isWhole(Column[] columns) {
     return size > 0
         && columns[sources[0]] != null

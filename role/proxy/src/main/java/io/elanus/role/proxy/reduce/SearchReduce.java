@@ -35,6 +35,7 @@ public final class SearchReduce {
     int[] counts = new int[nq];
     int[] next = new int[shards.size()];
     RowReferences references = new RowReferences((int) Math.min((long) nq * limit, count(shards)));
+    // For the deduplication set of mergeQuery, which a single shard does not need.
     long seenBytes =
         shards.size() > 1 ? SET_ENTRY_BYTES * Math.min((long) offset + limit, count(shards)) : 0;
     WorkScope.reserve(seenBytes);
@@ -86,6 +87,8 @@ public final class SearchReduce {
         new RankedRows.Source(references, fields, origins));
   }
 
+  /// Merges one query's hits, which in shard `s` are the rows from `start[s]` to `end[s]`
+  /// (exclusive). Appends the selected hits to `references` and returns their number.
   private static int mergeQuery(
       List<ReadResponse.Hits> shards,
       MetricType metric,
@@ -138,6 +141,7 @@ public final class SearchReduce {
     return best;
   }
 
+  /// Returns whether hit `i` of shard `a` ranks before hit `j` of shard `b`.
   private static boolean isBetter(
       List<ReadResponse.Hits> shards, MetricType metric, int a, int i, int b, int j) {
     float x = shards.get(a).scores()[i];

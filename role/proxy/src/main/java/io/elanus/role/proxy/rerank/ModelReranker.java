@@ -71,6 +71,7 @@ public final class ModelReranker {
     for (ReducedHits search : searches) {
       RankedRows hits = search.hits();
       Column values = hits.column(model.field());
+      // The documents become Java strings, which take up to two bytes per UTF-8 byte.
       WorkScope.reserve(HIT_BYTES * values.rows() + 2 * values.sizeBytes());
       forEach(
           hits,
@@ -100,6 +101,7 @@ public final class ModelReranker {
           for (int query = 0; query < nq; query++) {
             Map<Object, Float> scoreByKey = new LinkedHashMap<>();
             for (Object key : documents.get(query).keySet()) {
+              // Scores are in document order, so the map's size is the index of this document.
               scoreByKey.put(key, scores.get(query).get(scoreByKey.size()));
             }
             scoresByQuery.add(scoreByKey);

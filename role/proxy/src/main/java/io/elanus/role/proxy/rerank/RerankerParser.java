@@ -258,6 +258,7 @@ public final class RerankerParser {
     return Booleans.isTrue(text);
   }
 
+  /// Parses `k`, the constant in the reciprocal rank fusion score `1 / (k + rank)`.
   private static double rrfK(@Nullable String json) {
     if (json == null) {
       return DEFAULT_RRF_K;

@@ -57,6 +57,7 @@ final class Bm25QueryWeighter {
           "unexpected response to a term count: %s",
           response);
       ReadResponse.TermCounts counts = (ReadResponse.TermCounts) response;
+      // In Lucene's terms: docCount, sumTotalTermFreq and the docFreq of each term.
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
     return plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength());

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A validated search aggregation.
 ///
+/// A search aggregation ([BucketRequest]) returns nested buckets of hits instead of a ranked list.
+/// It runs as one grouping search, with a group per combination of the levels' keys.
+///
 /// Immutable.
 ///
 /// @param levels the aggregation levels, outermost first
@@ -89,6 +92,8 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     }
   }
 
+  /// Returns the number of candidate buckets to retrieve for a level, which is at least the number
+  /// returned.
   private static long searchSize(BucketRequest requested) {
     long size = Math.max(1, requested.size());
     if (requested.size() < 0 || requested.searchSize() < 0) {
@@ -213,6 +218,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     };
   }
 
+  /// Returns a field that is neither JSON nor dynamic. `use` describes its role in error messages.
   private static FieldSchema resolveField(String supplied, CollectionSchema schema, String use) {
     String name = supplied.strip();
     int bracket = name.indexOf('[');

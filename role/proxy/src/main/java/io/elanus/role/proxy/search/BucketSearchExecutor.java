@@ -73,6 +73,7 @@ final class BucketSearchExecutor {
             columns,
             collection.schema(),
             plan.window().roundDigits());
+    // The buckets replace the hits, so all counts are zero and the keys and scores are empty.
     return new SearchResponse(
         collection.meta().name(),
         new int[plan.nq()],
@@ -94,7 +95,9 @@ final class BucketSearchExecutor {
   private static SearchPlan toGroupingSearch(SearchPlan plan, BucketPlan buckets) {
     if (plan.field().type() == DataType.ARRAY_OF_VECTOR) {
       throw DbException.invalid(
-          "group by is not supported for multi-search-multi on embedding list fields", "", "");
+          "group by is not supported for multi-search-multi on embedding list fields",
+          /* expected= */ "",
+          /* actual= */ "");
     }
     return new SearchPlan(
         plan.field(),

@@ -149,6 +149,7 @@ record GroupPlan(GroupKey key, int size) {
 
   static void checkType(DataType type) {
     if (!type.isGroupable()) {
+      // Milvus's message spells FLOAT_VECTOR as VECTOR_FLOAT.
       String name = type.name();
       String displayName =
           name.endsWith("_VECTOR")

@@ -46,6 +46,7 @@ final class GroupingSearchExecutor {
     List<FieldId> keyFields = grouping.key().fields().stream().map(FieldSchema::id).toList();
     List<FieldId> allFields = new ArrayList<>(outputs);
     keyFields.stream().filter(field -> !allFields.contains(field)).forEach(allFields::add);
+    // With one hit per group, the first round is the last and must fetch the output fields.
     boolean single = grouping.size() == 1;
     return shards
         .search(
@@ -105,6 +106,7 @@ final class GroupingSearchExecutor {
     return steps.merge(context, collection, SearchReduce.count(responses.hits()), step);
   }
 
+  /// Returns the group-by values of `hits`, which tell the shards the winning groups of each query.
   private static ReadRequest.Groups groupsOf(RankedRows hits, GroupPlan grouping) {
     var values = grouping.key().valuesOf(hits::column);
     return new ReadRequest.Groups(

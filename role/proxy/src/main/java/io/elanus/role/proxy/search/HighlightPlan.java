@@ -47,8 +47,12 @@ final class HighlightPlan {
   private final Highlighter highlighter;
   private final List<HighlightedField> fields;
 
-  /// A field with its terms. `termsByQuery` comes from the BM25 query strings and may be empty;
-  /// `commonTerms` comes from `highlight_query` and applies to every query.
+  /// A field with its terms.
+  ///
+  /// @param analyzerNames the field that names each row's analyzer, or null unless `field` has
+  ///   several analyzers
+  /// @param termsByQuery the terms of each BM25 query string; may be empty
+  /// @param commonTerms the terms of `highlight_query`, which apply to every query
   private record HighlightedField(
       FieldSchema field,
       FieldAnalyzer analyzer,
@@ -82,9 +86,9 @@ final class HighlightPlan {
             tags(params, "pre_tags", "<em>"),
             tags(params, "post_tags", "</em>"),
             new Highlighter.FragmentOptions(
-                number(params, "fragment_size", 100, /* min= */ 1),
-                number(params, "fragment_offset", 0, /* min= */ 0),
-                number(params, "num_of_fragments", 5, /* min= */ 0)));
+                number(params, "fragment_size", /* defaultValue= */ 100, /* min= */ 1),
+                number(params, "fragment_offset", /* defaultValue= */ 0, /* min= */ 0),
+                number(params, "num_of_fragments", /* defaultValue= */ 5, /* min= */ 0)));
     Map<String, HighlightedField> fields = new LinkedHashMap<>();
     if (RequestParams.getBoolean(params, "highlight_search_text")) {
       HighlightedField highlighted = forSearchText(collection, request);

@@ -57,6 +57,8 @@ public final class HybridSearchTask {
     this.planner = planner;
   }
 
+  /// The validated rank parameters. `roundDigits` is -1 for no rounding, `groupScore` combines the
+  /// scores within a group, and `order` sorts the fused hits by fields.
   private record RerankPlan(
       int limit,
       int offset,
@@ -73,6 +75,7 @@ public final class HybridSearchTask {
       if (order == null) {
         return Fusion.fuse(inputs, scorer, nq, new Fusion.Page(offset, limit, grouped));
       }
+      // The offset applies after sorting, so the fusion must keep the skipped hits.
       Fusion.Page whole = new Fusion.Page(/* offset= */ 0, offset + limit, grouped);
       return order.page(Fusion.fuse(inputs, scorer, nq, whole), grouping, offset, limit);
     }
@@ -105,6 +108,8 @@ public final class HybridSearchTask {
         .thenCompose(searches -> read(context, collection, request, outputs, rerank, searches));
   }
 
+  /// Runs and fuses the sub-searches. [Requery] decides whether the output fields are read with all
+  /// candidates, or afterwards for the final hits only.
   private CompletableFuture<SearchResponse> read(
       CallContext context,
       CachedCollection collection,

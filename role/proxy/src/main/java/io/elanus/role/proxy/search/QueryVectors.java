@@ -59,6 +59,8 @@ final class QueryVectors {
     return isRounded ? VectorValues.toHalfPrecision(vectors, expected) : vectors;
   }
 
+  /// Decodes queries that each consist of several concatenated vectors, as the MAX_SIM metrics take
+  /// them.
   private static Column decodeEmbeddingLists(SearchRequest.Queries queries, FieldSchema field) {
     DataType expected = field.arrayElement();
     DataType actual = Objects.requireNonNullElse(queries.elementType(), expected);

@@ -156,7 +156,8 @@ final class SearchByPrimaryKey {
         longestWait);
   }
 
-  /// Returns the non-null vectors by the index of their key.
+  /// Returns the non-null vectors by the index of their key. `queryOf` maps each key to that index;
+  /// found keys are removed from it, so that the missing ones remain.
   private static Map<Integer, byte[]> vectors(
       FieldSchema field, PrimaryKeys keys, Map<Object, Integer> queryOf, RankedRows rows) {
     Map<Integer, byte[]> vectors = new TreeMap<>();

@@ -86,6 +86,7 @@ final class SearchExecutor {
     if (iterator == null || plan.nq() != 1) {
       return search(context, collection, plan, outputs, guarantee);
     }
+    // One extra hit shows whether the page would end in the middle of equal scores.
     SearchPlan deeper = plan.forPage(iterator, iterator.batchSize() + 1);
     return search(context, collection, deeper, outputs, guarantee)
         .thenCompose(merged -> {
@@ -94,6 +95,7 @@ final class SearchExecutor {
           if (end > 0 || scores.length == 0) {
             return CompletableFuture.completedFuture(merged.first(end));
           }
+          // All hits have the same score, so the page has to contain every hit with that score.
           SearchPlan ties =
               plan.forPage(
                   iterator.forTies(scores[0]), Math.max(INITIAL_TIE_DEPTH, 2 * scores.length));
@@ -115,6 +117,7 @@ final class SearchExecutor {
           if (merged.hits().scores().length < depth) {
             return CompletableFuture.completedFuture(merged);
           }
+          // The result may be truncated. Release it and search four times as deep.
           context.memory().shrink(merged.hits().fetchedBytes());
           SearchPlan deeper =
               ties.forPage(Objects.requireNonNull(ties.iterator()), Math.multiplyExact(4, depth));

@@ -127,6 +127,7 @@ record SearchIterator(
         bounded.put(width, Integer.toString(k));
       }
     }
+    // `range_filter` is the best score to return (inclusive), and `radius` the worst (exclusive).
     if (tiedScore != null) {
       bounded.put("range_filter", Float.toString(tiedScore));
       bounded.put("radius", Float.toString(nextWorse(tiedScore, metric)));

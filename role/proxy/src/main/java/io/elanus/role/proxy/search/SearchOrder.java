@@ -26,7 +26,7 @@ record SearchOrder(List<Key> keys) {
   /// Returns the order, or null if the parameter is absent.
   static @Nullable SearchOrder parse(Map<String, String> params, CollectionSchema schema) {
     List<Key> keys = new ArrayList<>();
-    for (OrderBy order : OrderBy.parseAll(params, "expected")) {
+    for (OrderBy order : OrderBy.parseAll(params, /* errorVerb= */ "expected")) {
       keys.add(new Key(fieldRef(order.name(), schema), order));
     }
     return keys.isEmpty() ? null : new SearchOrder(keys);
@@ -75,6 +75,7 @@ record SearchOrder(List<Key> keys) {
       Column values = hits.column(key.fieldRef.field());
       boolean descending = key.order.descending();
       if (key.fieldRef.isJson()) {
+        // JSON values of mixed types sort by three columns: type rank, number and string.
         for (Column part : JsonSortKeys.of(values, key.fieldRef.path())) {
           sortKeys.add(new RowOrder.SortKey(part, descending, key.order.nullsFirst()));
         }

@@ -55,7 +55,8 @@ public final class SearchPlanner {
     return plan(collection, request, /* hybridDepth= */ 0, grouping);
   }
 
-  /// Plans a search with the given grouping.
+  /// Plans a search with the given grouping. On a struct array, plain query vectors search its
+  /// elements (*element-level*), and embedding lists search whole rows.
   ///
   /// @param hybridDepth the limit plus offset of the enclosing hybrid search, which is the default
   ///   top-k; 0 if there is none
@@ -157,7 +158,9 @@ public final class SearchPlanner {
     String subject = isRange ? "range search" : iterating ? "search iterator" : "group by";
     if (isRange || iterating || grouping != null) {
       throw DbException.invalid(
-          subject + " is not supported for multi-search-multi on embedding list fields", "", "");
+          subject + " is not supported for multi-search-multi on embedding list fields",
+          /* expected= */ "",
+          /* actual= */ "");
     }
   }
 
@@ -168,12 +171,14 @@ public final class SearchPlanner {
       throw DbException.invalid(
           "legacy search iterator is not supported for element-level search; use search iterator"
               + " v2",
-          "",
-          "");
+          /* expected= */ "",
+          /* actual= */ "");
     }
     if (grouping != null && !grouping.key().fields().equals(List.of(collection.primaryKey()))) {
       throw DbException.invalid(
-          "only group by primary key is supported for element-level search", "", "");
+          "only group by primary key is supported for element-level search",
+          /* expected= */ "",
+          /* actual= */ "");
     }
   }
 
@@ -199,6 +204,8 @@ public final class SearchPlanner {
     }
   }
 
+  /// Reads `ignore_growing` from either map, and removes it from `searchParams`, which go to the
+  /// index.
   private static boolean ignoresGrowing(
       Map<String, String> params, Map<String, String> searchParams) {
     String inner = searchParams.remove("ignore_growing");
@@ -222,6 +229,8 @@ public final class SearchPlanner {
     return OutputPlan.of(target.outputFields(), collection.schema());
   }
 
+  /// Parses `topk`, `offset` and `round_decimal`. An iterator's out-of-range `topk` becomes the
+  /// maximum. A sub-search, for which `hybridDepth` is positive, ignores its own offset.
   private static SearchPlan.Window window(
       Map<String, String> params, ReadLimits limits, boolean iterating, long hybridDepth) {
     String text = params.get("topk");

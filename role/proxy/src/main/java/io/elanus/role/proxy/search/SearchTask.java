@@ -75,6 +75,7 @@ public final class SearchTask {
         });
   }
 
+  /// Embeds query strings if necessary. Planning then moves to a pool if an analyzer could block.
   private CompletableFuture<SearchResponse> embedAndRun(
       CallContext context, CachedCollection collection, SearchRequest request) {
     return QueryEmbedder.embed(deps, collection, request, context.deadline())
@@ -111,6 +112,8 @@ public final class SearchTask {
             execute(context, collection, request, outputs, planned.highlights(), planned.plan()));
   }
 
+  /// Searches the shards and ranks the hits. [Requery] decides whether the output fields are read
+  /// with all candidates, or afterwards for the final hits only.
   private CompletableFuture<SearchResponse> execute(
       CallContext context,
       CachedCollection collection,
@@ -257,6 +260,7 @@ public final class SearchTask {
     RankedRows hits = merged.hits();
     TimestampOptions timeOptions = TimestampOptions.of(collection, request.params());
     SearchIterator iterator = plan.iterator();
+    // Taken before rounding, because the next page must start after the exact score.
     float bound = iterator == null ? 0 : iterator.boundAfter(hits.scores(), merged.metric());
     SearchReduce.round(hits.scores(), plan.window().roundDigits());
     boolean firstPage =

@@ -72,6 +72,8 @@ final class ShardSearcher {
       List<FieldId> outputs,
       Function<VChannel, ReadRequest.Guarantee> guarantee,
       ReadRequest.@Nullable Grouping grouping) {
+    // Carries the metric out of the callback, which alone sees the route. It is the same for all
+    // shards.
     MetricType[] metric = new MetricType[1];
     return shardReader
         .readAll(

@@ -37,6 +37,7 @@ public final class CollectionPropertyValidator {
     properties.forEach(CollectionPropertyValidator::checkWarmup);
   }
 
+  /// Checks a warm-up policy. The bare key `warmup` is valid only on a field.
   private static void checkWarmup(String key, String value) {
     if (key.equals(PropertyKeys.WARMUP)) {
       throw DbException.invalid(

@@ -93,6 +93,7 @@ final class FieldValidator {
       if (dim % 8 != 0) {
         throw DbException.invalid(prefix + "binary vector dimension should be multiple of 8. ");
       }
+      // A binary dimension is one bit, and the limit applies to the number of bytes.
       if (dim > 8L * max) {
         throw DbException.invalid(
             prefix + "binary vector dimension should be in range 2 ~ " + 8L * max);
@@ -245,6 +246,8 @@ final class FieldValidator {
     }
   }
 
+  /// Rejects the data types that Elanus does not support as top-level fields, and invalid
+  /// analyzers.
   static void checkSupported(FieldSchema field) {
     switch (field.type()) {
       case STRING, TEXT, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->

@@ -148,6 +148,7 @@ public final class FunctionValidator {
       throw DbException.invalid(
           "field " + input.name() + " analyzer params should be none if has multi analyzer params");
     }
+    // With several analyzers, another field names the analyzer of each row.
     String byField = FieldAnalyzer.of(input).byField();
     if (byField == null) {
       return;
@@ -204,6 +205,7 @@ public final class FunctionValidator {
               + output.type().wireName());
     }
     if (isMinHash) {
+      // Throws if the parameters are invalid.
       MinHashFunctionParams.read(function, output);
     }
   }

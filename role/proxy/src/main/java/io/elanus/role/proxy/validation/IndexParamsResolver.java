@@ -85,6 +85,8 @@ public final class IndexParamsResolver {
     if (inner == null || AUTOINDEX.equals(userParams.get(IndexParamKeys.INDEX_TYPE))) {
       return resolved;
     }
+    // Restores the client's nesting, so that DescribeIndex returns the parameters as they were
+    // sent.
     Map<String, String> echo = new TreeMap<>(userParams);
     echo.keySet().removeIf(key -> nested.containsKey(key) && !TOP_LEVEL_KEYS.contains(key));
     echo.put(PARAMS, inner);
@@ -103,6 +105,7 @@ public final class IndexParamsResolver {
   private static Resolved resolveVectorIndex(FieldSchema field, Map<String, String> params) {
     String type = IndexParamKeys.indexType(params);
     Map<String, String> userParams = params;
+    // The outputs of BM25 (sparse) and MinHash (binary) have a fixed metric; embeddings do not.
     boolean isEmbedding =
         field.type() == DataType.FLOAT_VECTOR || field.type() == DataType.INT8_VECTOR;
     if (field.flags().functionOutput() && !isEmbedding) {
@@ -268,6 +271,7 @@ public final class IndexParamsResolver {
     return field.type() == DataType.ARRAY ? field.arrayElement() : field.type();
   }
 
+  /// Returns the index type that AUTOINDEX resolves to. Clients cannot request `HYBRID` by name.
   private static String defaultScalar(DataType type) {
     return switch (type) {
       case BOOL -> "BITMAP";
@@ -307,6 +311,7 @@ public final class IndexParamsResolver {
               : "invalid index type: " + type);
     }
     DataType dataType = field.type();
+    // STL_SORT accepts an array only if it is a sub-field of a struct array.
     boolean isSorted = type.equals("STL_SORT") && StructRows.structOf(field.name()) != null;
     if (dataType == DataType.ARRAY
         && (type.equals("INVERTED") || type.equals("BITMAP") || isSorted)) {

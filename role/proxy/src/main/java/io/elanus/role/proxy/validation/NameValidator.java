@@ -301,6 +301,7 @@ public final class NameValidator {
     return isNameStart(c) || isDigit(c);
   }
 
+  /// Returns whether all characters after the first are ASCII letters, digits or underscores.
   private static boolean hasValidTail(String name) {
     for (int i = 1; i < name.length(); i++) {
       if (!isNamePart(name.charAt(i))) {

@@ -10,6 +10,7 @@ import io.elanus.base.error.DbException;
 ///
 /// @param maxWindow the maximum offset plus limit of a query or hybrid search
 public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
+  /// The limits of `large_topk`. Its `maxNq` is unused, because the configured one still applies.
   private static final ReadLimits LARGE =
       new ReadLimits(/* maxNq= */ 16384, /* maxTopK= */ 1_000_000, /* maxWindow= */ 1_000_000);
 

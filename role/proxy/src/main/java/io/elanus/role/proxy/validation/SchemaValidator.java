@@ -185,6 +185,7 @@ public final class SchemaValidator {
     if (field.isPrimaryKey()) {
       throw DbException.invalid("not support to add pk field, field name = " + name);
     }
+    // Existing rows have no value for the field, unless a function computes it.
     if (!field.isNullable() && !field.flags().functionOutput()) {
       throw DbException.invalid(
           "added field must be nullable, please check it, field name = " + name);

@@ -11,6 +11,8 @@ import java.util.List;
 
 /// Validates the struct array fields of a schema.
 ///
+/// A struct array is stored as one array field per sub-field (*member*), named `struct[member]`.
+///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///
 /// Immutable.

@@ -52,6 +52,8 @@ public final class UnsupportedOptionValidator {
     });
   }
 
+  /// Returns null if the option is acceptable. `ezk` is Milvus's import option for an encryption
+  /// zone key.
   private static @Nullable String rejectionReason(String key, String value) {
     if (value.isEmpty() || (key.endsWith(".enabled") && Booleans.isFalse(value))) {
       return null;

@@ -22,8 +22,14 @@ final class ColocatedKeyGenerator {
   private final FieldSchema field;
   private final int shardCount;
   private final int[] shardOfRow;
+
+  /// For each shard, the row at which the search for its next row without an id resumes.
   private final int[] nextRowOfShard;
+
+  /// The new id of each row.
   private final long[] ids;
+
+  /// The number of rows that have no id yet.
   private int missing;
 
   ColocatedKeyGenerator(CachedCollection collection, PrimaryKeys replaced) {
@@ -43,6 +49,7 @@ final class ColocatedKeyGenerator {
               ? PrimaryKeys.of(ids)
               : PrimaryKeys.of(Arrays.stream(ids).mapToObj(Long::toString).toArray(String[]::new)));
     }
+    // On average, one in `shardCount` ids hashes to a given shard.
     int count = (int) Math.min(MAX_IDS_PER_CALL, (long) missing * shardCount);
     return tso.allocId(context, new TsoService.AllocId(count))
         .thenCompose(range -> {

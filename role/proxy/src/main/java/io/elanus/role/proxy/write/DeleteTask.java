@@ -77,8 +77,9 @@ public final class DeleteTask {
         write, collection, partition, filter.text(), /* pass= */ 1, /* deletedBefore= */ 0);
   }
 
-  /// With auto ids, an upsert gives its row a new key, so a skipped row may still match the filter.
-  /// Another pass finds it.
+  /// Runs one pass of a [FilteredDelete], which skips keys that stop matching before it commits.
+  /// With auto ids, a concurrent upsert gives its row a new key, so a skipped row may still match
+  /// the filter. Another pass finds it.
   private CompletableFuture<WriteResponse> deleteMatches(
       WalWriter.Write write,
       CachedCollection collection,
@@ -99,6 +100,7 @@ public final class DeleteTask {
                 ErrorCode.INCONSISTENT_REQUERY,
                 "deleted " + deleted + " rows, but others kept changing and may remain; retry");
           }
+          // Each pass is a new write; otherwise the channels would discard it as a retry.
           WalWriter.Write next = writer.begin(write.context());
           return next.execute(
               _ -> false,

@@ -74,6 +74,8 @@ final class FilteredDelete {
     return skippedKeys;
   }
 
+  /// Returns the deletes for the `found` keys that also matched in all earlier attempts, and
+  /// updates `matched`.
   private Map<VChannel, List<Message>> messages(
       CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
     List<VChannel> channels = collection.meta().vchannels();
@@ -94,6 +96,7 @@ final class FilteredDelete {
     return messages;
   }
 
+  /// Intersects two ascending key lists.
   private static PrimaryKeys intersection(PrimaryKeys a, PrimaryKeys b) {
     RowPartitioner.RowList common = new RowPartitioner.RowList();
     int i = 0;

@@ -62,6 +62,7 @@ public final class InsertTask {
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
       if (!collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
+        // Milvus reports a supplied auto-id key as one column too many.
         int fields = collection.schema().fields().size();
         throw DbException.invalid("more fieldData has pass in", fields, fields + 1);
       }

@@ -45,6 +45,9 @@ final class PartialUpdateMerger {
 
   private final ProxyDeps deps;
   private final ShardReader shardReader;
+
+  /// The context that memory is charged to. The context passed to [#merge] does not track memory in
+  /// a retry.
   private final CallContext request;
 
   /// The largest merge reservation of any attempt. A retry that finds larger rows reserves only the
@@ -131,6 +134,8 @@ final class PartialUpdateMerger {
         || rows.has(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
   }
 
+  /// Merges the `stored` values of `fields` into `rows`. If any key is new, function outputs are
+  /// left out, so that they are computed for all rows.
   private static void fill(
       CachedCollection collection,
       List<FieldId> fields,
@@ -139,6 +144,7 @@ final class PartialUpdateMerger {
       Map<String, ArrayOp> ops,
       RankedRows stored) {
     rows.allowStoredDynamicKeys();
+    // The offset in `stored` of each primary key. New keys are absent.
     Map<Object, Integer> rowOf = new HashMap<>();
     for (int i = 0; i < stored.keys().size(); i++) {
       rowOf.put(stored.keys().keyAt(i), i);
@@ -188,7 +194,7 @@ final class PartialUpdateMerger {
       Column stored) {
     DataType element = field.arrayElement();
     byte[] empty = new ArrayRows.Writer(element).finish();
-    ColumnBuilder builder = new ColumnBuilder(DataType.ARRAY, 0, keys.size());
+    ColumnBuilder builder = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, keys.size());
     for (int i = 0; i < keys.size(); i++) {
       Integer row = rowOf.get(keys.keyAt(i));
       byte[] storedArray = row == null || stored.isNull(row) ? null : stored.bytesAt(row);
@@ -212,7 +218,7 @@ final class PartialUpdateMerger {
 
   private static Column mergeDynamicKeys(
       Column supplied, PrimaryKeys keys, Map<Object, Integer> rowOf, Column stored) {
-    ColumnBuilder builder = new ColumnBuilder(supplied.type(), 0, keys.size());
+    ColumnBuilder builder = new ColumnBuilder(supplied.type(), /* dim= */ 0, keys.size());
     for (int i = 0; i < keys.size(); i++) {
       Integer row = rowOf.get(keys.keyAt(i));
       if (row == null || stored.isNull(row)) {

@@ -35,6 +35,9 @@ final class PartialUpsert {
   private final WriteRequest.Upsert request;
   private final ShardReader shardReader;
   private final ReadModifyWrite update;
+
+  /// The keys of the rows to insert: generated with auto ids, and the client's otherwise. Set by
+  /// the first [#run], so that retries write the same keys.
   private @Nullable CompletableFuture<PrimaryKeys> newKeys;
 
   /// The validated request under one version of the schema.
@@ -72,11 +75,18 @@ final class PartialUpsert {
                   () -> prepare(context, merger, input, keys, shards, guarantee));
       return update
           .run(collection, RowRouter.shardsOf(collection, keys), step)
-          .thenApply(
-              timeTick -> new WriteResponse(keys, keys.size(), keys.size(), keys.size(), timeTick));
+          .thenApply(timeTick ->
+              new WriteResponse(
+                  keys,
+                  /* inserted= */ keys.size(),
+                  /* deleted= */ keys.size(),
+                  /* upserted= */ keys.size(),
+                  timeTick));
     });
   }
 
+  /// Builds one attempt's messages for the rows in `shards`. Row `i` replaces key `i` of `input`
+  /// with key `i` of `keys`.
   private CompletableFuture<Map<VChannel, List<Message>>> prepare(
       CallContext context,
       PartialUpdateMerger merger,

@@ -26,6 +26,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /// One request that writes rows based on what it read, linearizable per key (rule W-13).
 ///
+/// Appends are optimistic. If one of its keys was written after the read, the shard rejects the
+/// append with INCONSISTENT_REQUERY and locks the keys for a limited time (the *lease*), so that
+/// the retry succeeds.
+///
 /// The first attempt prepares all shards together, so invalid input writes nothing. A shard that
 /// reports a conflict is then retried on its own: it never holds its lock while waiting for another
 /// shard, and a shard that has committed is never read or written again.
@@ -52,6 +56,8 @@ final class ReadModifyWrite {
   private final RequestRetrier retry;
   private final ShardReader shardReader;
   private final WalWriter.Write write;
+
+  /// The time tick of each finished shard, or its read timestamp if there was nothing to write.
   private final Map<VChannel, HybridTs> committed = new ConcurrentSkipListMap<>();
 
   ReadModifyWrite(RequestRetrier retry, ShardReader shardReader, WalWriter.Write write) {
@@ -85,7 +91,7 @@ final class ReadModifyWrite {
               new Precondition(
                   prepared.readTs(),
                   attempt * (MIN_LEASE_MS + LEASE_DURATION_FACTOR * tookMs),
-                  attempt > 1);
+                  /* retry= */ attempt > 1);
           List<CompletableFuture<Void>> commits = new ArrayList<>();
           for (VChannel shard : shards) {
             List<Message> messages = prepared.messages().get(shard);
@@ -125,6 +131,7 @@ final class ReadModifyWrite {
     }
     return attempt(collection, Set.of(shard), step, attempt + 1)
         .whenComplete((_, retryFailure) -> {
+          // Retries nest, so only the outermost one unlocks.
           if (retryFailure != null && attempt == 1) {
             write.unlockKeys(shard);
           }

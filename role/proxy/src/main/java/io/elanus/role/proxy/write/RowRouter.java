@@ -54,6 +54,7 @@ final class RowRouter {
       addInserts(messages, channel, collection, partition, rows.slice(half, rows.rows()));
       return;
     }
+    // The StreamingNode assigns the segment.
     out.add(
         new Message.Insert(
             collection.id(),
@@ -80,6 +81,7 @@ final class RowRouter {
   /// Returns the messages that replace the rows of `oldKeys` with `batch`.
   static Map<VChannel, List<Message>> upserts(
       CachedCollection collection, PartitionId partition, PrimaryKeys oldKeys, ColumnBatch batch) {
+    // The upsert may change a row's partition key, so the old row can be in any partition.
     PartitionId deleteFrom =
         collection.partitionKey() == null ? partition : Message.Delete.ALL_PARTITIONS;
     Map<VChannel, List<Message>> messages = new TreeMap<>();

@@ -69,6 +69,7 @@ public final class UpsertTask {
             failure -> CompletableFuture.failedFuture(partial.toClientError(failure)));
   }
 
+  /// Makes one attempt under one version of the schema. `partial` is null for a full upsert.
   private CompletableFuture<WriteResponse> upsert(
       WalWriter.Write write,
       CachedCollection collection,
@@ -91,6 +92,7 @@ public final class UpsertTask {
     if (partial != null) {
       return partial.run(new PartialUpsert.Input(collection, partition, rows, keys));
     }
+    // With auto ids, the client's keys only select the rows to delete.
     return key.isAutoId()
         ? WriteSteps.generateKeys(write, keys.size(), key)
             .thenCompose(fresh -> {
@@ -150,6 +152,12 @@ public final class UpsertTask {
     int count = batch.rows();
     return write
         .append(RowRouter.upserts(collection, partition, oldKeys, batch))
-        .thenApply(timeTick -> new WriteResponse(keys, count, count, count, timeTick));
+        .thenApply(timeTick ->
+            new WriteResponse(
+                keys,
+                /* inserted= */ count,
+                /* deleted= */ count,
+                /* upserted= */ count,
+                timeTick));
   }
 }

@@ -70,7 +70,11 @@ public final class WalWriter {
     private final Map<VChannel, CompletableFuture<WriteHeader>> headers =
         new ConcurrentSkipListMap<>();
     private @Nullable CompletableFuture<TsoService.IdRange> ids;
+
+    /// Whether an append failed in a way that leaves its outcome unknown.
     private volatile boolean uncertain;
+
+    /// Whether any VChannel has acknowledged its part.
     private volatile boolean applied;
 
     private Write(CallContext context) {
@@ -146,7 +150,7 @@ public final class WalWriter {
           });
     }
 
-    /// Appends one VChannel's part and returns its tick. All calls for a VChannel share one
+    /// Appends one VChannel's part and returns its time tick. All calls for a VChannel share one
     /// [WriteHeader], so at most one takes effect. Calls for different VChannels may overlap.
     CompletableFuture<HybridTs> appendTo(
         VChannel channel, List<Message> bodies, @Nullable Precondition precondition) {
@@ -216,7 +220,7 @@ public final class WalWriter {
       messages.add(new WalMessage(header, body));
     }
     return new StreamingService.AppendRequest(
-        header.vchannel(), messages, messages.size() > 1, precondition);
+        header.vchannel(), messages, /* atomic= */ messages.size() > 1, precondition);
   }
 
   private static HybridTs lastTick(StreamingService.AppendResponse response) {

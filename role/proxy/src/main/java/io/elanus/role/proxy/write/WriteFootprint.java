@@ -25,6 +25,7 @@ record WriteFootprint(long bytes, long functionBytes) {
   /// Heap per row for its shard, partition and index, in lists that grow by doubling.
   private static final int ROUTING_BYTES = 20;
 
+  /// Estimated heap for the `String` object of a VARCHAR key.
   private static final int STRING_BYTES = 48;
 
   /// Heap for a boxed key in a hash set.
@@ -39,6 +40,7 @@ record WriteFootprint(long bytes, long functionBytes) {
   static WriteFootprint of(CachedCollection collection, RowAssembler rows) {
     CollectionSchema schema = collection.schema();
     long count = rows.rows();
+    // Rows are split by shard and partition, which copies them unless there is only one group.
     long groups =
         (long) collection.meta().vchannels().size()
             * (collection.partitionKey() == null ? 1 : collection.hashedPartitions().size());
@@ -54,6 +56,7 @@ record WriteFootprint(long bytes, long functionBytes) {
         long size = rows.completeBytes(field);
         bytes += size * (routingCopies + (rows.isFilledIn(field) ? 1 : 0));
         if (field.isPrimaryKey() || field.flags().partitionKey()) {
+          // Keys are also extracted from their column into arrays.
           bytes +=
               (1 + routingCopies)
                   * (size + (field.type().isVariableWidth() ? STRING_BYTES * count : 0));
@@ -62,6 +65,7 @@ record WriteFootprint(long bytes, long functionBytes) {
       }
       long input =
           rows.completeBytes(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
+      // A sparse BM25 vector is assumed to be as large as its input text.
       long output =
           field.type().isVariableWidth() ? input : count * field.type().widthBytes(field.dim());
       if (function.type() == FunctionType.TEXT_EMBEDDING) {

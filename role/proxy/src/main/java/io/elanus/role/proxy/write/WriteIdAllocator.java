@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 final class WriteIdAllocator {
   private final TsoService tso;
   private final TreeMap<PChannel, Sequences> channels = new TreeMap<>();
+
+  /// Identifies this proxy process; 0 until the first write.
   private volatile long writerId;
 
   /// The last sequence number of one PChannel, and the numbers of its writes that may still be
@@ -43,6 +45,7 @@ final class WriteIdAllocator {
     writerId = writerId == 0 ? id : writerId;
     Sequences sequences = channels.computeIfAbsent(pchannel, _ -> new Sequences());
     sequences.unsettled.add(++sequences.last);
+    // The oldest unsettled sequence is the low watermark below which the channel may forget writes.
     return new WriteHeader(writerId, sequences.last, sequences.unsettled.first());
   }
 

@@ -90,6 +90,8 @@ public final class WriteSteps {
         .invalidate(request.database(), List.of(request.collection()), collection.id());
   }
 
+  /// Rejects a write that was built for another schema. Clients identify a schema by the timestamp
+  /// of its last change, or send 0 to skip the check.
   private static void checkSchemaTimestamp(CachedCollection collection, long clientSchemaTs) {
     long current = collection.meta().updateTs().value();
     if (clientSchemaTs != 0 && clientSchemaTs != current) {

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests authentication, the user cache and password changes.
+///
+/// `root` and `boss` are superusers. Each load of the users adds a future to `loads`, which the
+/// test completes; `sent` collects the submitted DDL.
 class AccessManagerTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
@@ -194,6 +197,7 @@ class AccessManagerTest {
     assertThat(Bcrypt.matches("secret", create.passwordHash())).isTrue();
   }
 
+  /// Updates the user `ann`, whose stored password is `secret`, on behalf of `caller`.
   private CompletableFuture<DdlResponse> update(
       String caller, String oldPassword, @Nullable String password, @Nullable String description) {
     UserUpdate update = new UserUpdate(new Credentials("ann", oldPassword), password, description);
@@ -207,6 +211,7 @@ class AccessManagerTest {
 
   @Test
   void throttlesGuessesOfTheOldPassword() {
+    // Uses up the burst of ten attempts that the throttle allows per source.
     for (int i = 0; i < 10; i++) {
       assertThat(update("ann", "guess" + i, "secret2", /* description= */ null)).isNotDone();
     }

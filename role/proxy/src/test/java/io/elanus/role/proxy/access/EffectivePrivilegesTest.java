@@ -15,6 +15,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Tests how grants, privilege groups and wildcards expand to permissions.
+///
+/// In scopes, `d` and `e` are databases, `c` and `b` are collections, and `*` is the wildcard.
 class EffectivePrivilegesTest {
   private final TreeMap<String, GrantMeta> grants = new TreeMap<>();
   private final TreeMap<String, PrivilegeGroupMeta> groups = new TreeMap<>();
@@ -29,6 +31,7 @@ class EffectivePrivilegesTest {
     grants.put(grant.key(), grant);
   }
 
+  /// Returns the privileges of a user with `roles`, given the grants made so far.
   private EffectivePrivileges privilegesOf(String... roles) {
     return EffectivePrivileges.of(
         new UserMeta("ann", "", "", List.of(roles)),

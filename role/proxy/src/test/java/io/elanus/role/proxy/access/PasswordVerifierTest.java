@@ -20,6 +20,9 @@ import org.junit.jupiter.api.Test;
 /// Tests login throttling. [LoginThrottle] admits a burst of 10 failures per source, 30 per user
 /// and 60 per network. Bcrypt runs only when the test pumps its threads, so an admitted guess is a
 /// pending future.
+///
+/// `ann` is the only known user, and has logged in from `CLIENT` before each test. `NEIGHBOR` is
+/// another connection from the same address.
 class PasswordVerifierTest {
   private static final UserMeta ANN =
       new UserMeta("ann", Bcrypt.hash("secret", Bcrypt.MIN_COST), "");

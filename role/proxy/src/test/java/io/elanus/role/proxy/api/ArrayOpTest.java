@@ -49,6 +49,7 @@ class ArrayOpTest {
     assertThat(apply(ArrayOp.REMOVE, strings("a", "bé", "a", "ab", ""), strings("a", "", "c")))
         .containsExactly("bé", "ab");
     assertThat(apply(ArrayOp.REMOVE, strings("a"), strings())).containsExactly("a");
+    // 256 and 257 share bytes with 1, so whole elements must be compared.
     assertThat(ArrayOp.REMOVE.apply(DataType.INT16, numbers(1, 256, 257, 1), numbers(1, 257)))
         .isEqualTo(numbers(256));
   }

@@ -16,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests loading and invalidation, including races between them (rule R-11).
+///
+/// Each catalog lookup adds a future to `loads`, which the test completes with a schema version of
+/// the collection `c`.
 class CollectionCacheTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
@@ -35,7 +38,8 @@ class CollectionCacheTest {
           CollectionCache.Stats.NONE);
 
   private static CatalogService.CollectionView version(int version) {
-    return new CatalogService.CollectionView(FakeCluster.collection(version, 1), List.of("alias"));
+    return new CatalogService.CollectionView(
+        FakeCluster.collection(version, /* shards= */ 1), List.of("alias"));
   }
 
   @Test

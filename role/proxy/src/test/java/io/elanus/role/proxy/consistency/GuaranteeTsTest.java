@@ -14,7 +14,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests the timestamps of each consistency level (rules C-02 to C-05).
 class GuaranteeTsTest {
   private static final HybridTs NOW = HybridTs.of(1_000_000, 7);
+
+  /// `NOW` minus the graceful time of five seconds.
   private static final long BOUNDED = HybridTs.of(995_000, 7).value();
+
+  /// The timestamp of the client's last write.
   private static final long WRITTEN = HybridTs.of(900_000, 3).value();
 
   private final GuaranteeTs guarantees = new GuaranteeTs(Duration.ofSeconds(5));

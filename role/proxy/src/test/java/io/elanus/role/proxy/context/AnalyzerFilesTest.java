@@ -29,11 +29,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests analyzers that use file resources, which the proxy reads through the coordinator.
+///
+/// The resource `words` is the file `stop.txt`, with the stop words "of" and "the".
 class AnalyzerFilesTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
   private final ProxyApi proxy = cluster.proxy();
+
+  /// The object store path of the resource `words`.
   private String content = "";
 
   @BeforeEach
@@ -124,7 +128,7 @@ class AnalyzerFilesTest {
                 meta.schema().nextVersion(fields, meta.schema().structs(), List.of(function))));
     bm25Cluster.files.put(new FileResourceMeta(9, "others", "o.txt", path), words);
     bm25Cluster.idAllocationGate = new CompletableFuture<>();
-    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, 1);
     texts.addString("a");
     CompletableFuture<?> inserted =
         bm25Cluster
@@ -142,6 +146,7 @@ class AnalyzerFilesTest {
 
     bm25Cluster.idAllocationGate.complete(null);
 
+    // This thread completed the allocation. Had it tokenized, it would have read the stop words.
     assertThat(bm25Cluster.fileReads).isZero();
     bm25Cluster.threads.await(inserted);
     assertThat(bm25Cluster.fileReads).isPositive();

@@ -17,6 +17,7 @@ class RequestRetrierTest {
   private final TestThreads threads = new TestThreads();
   private final RequestRetrier retry = new RequestRetrier(threads, Runnable::run);
 
+  /// Polls with a deadline of one second for a condition that holds on attempt `successfulAttempt`.
   private CompletableFuture<Void> poll(int successfulAttempt, AtomicInteger attempts) {
     Deadline deadline = Deadline.after(threads.clock(), Duration.ofSeconds(1));
     return retry.pollUntil(

@@ -15,6 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests that concurrent requests share timestamp allocations (rule T-03).
+///
+/// TSO call `i` records its size and deadline at index `i` of `counts` and `deadlines`, and stays
+/// pending until the test completes it.
 class TimestampBatcherTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
@@ -66,6 +69,7 @@ class TimestampBatcherTest {
 
   @Test
   void usesLatestDeadlineOfBatch() {
+    // The first request is sent alone, and the other three form the second batch.
     for (long atNanos : new long[] {1, 5, 9, 7}) {
       batcher.next(new CallContext(new Deadline(atNanos), "test"));
     }

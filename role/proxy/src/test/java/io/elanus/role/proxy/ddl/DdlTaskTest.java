@@ -12,6 +12,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// Tests the validation and normalization of DDL requests before they reach the coordinator.
+///
+/// [FakeCluster] serves the collection `c`, whose field `v` is a vector, and records forwarded
+/// requests in `ddls`.
 class DdlTaskTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 

@@ -56,6 +56,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Interleaves catalog changes with the requests of a user who has grants on collection `c` only.
+///
+/// The user is `ann`. Initially `alias` refers to `c`, and `hidden` is another collection.
 final class AuthorizationTest {
   private static final String DB = "default";
   private static final CollectionMeta GRANTED = FakeCluster.collection(/* shards= */ 1);
@@ -65,9 +67,17 @@ final class AuthorizationTest {
       new TreeMap<>(
           Map.of("c", GRANTED, "alias", GRANTED, "hidden", ungrantedCollection("hidden")));
   private final TreeMap<String, GrantMeta> grants = new TreeMap<>();
+
+  /// The name-to-id bindings of each DDL that the catalog accepted.
   private final List<Map<Caller.Name, Long>> ddls = new ArrayList<>();
+
+  /// Catalog changes, of which each collection lookup runs one before it resolves the name.
   private final Deque<Runnable> beforeLookup = new ArrayDeque<>();
+
+  /// Catalog changes, of which each collection lookup runs one between resolving the name and
+  /// responding.
   private final Deque<Runnable> afterLookup = new ArrayDeque<>();
+
   private final ProxyNode node = node();
   private final ProxyApi proxy = node.clientApi();
 
@@ -210,9 +220,9 @@ final class AuthorizationTest {
   void writeAndItsRetryStayOnTheAuthorizedCollection() {
     afterLookup.add(() -> reassignName("alias", ungrantedCollection("hidden")));
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
-    ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 1);
+    ColumnBuilder ids = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
     ids.addInteger(1);
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, 1);
     vectors.addFloatVector(new float[2], 0);
     var columns =
         List.of(

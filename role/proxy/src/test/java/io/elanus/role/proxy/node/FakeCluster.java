@@ -65,6 +65,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Fakes the other roles for proxy tests. It serves one collection with scripted responses and
 /// records every request.
+///
+/// The collection is `c` in the database `default`. Its partition `_default` is loaded and `p1` is
+/// not. Timestamps count up from [#FIRST_TS] and ids from [#FIRST_ID].
 public final class FakeCluster {
   public static final CollectionId COLLECTION = new CollectionId(7);
   public static final PartitionId DEFAULT_PARTITION = new PartitionId(70);
@@ -79,11 +82,19 @@ public final class FakeCluster {
 
   public final TestThreads threads = new TestThreads();
   final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+
+  /// The messages of all applied appends.
   public final List<WalMessage> appended = new ArrayList<>();
+
+  /// The applied append requests, without rejected ones and duplicates.
   public final List<StreamingService.AppendRequest> appends = new ArrayList<>();
+
   public final List<ReadRequest> reads = new ArrayList<>();
   public final List<VChannel> unlocked = new ArrayList<>();
+
+  /// The read timestamps that iterators have pinned.
   public final List<HybridTs> pinned = new ArrayList<>();
+
   public final List<DdlRequest> ddls = new ArrayList<>();
   public final Map<FileResourceMeta, byte[]> files = new HashMap<>();
 
@@ -93,6 +104,7 @@ public final class FakeCluster {
   /// Errors to return after applying an append, which simulates a lost response.
   public final Deque<DbException> lostAppendResponses = new ArrayDeque<>();
 
+  /// The responses by VChannel and write header, which deduplicate retries as a real channel does.
   private final Map<List<Object>, StreamingService.AppendResponse> written = new HashMap<>();
 
   /// Errors with which the next reads fail.
@@ -186,6 +198,7 @@ public final class FakeCluster {
             new PartitionMeta(OTHER_PARTITION, "p1", HybridTs.ZERO)),
         new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
         HybridTs.ZERO,
+        // The time of the last schema change: arbitrary, but different for each version.
         new HybridTs(11 + schemaVersion));
   }
 
@@ -219,9 +232,9 @@ public final class FakeCluster {
     HybridTs guarantee = request.guarantee().guaranteeTs();
     return new ReadResponse.Cost(
         readTs == null ? guarantee : readTs,
-        0,
-        new ReadResponse.Wait(request.scope().vchannel(), guarantee, 0),
-        0);
+        /* serviceUs= */ 0,
+        new ReadResponse.Wait(request.scope().vchannel(), guarantee, /* us= */ 0),
+        /* queued= */ 0);
   }
 
   public static ReadResponse emptyResponse(ReadRequest request) {
@@ -232,7 +245,7 @@ public final class FakeCluster {
               PrimaryKeys.of(new long[0]),
               new float[0],
               ColumnBatch.EMPTY,
-              0,
+              /* searchedRows= */ 0,
               cost(request));
       case ReadRequest.Query query ->
           new ReadResponse.Rows(PrimaryKeys.of(new long[0]), ColumnBatch.EMPTY, cost(request));
@@ -289,6 +302,7 @@ public final class FakeCluster {
                           List.of(
                               new DataCoordService.IndexStatus(
                                   index(),
+                                  // Milvus's IndexState.Finished.
                                   /* state= */ 3,
                                   "",
                                   /* totalRows= */ 0,

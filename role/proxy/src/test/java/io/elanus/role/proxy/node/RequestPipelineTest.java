@@ -30,6 +30,7 @@ class RequestPipelineTest {
 
   @Test
   void countsRetriedReadOnce() {
+    // Reports a stale snapshot once, which makes the proxy repeat the read.
     cluster.readFailures.add(DbException.of(ErrorCode.INCONSISTENT_REQUERY));
     QueryRequest request =
         new QueryRequest(
@@ -46,6 +47,7 @@ class RequestPipelineTest {
 
   @Test
   void reportsValidationErrorThroughFutureAndCountsItAsRejected() {
+    // The empty collection name is invalid.
     var response = cluster.proxy().ddl(CONTEXT, new DdlRequest.Release("default", "", List.of()));
 
     assertThatThrownBy(response::join).hasCauseInstanceOf(DbException.class);

@@ -52,6 +52,7 @@ class TenantIsolationTest {
     "tenant == 1 and tenant > 0, does not support GreaterThan",
   })
   void rejectsOtherFilters(String filter, String message) {
+    // The list is written without its comma, which would split the CSV row.
     assertThatThrownBy(() -> check(filter.replace("[1 2]", "[1, 2]")))
         .isInstanceOf(DbException.class)
         .hasMessageContaining(message)

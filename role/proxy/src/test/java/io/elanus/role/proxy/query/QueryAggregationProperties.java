@@ -60,6 +60,7 @@ class QueryAggregationProperties {
                       TEXT,
                       REAL)));
       for (int i = rng.nextInt(60); i > 0; i--) {
+        // Few distinct values make ties common, and multiples of 0.25 sum exactly in any order.
         Long n = rng.nextInt(5) == 0 ? null : (Long) (long) (rng.nextInt(9) - 4);
         rows.add(new Row(rows.size(), n, "s" + rng.nextInt(4), rng.nextInt(100) / 4.0));
       }
@@ -74,6 +75,8 @@ class QueryAggregationProperties {
           };
     }
 
+    /// Evaluates the only filters that the shards receive here: none, or `id in [...]` for a sorted
+    /// page.
     private static boolean passes(Row row, String filter) {
       return filter.isEmpty()
           || List.of(filter.substring("id in [".length(), filter.length() - 1).split(","))
@@ -87,7 +90,7 @@ class QueryAggregationProperties {
             field.equals(TEXT.id())
                 ? DataType.VARCHAR
                 : field.equals(REAL.id()) ? DataType.DOUBLE : DataType.INT64;
-        ColumnBuilder column = new ColumnBuilder(type, 0, found.size());
+        ColumnBuilder column = new ColumnBuilder(type, /* dim= */ 0, found.size());
         for (Row row : found) {
           if (type == DataType.VARCHAR) {
             column.addString(row.s);

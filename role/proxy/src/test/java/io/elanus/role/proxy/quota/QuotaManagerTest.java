@@ -42,6 +42,8 @@ class QuotaManagerTest {
   private long storedBytes;
   private double memoryUsage;
 
+  /// Creates a manager from the current fields and lets it refresh its usage, which it does every
+  /// three seconds.
   private QuotaManager quotas() {
     FakeCluster.EmptyCatalog catalog =
         new FakeCluster.EmptyCatalog() {
@@ -129,6 +131,7 @@ class QuotaManagerTest {
     submit(quotas, RateClass.DQL_QUERY, 1);
 
     threads.advance(Duration.ofSeconds(1));
+    // Leaves a debt of 20 tokens, so the bucket is still empty two seconds later.
     submit(quotas, RateClass.DQL_SEARCH, 30);
     threads.advance(Duration.ofSeconds(2));
     assertRejected(quotas, RateClass.DQL_SEARCH, 1);
@@ -224,6 +227,7 @@ class QuotaManagerTest {
     withProperties(Map.of("collection.insertRate.max.mb", "2"));
     memoryUsage = 0.9;
     QuotaManager quotas = quotas();
+    // Leaves a debt of 0.5 MB, which takes 500 ms to repay.
     submit(quotas, RateClass.DML_INSERT, 1.5 * MB);
     threads.advance(Duration.ofMillis(400));
     assertRejected(quotas, RateClass.DML_INSERT, 1);

@@ -14,6 +14,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// Tests that RunAnalyzer stays within the memory budget.
+///
+/// The budget is 96 MiB. A few long tokens fit into it, but about a million tokens or strings do
+/// not. The error names the budget's setting.
 class AnalyzerTaskTest {
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
 
@@ -28,7 +31,7 @@ class AnalyzerTaskTest {
             .runAnalyzer(
                 CallContext.background("test")
                     .withMemory(
-                        new MemoryBudget(96 << 20, /* offHeapBytes= */ 0)
+                        new MemoryBudget(/* heapBytes= */ 96 << 20, /* offHeapBytes= */ 0)
                             .pool(MemoryUse.REQUESTS)
                             .open("the request")),
                 new AnalyzerRequest(params, "default", "", "", List.of(), texts)));

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 final class IteratorSnapshotTest {
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
 
-  /// Reads a page through a new proxy and returns its read timestamp.
+  /// Reads a page through a new proxy and returns its read timestamp. `snapshot` is 0 for the first
+  /// page.
   private HybridTs page(long snapshot) {
     QueryRequest request =
         new QueryRequest(
@@ -40,6 +41,7 @@ final class IteratorSnapshotTest {
 
     assertThat(cluster.reads).allMatch(read -> read.guarantee().iterating());
     assertThat(cluster.pinned).hasSize(2).endsWith(snapshot);
+    // The first page pins one timestamp and then reads at a later one.
     assertThat(cluster.pinned.getFirst()).isLessThan(snapshot);
   }
 

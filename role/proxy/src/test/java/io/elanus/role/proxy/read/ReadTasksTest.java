@@ -40,6 +40,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests searches, hybrid searches and queries against fake shards.
+///
+/// By default, [FakeCluster] serves the collection `c` (id 7) with the INT64 key `id`, the
+/// two-dimensional vector `v` (metric L2), the nullable INT64 `n` and a dynamic field. Its
+/// partition `p1` is not loaded.
 class ReadTasksTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Consistency STRONG =
@@ -54,6 +58,7 @@ class ReadTasksTest {
     return new ReadTarget("default", "c", List.of(), filter, Map.of(), List.of(outputs));
   }
 
+  /// Returns `nq` vectors, of which vector `i` is `(i, 1)`.
   private static SearchRequest.Queries queries(int nq) {
     List<byte[]> blobs = new ArrayList<>();
     for (int i = 0; i < nq; i++) {
@@ -63,6 +68,7 @@ class ReadTasksTest {
     return new SearchRequest.Queries(DataType.FLOAT_VECTOR, blobs, nq);
   }
 
+  /// Returns search parameters from alternating keys and values. `topk` defaults to 10.
   private static Map<String, String> params(String... pairs) {
     Map<String, String> params = new HashMap<>(Map.of("topk", "10"));
     for (int i = 0; i < pairs.length; i += 2) {
@@ -77,8 +83,8 @@ class ReadTasksTest {
 
   /// Returns a shard response in which the field `n` is ten times the primary key.
   private static ReadResponse hits(ReadRequest request, long[] keys, float... scores) {
-    ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, 0, keys.length);
-    ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, keys.length);
+    ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, /* dim= */ 0, keys.length);
+    ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, /* dim= */ 0, keys.length);
     for (long key : keys) {
       numbers.addInteger(key * 10);
       dynamic.addString("{\"color\":\"c" + key + "\",\"size\":" + key + "}");
@@ -130,6 +136,7 @@ class ReadTasksTest {
 
     ReadRequest.Search read = (ReadRequest.Search) cluster.reads.get(0);
     assertThat(read.filter()).isEqualTo("n > 1");
+    // The top-k of 10 plus the offset of 5.
     assertThat(read.target().k()).isEqualTo(15);
     assertThat(read.target().queries().rows()).isEqualTo(2);
     assertThat(read.target().queries().floatVectorAt(0)).containsExactly(0, 1);
@@ -444,6 +451,7 @@ class ReadTasksTest {
 
     SearchResponse page = proxy.search(CONTEXT, search(first)).join();
 
+    // The first timestamp pins the snapshot, and the page is read at the next.
     assertThat(page.paging().sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
     assertThat(page.paging().token()).hasSize(36);
     assertThat(page.paging().lastBound()).isEqualTo(0.75f);
@@ -459,6 +467,7 @@ class ReadTasksTest {
         proxy.search(CONTEXT, new SearchRequest(target(""), queries(1), next, session)).join();
 
     ReadRequest.Search read = (ReadRequest.Search) cluster.reads.get(1);
+    // The batch size plus one hit to detect ties.
     assertThat(read.target().k()).isEqualTo(3);
     assertThat(Float.parseFloat(String.valueOf(read.target().params().get("range_filter"))))
         .isEqualTo(Math.nextUp(0.75f));
@@ -755,6 +764,7 @@ class ReadTasksTest {
 
     QueryResponse response = query(target("id > 3"), page);
 
+    // The first timestamp pins the snapshot, and the page is read at the next.
     assertThat(response.sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
   }
 

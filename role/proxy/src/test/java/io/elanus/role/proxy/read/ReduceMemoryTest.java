@@ -41,6 +41,7 @@ class ReduceMemoryTest {
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
 
+  /// Returns `ROWS` keys: the even ones from shard 0 and the odd ones from shard 1.
   private ReadResponse shardResponse(ReadRequest request) {
     int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
     PrimaryKeys keys =
@@ -86,7 +87,7 @@ class ReduceMemoryTest {
         CallContext context =
             CallContext.background("test")
                 .withMemory(
-                    new MemoryBudget(4 << 20, /* offHeapBytes= */ 0)
+                    new MemoryBudget(/* heapBytes= */ 4 << 20, /* offHeapBytes= */ 0)
                         .pool(MemoryUse.REQUESTS)
                         .open("the request"));
         ReadTarget target = new ReadTarget("default", "c", List.of(), filter, templates, List.of());
@@ -102,8 +103,8 @@ class ReduceMemoryTest {
   @ParameterizedTest
   @ValueSource(strings = {"search", "query"})
   void rejectsAReduceThatExceedsTheBudget(String kind) {
-    MemoryBudget large = new MemoryBudget(64 << 20, 1 << 20);
-    MemoryBudget small = new MemoryBudget(128 << 10, 1 << 20);
+    MemoryBudget large = new MemoryBudget(/* heapBytes= */ 64 << 20, /* offHeapBytes= */ 1 << 20);
+    MemoryBudget small = new MemoryBudget(/* heapBytes= */ 128 << 10, /* offHeapBytes= */ 1 << 20);
 
     read(kind, large);
     assertThatThrownBy(() -> read(kind, small))

@@ -40,6 +40,9 @@ import org.junit.jupiter.api.Test;
 
 /// Tests requeries and large results. Two fake shards hold the even and the odd keys, and all hits
 /// have the same score.
+///
+/// A [Requery] fetches the output fields of the final rows in a second round. The only output here
+/// is the dynamic field, whose unbounded size makes that worthwhile.
 class RequeryAndLargeResultsTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final Consistency EVENTUALLY =
@@ -52,7 +55,11 @@ class RequeryAndLargeResultsTest {
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
   private final ProxyApi proxy = cluster.proxy();
+
+  /// The number of rows for which the shards have returned fields.
   private int fetchedRows;
+
+  /// The number of rows that a count reports per key; more than one simulates duplicate keys.
   private int copiesPerKey = 1;
 
   @BeforeEach
@@ -98,7 +105,7 @@ class RequeryAndLargeResultsTest {
       return new ColumnBatch(keys.length, Map.of());
     }
     fetchedRows += keys.length;
-    ColumnBuilder values = new ColumnBuilder(DataType.JSON, 0, keys.length);
+    ColumnBuilder values = new ColumnBuilder(DataType.JSON, /* dim= */ 0, keys.length);
     Arrays.stream(keys).forEach(key -> values.addString(json(key)));
     return new ColumnBatch(keys.length, Map.of(DYNAMIC_FIELD_ID, values.build()));
   }
@@ -202,7 +209,9 @@ class RequeryAndLargeResultsTest {
   @Test
   void mergeThatCanNeverFitNamesTheSetting() {
     Reservation memory =
-        new MemoryBudget(512 << 10, 1 << 20).pool(MemoryUse.REQUESTS).open("the request");
+        new MemoryBudget(/* heapBytes= */ 512 << 10, /* offHeapBytes= */ 1 << 20)
+            .pool(MemoryUse.REQUESTS)
+            .open("the request");
 
     var response = proxy.search(CONTEXT.withMemory(memory), search(Map.of("topk", "16000")));
 

@@ -30,12 +30,12 @@ class BucketTreeTest {
   private static final BucketTree.Metric MEAN =
       new BucketTree.Metric(Aggregation.Function.AVG, PRICE);
 
-  /// Returns six hits of one query in distance order, with the brands a, b and null and the sizes 1
-  /// and 2.
+  /// Returns six hits of one query in distance order, with the keys 1 to 6. Each row lists brand,
+  /// size and price; hits 5 and 6 repeat the values of hits 1 and 2.
   private static RankedRows hits() {
-    ColumnBuilder brands = new ColumnBuilder(DataType.VARCHAR, 0, 6);
-    ColumnBuilder sizes = new ColumnBuilder(DataType.INT64, 0, 6);
-    ColumnBuilder prices = new ColumnBuilder(DataType.DOUBLE, 0, 6);
+    ColumnBuilder brands = new ColumnBuilder(DataType.VARCHAR, /* dim= */ 0, 6);
+    ColumnBuilder sizes = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 6);
+    ColumnBuilder prices = new ColumnBuilder(DataType.DOUBLE, /* dim= */ 0, 6);
     Object[][] rows = {{"b", 1, 10.0}, {"a", 1, 4.0}, {"b", 2, 20.0}, {null, 1, 9.0}};
     for (Object[] row : new Object[][] {rows[0], rows[1], rows[2], rows[3], rows[0], rows[1]}) {
       if (row[0] == null) {
@@ -46,6 +46,7 @@ class BucketTreeTest {
       sizes.addInteger((int) row[1]);
       prices.addDouble((double) row[2]);
     }
+    // Placeholder statistics, which do not affect the result.
     ReadResponse.Cost cost =
         new ReadResponse.Cost(
             HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);

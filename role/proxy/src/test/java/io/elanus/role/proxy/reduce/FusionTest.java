@@ -25,13 +25,14 @@ import org.junit.jupiter.api.Test;
 class FusionTest {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
 
+  /// Placeholder statistics, which do not affect the result.
   private static final ReadResponse.Cost COST =
       new ReadResponse.Cost(
           HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
 
   /// Returns the hits of one query, whose field `n` is 100 times the primary key.
   private static Fusion.Input input(MetricType metric, long[] keys, float... scores) {
-    ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, keys.length);
+    ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, keys.length);
     for (long key : keys) {
       column.addInteger(key * 100);
     }
@@ -99,6 +100,7 @@ class FusionTest {
             /* limit= */ 10);
 
     assertThat(fused.keys()).isEqualTo(PrimaryKeys.of(2L, 1L));
+    // Key 2 scores 0.5 * 2 + 1, and key 1 scores 0.5 * 1 + 4. With L2, smaller is better.
     assertThat(fused.scores()).containsExactly(2f, 4.5f);
   }
 
@@ -144,6 +146,7 @@ class FusionTest {
                     /* origin= */ 250, /* scale= */ 200, /* offset= */ 50, /* decay= */ 0.25),
                 /* normalized= */ false,
                 mode);
+        // Key 2 is found by both searches, with the scores 8 and 6.
         double second =
             switch (mode) {
               case MAX -> 8;
@@ -170,10 +173,11 @@ class FusionTest {
     }
   }
 
-  /// Fuses hits grouped by key modulo 4, which gives the groups {1, 5}, {2, 6} and {3}.
+  /// Fuses hits grouped by key modulo 4. The groups are {1, 5}, {2, 6} and {3}, with the scores
+  /// {10, 1}, {9, 8} and {7}.
   private static PrimaryKeys groups(Fusion.ScoreMode score, int size, int offset, int limit) {
     long[] keys = keys(1, 2, 6, 3, 5);
-    ColumnBuilder documents = new ColumnBuilder(DataType.JSON, 0, keys.length);
+    ColumnBuilder documents = new ColumnBuilder(DataType.JSON, /* dim= */ 0, keys.length);
     for (long key : keys) {
       documents.addString("{\"g\":" + key % 4 + "}");
     }
@@ -225,7 +229,7 @@ class FusionTest {
 
   @Test
   void trimsAndMergesDynamicKeys() {
-    ColumnBuilder rows = new ColumnBuilder(DataType.JSON, 0, 2);
+    ColumnBuilder rows = new ColumnBuilder(DataType.JSON, /* dim= */ 0, 2);
     rows.addString("{\"a\":1,\"b\":[2],\"c\":null}");
     rows.addString("{}");
 

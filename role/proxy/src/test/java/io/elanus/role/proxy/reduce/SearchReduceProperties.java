@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 /// Compares merging random shard responses with sorting all their rows (rule R-12).
 class SearchReduceProperties {
   private static final FieldSchema FIELD = FieldSchema.of(102, "n", DataType.INT64);
+
+  /// Placeholder statistics, which do not affect the result.
   private static final ReadResponse.Cost COST =
       new ReadResponse.Cost(
           HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
@@ -61,7 +63,7 @@ class SearchReduceProperties {
     }
     long[] keys = new long[all.size()];
     float[] scores = new float[all.size()];
-    ColumnBuilder values = new ColumnBuilder(DataType.INT64, 0, all.size());
+    ColumnBuilder values = new ColumnBuilder(DataType.INT64, /* dim= */ 0, all.size());
     for (int i = 0; i < keys.length; i++) {
       keys[i] = all.get(i).key();
       scores[i] = all.get(i).score();
@@ -115,6 +117,7 @@ class SearchReduceProperties {
             for (Hit hit : expected) {
               assertThat(ranked.keys().keyAt(row)).isEqualTo(hit.key());
               assertThat(ranked.scores()[row]).isEqualTo(hit.score());
+              // With several shards, hits can have the same key and score but different values.
               if (shardCount == 1) {
                 assertThat(values.longAt(row)).isEqualTo(hit.value());
               }
@@ -141,7 +144,7 @@ class SearchReduceProperties {
             }
             all.addAll(keys);
             long[] values = keys.stream().mapToLong(Long::longValue).toArray();
-            ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, values.length);
+            ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, values.length);
             for (long key : values) {
               column.addInteger(key * 10);
             }

@@ -13,6 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the error messages for invalid rerankers.
+///
+/// Each CSV row lists the input fields, the key and value that override a valid set of parameters,
+/// and the expected message.
 class RerankerParserTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(

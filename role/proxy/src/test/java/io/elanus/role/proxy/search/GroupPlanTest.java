@@ -24,6 +24,8 @@ class GroupPlanTest {
               FieldSchema.of(101, CollectionSchema.DYNAMIC_FIELD, DataType.JSON)
                   .withFlags(FieldSchema.Flags.DYNAMIC)));
 
+  /// Resolves `group_by_field` and an optional `json_path`, and formats the result as `field[path
+  /// elements]`.
   private static String groupKey(String... params) {
     Map<String, String> supplied =
         params.length == 1

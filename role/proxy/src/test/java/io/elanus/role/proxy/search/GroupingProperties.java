@@ -39,6 +39,8 @@ class GroupingProperties {
   /// A row with one score per query.
   private record Row(long key, Object group, float[] scores) {}
 
+  /// Returns rows with distinct scores, so that there are no ties. Most rows are in group 0, which
+  /// crowds out the others, and group 1 stands for null.
   private static List<Row> rows(Rng rng, int nq) {
     int count = rng.nextInt(80);
     List<Integer> order = new ArrayList<>();
@@ -71,6 +73,8 @@ class GroupingProperties {
     return groups;
   }
 
+  /// Simulates a shard: returns its best groups in the first round, and the hits of the groups that
+  /// the proxy selected in the second.
   private static ReadResponse searchShard(List<Row> shard, ReadRequest.Search search) {
     ReadRequest.Grouping grouping = Objects.requireNonNull(search.grouping());
     ReadRequest.Groups requested = grouping.selectedGroups();
@@ -100,7 +104,7 @@ class GroupingProperties {
       hits.addAll(found);
       counts[q] = found.size();
     }
-    ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, 0, hits.size());
+    ColumnBuilder numbers = new ColumnBuilder(DataType.INT64, /* dim= */ 0, hits.size());
     float[] values = new float[hits.size()];
     for (int i = 0; i < values.length; i++) {
       values[i] = scores.get(i);

@@ -18,6 +18,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Tests the schema rules and their Milvus-compatible errors.
+///
+/// All field ids are 0, because the coordinator assigns them after validation. Misspellings in
+/// expected messages are Milvus's.
 class SchemaValidatorTest {
   private static final FieldSchema ID = key("id", DataType.INT64);
   private static final FieldSchema VECTOR = vector("v", "8");
@@ -342,6 +345,7 @@ class SchemaValidatorTest {
         FieldSchema.of(0, "s", DataType.TEXT));
   }
 
+  /// Returns the VARCHAR field `t` with type parameters from alternating keys and values.
   private static FieldSchema analyzedField(String... params) {
     Map<String, String> all = new TreeMap<>(Map.of("max_length", "9"));
     for (int i = 0; i < params.length; i += 2) {

@@ -43,6 +43,8 @@ class StructFieldValidatorTest {
     return member("n", DataType.ARRAY, DataType.INT64, Map.of("max_capacity", capacity));
   }
 
+  /// Validates a collection with a primary key, a vector and the struct array `s`, whose sub-fields
+  /// are `members`.
   private static void check(FieldSchema... members) {
     List<FieldSchema> fields =
         new ArrayList<>(List.of(FieldSchema.of(0, "id", DataType.INT64).withFlags(KEY)));

@@ -39,23 +39,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Tests partial upserts and deletes by filter under write conflicts (rule W-13).
+///
+/// [FakeCluster] serves the collection `c` on the shards `first` and `second`. It has the key `id`,
+/// the vector `v`, the nullable INT64 `n` and a dynamic field.
 final class ReadModifyWriteTest {
   private static final long[] KEYS = LongStream.range(0, 20).toArray();
 
   private final CallContext context =
       CallContext.background("test")
           .withMemory(
-              new MemoryBudget(8 << 20, 8 << 20).pool(MemoryUse.REQUESTS).open("the request"));
+              new MemoryBudget(/* heapBytes= */ 8 << 20, /* offHeapBytes= */ 8 << 20)
+                  .pool(MemoryUse.REQUESTS)
+                  .open("the request"));
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 2));
   private final VChannel first = cluster.meta.vchannels().getFirst();
   private final VChannel second = cluster.meta.vchannels().getLast();
 
+  /// Makes one append fail. INCONSISTENT_REQUERY reports a write conflict.
   private void rejectNext(ErrorCode code) {
     cluster.appendFailures.add(DbException.of(code));
   }
 
   private WriteResponse upsert(long[] keys, Map<String, ArrayOp> ops, NamedColumn... more) {
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, keys.length);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, keys.length);
     for (long key : keys) {
       vectors.addFloatVector(new float[] {key, 0}, 0);
     }
@@ -123,7 +129,7 @@ final class ReadModifyWriteTest {
                 FakeCluster.primaryKeyField(DataType.INT64, /* autoId= */ false),
                 FakeCluster.vectorField(),
                 tags));
-    ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, 0, KEYS.length);
+    ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, /* dim= */ 0, KEYS.length);
     for (int i = 0; i < KEYS.length; i++) {
       arrays.addBytes(new ArrayRows.Writer(DataType.INT64).finish());
     }
@@ -157,7 +163,7 @@ final class ReadModifyWriteTest {
   }
 
   private static Column json(String value) {
-    ColumnBuilder column = new ColumnBuilder(DataType.JSON, 0, 1);
+    ColumnBuilder column = new ColumnBuilder(DataType.JSON, /* dim= */ 0, 1);
     column.addString(value);
     return column.build();
   }
@@ -191,6 +197,8 @@ final class ReadModifyWriteTest {
     return deleteWithOneConflict(before, after);
   }
 
+  /// Deletes by a filter that matches the keys `before` in the first read and `after` in all later
+  /// ones.
   private WriteResponse deleteWithOneConflict(PrimaryKeys before, PrimaryKeys after) {
     cluster.reader =
         read -> {
@@ -227,6 +235,7 @@ final class ReadModifyWriteTest {
                 FakeCluster.numberField()));
     cluster.reader =
         read -> {
+          // Every read finds a different key, and the first append of each pass conflicts.
           long key = cluster.reads.size();
           if (key % 2 == 1) {
             rejectNext(ErrorCode.INCONSISTENT_REQUERY);
@@ -297,6 +306,7 @@ final class ReadModifyWriteTest {
                 FakeCluster.vectorField(),
                 note));
 
+    // 500 defaults of 60 KB exceed the budget of 8 MiB.
     assertThatThrownBy(() -> upsert(LongStream.range(0, 500).toArray(), Map.of()))
         .hasMessageContaining(MemoryBudget.SETTING);
   }

@@ -47,11 +47,15 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests inserts, upserts and deletes against a fake WAL.
+///
+/// By default, [FakeCluster] serves the collection `c` (id 7) with the INT64 key `id`, the
+/// two-dimensional vector `v` (metric L2), the nullable INT64 `n` and a dynamic field. Its
+/// partition `p1` is not loaded.
 class WriteTasksTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
   private static NamedColumn ids(long... ids) {
-    ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, ids.length);
+    ColumnBuilder column = new ColumnBuilder(DataType.INT64, /* dim= */ 0, ids.length);
     for (long id : ids) {
       column.addInteger(id);
     }
@@ -59,7 +63,7 @@ class WriteTasksTest {
   }
 
   private static NamedColumn vectors(int rows) {
-    ColumnBuilder column = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows);
+    ColumnBuilder column = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, rows);
     for (int i = 0; i < rows; i++) {
       column.addFloatVector(new float[] {i, -i}, 0);
     }
@@ -67,7 +71,7 @@ class WriteTasksTest {
   }
 
   private static NamedColumn json(String... rows) {
-    ColumnBuilder column = new ColumnBuilder(DataType.JSON, 0, rows.length);
+    ColumnBuilder column = new ColumnBuilder(DataType.JSON, /* dim= */ 0, rows.length);
     for (String row : rows) {
       column.addString(row);
     }
@@ -199,6 +203,7 @@ class WriteTasksTest {
               .map(StreamingService.AppendRequest::vchannel)
               .toList()
               .indexOf(cluster.leadingChannel);
+      // Each append takes the next timestamp, and the leading channel is 1,000 ahead.
       assertThat(response.timestamp().value()).isEqualTo(FakeCluster.FIRST_TS + position + 1000);
     }
   }
@@ -511,6 +516,7 @@ class WriteTasksTest {
   @Test
   void checksLargeInsertsOnThePool() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
+    // At 16 bytes per row, this exceeds the 1 MiB that is processed on the calling thread.
     int rows = 200_000;
 
     CompletableFuture<WriteResponse> response =
@@ -625,9 +631,9 @@ class WriteTasksTest {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));
     cluster.reader =
         request -> {
-          ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+          ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, /* dim= */ 2, 1);
           vector.addFloatVector(new float[] {7, 8}, 0);
-          ColumnBuilder number = new ColumnBuilder(DataType.INT64, 0, 1);
+          ColumnBuilder number = new ColumnBuilder(DataType.INT64, /* dim= */ 0, 1);
           number.addInteger(9);
           return new ReadResponse.Rows(
               PrimaryKeys.of(2L),
@@ -745,7 +751,8 @@ class WriteTasksTest {
   }
 
   private static MemoryPool smallPool() {
-    return new MemoryBudget(16 << 20, /* offHeapBytes= */ 0).pool(MemoryUse.REQUESTS);
+    return new MemoryBudget(/* heapBytes= */ 16 << 20, /* offHeapBytes= */ 0)
+        .pool(MemoryUse.REQUESTS);
   }
 
   private static FakeCluster withField(FieldSchema field) {
@@ -758,6 +765,7 @@ class WriteTasksTest {
                 field)));
   }
 
+  /// Returns a cluster whose field `t` adds a default of 60 KB to every row that omits it.
   private static FakeCluster withLongDefault() {
     return withField(
         new FieldSchema(
