@@ -80,18 +80,18 @@ public final class ReadStepRunner implements AutoCloseable {
 
   /// Runs the step that builds a response from the `outputs` of the final rows.
   ///
-  /// @param read `search` or `query`, for the error message
+  /// @param operation `search` or `query`, for the error message
   /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if the outputs exceed
   ///   `maxOutputSize`
   public <T> CompletableFuture<T> respond(
       CallContext context,
       CachedCollection collection,
-      String read,
+      String operation,
       RankedRows rows,
       OutputPlan outputs,
       Supplier<T> step) {
     RankedRows.Size size = rows.measure(outputs.fields());
-    new OutputLimit(read, maxOutputBytes).check(size.bytes());
+    new OutputLimit(operation, maxOutputBytes).check(size.bytes());
     // The primary key column is built from the keys, at an estimated eight bytes each.
     long keyBytes = outputs.primaryKey() ? 8L * rows.keys().size() : 0;
     return run(

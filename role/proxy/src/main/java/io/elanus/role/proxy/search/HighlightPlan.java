@@ -49,14 +49,14 @@ final class HighlightPlan {
 
   /// A field with its terms.
   ///
-  /// @param analyzerNames the field that names each row's analyzer, or null unless `field` has
+  /// @param analyzerNameField the field that names each row's analyzer, or null unless `field` has
   ///   several analyzers
   /// @param termsByQuery the terms of each BM25 query string; may be empty
   /// @param commonTerms the terms of `highlight_query`, which apply to every query
   private record HighlightedField(
       FieldSchema field,
       FieldAnalyzer analyzer,
-      @Nullable FieldSchema analyzerNames,
+      @Nullable FieldSchema analyzerNameField,
       List<Set<String>> termsByQuery,
       Set<String> commonTerms) {
     Set<String> terms(int query) {
@@ -222,8 +222,8 @@ final class HighlightPlan {
   void addFields(List<FieldId> outputs) {
     for (HighlightedField highlighted : fields) {
       add(outputs, highlighted.field);
-      if (highlighted.analyzerNames != null) {
-        add(outputs, highlighted.analyzerNames);
+      if (highlighted.analyzerNameField != null) {
+        add(outputs, highlighted.analyzerNameField);
       }
     }
   }
@@ -240,7 +240,9 @@ final class HighlightPlan {
     for (HighlightedField highlighted : fields) {
       Column values = column(hits, highlighted.field);
       Column names =
-          highlighted.analyzerNames == null ? null : column(hits, highlighted.analyzerNames);
+          highlighted.analyzerNameField == null
+              ? null
+              : column(hits, highlighted.analyzerNameField);
       List<List<String>> fragments = new ArrayList<>();
       for (int query = 0; query < hits.counts().length; query++) {
         Set<String> terms = highlighted.terms(query);

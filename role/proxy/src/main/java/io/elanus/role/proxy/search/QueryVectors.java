@@ -29,8 +29,9 @@ final class QueryVectors {
     boolean elementLevel =
         field.type() == DataType.ARRAY_OF_VECTOR && actual != DataType.ARRAY_OF_VECTOR;
     DataType expected = elementLevel ? field.arrayElement() : field.type();
-    boolean isRounded = actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
-    if (actual != expected && !isRounded) {
+    boolean needsHalfPrecision =
+        actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
+    if (actual != expected && !needsHalfPrecision) {
       throw planError(
           "vector type must be the same, field "
               + field.name()
@@ -56,7 +57,7 @@ final class QueryVectors {
     }
     Column vectors = out.build();
     VectorValues.check(vectors);
-    return isRounded ? VectorValues.toHalfPrecision(vectors, expected) : vectors;
+    return needsHalfPrecision ? VectorValues.toHalfPrecision(vectors, expected) : vectors;
   }
 
   /// Decodes queries that each consist of several concatenated vectors, as the MAX_SIM metrics take
@@ -64,8 +65,9 @@ final class QueryVectors {
   private static Column decodeEmbeddingLists(SearchRequest.Queries queries, FieldSchema field) {
     DataType expected = field.arrayElement();
     DataType actual = Objects.requireNonNullElse(queries.elementType(), expected);
-    boolean isRounded = actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
-    if (actual != expected && !isRounded) {
+    boolean needsHalfPrecision =
+        actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
+    if (actual != expected && !needsHalfPrecision) {
       throw planError(
           "vector type must be the same, field "
               + field.name()
@@ -89,7 +91,7 @@ final class QueryVectors {
     }
     Column lists = out.build();
     VectorValues.check(lists.elements(actual));
-    return isRounded ? VectorValues.listsToHalfPrecision(lists, expected) : lists;
+    return needsHalfPrecision ? VectorValues.listsToHalfPrecision(lists, expected) : lists;
   }
 
   /// Returns the query strings for a field that is the output of `function`. Throws

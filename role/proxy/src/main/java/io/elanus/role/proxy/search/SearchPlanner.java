@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class SearchPlanner {
-  private static final Set<String> HINTS = Set.of("iterative_filter", "disable");
+  private static final Set<String> KNOWN_HINTS = Set.of("iterative_filter", "disable");
 
   private final ProxyConfig config;
   private final SearchParamsCache paramsCache = new SearchParamsCache();
@@ -199,7 +199,7 @@ public final class SearchPlanner {
     String outer = RequestParams.getString(params, "hints");
     String inner = searchParams.remove("hints");
     String hints = !outer.isEmpty() || inner == null ? outer : inner.replace("\"", "");
-    if (!hints.isEmpty() && !HINTS.contains(hints) && !searchParams.containsKey("radius")) {
+    if (!hints.isEmpty() && !KNOWN_HINTS.contains(hints) && !searchParams.containsKey("radius")) {
       throw DbException.invalid("hints: " + hints + " not supported");
     }
   }

@@ -312,9 +312,9 @@ public final class IndexParamsResolver {
     }
     DataType dataType = field.type();
     // STL_SORT accepts an array only if it is a sub-field of a struct array.
-    boolean isSorted = type.equals("STL_SORT") && StructRows.structOf(field.name()) != null;
+    boolean isSortedSubField = type.equals("STL_SORT") && StructRows.structOf(field.name()) != null;
     if (dataType == DataType.ARRAY
-        && (type.equals("INVERTED") || type.equals("BITMAP") || isSorted)) {
+        && (type.equals("INVERTED") || type.equals("BITMAP") || isSortedSubField)) {
       dataType = field.arrayElement();
     }
     boolean isNumeric = dataType.isInteger() || dataType.isFloating();

@@ -92,7 +92,7 @@ public final class DeleteTask {
         .run(collection, partition, filter)
         .thenCompose(timeTick -> {
           int deleted = deletedBefore + delete.deleted();
-          if (!collection.primaryKey().isAutoId() || !delete.skippedKeys()) {
+          if (!collection.primaryKey().isAutoId() || !delete.hasSkippedKeys()) {
             return CompletableFuture.completedFuture(buildResponse(collection, deleted, timeTick));
           }
           if (pass == MAX_PASSES) {

@@ -29,7 +29,7 @@ final class FilteredDelete {
   private final ProxyDeps deps;
   private final ShardReader shardReader;
 
-  private final ReadModifyWrite update;
+  private final ReadModifyWrite readModifyWrite;
 
   /// The keys of each shard's latest attempt, in ascending order.
   private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
@@ -40,7 +40,7 @@ final class FilteredDelete {
     this.deps = deps;
     this.shardReader = shardReader;
 
-    this.update = new ReadModifyWrite(deps.retry(), shardReader, write);
+    this.readModifyWrite = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
   /// Runs the delete and returns its largest time tick.
@@ -48,7 +48,7 @@ final class FilteredDelete {
       CachedCollection collection, PartitionId partition, String filter) {
     List<PartitionId> partitions =
         partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
-    return update.run(
+    return readModifyWrite.run(
         collection,
         collection.meta().vchannels(),
         (context, shards, guarantee) ->
@@ -70,7 +70,7 @@ final class FilteredDelete {
   }
 
   /// Returns whether a key that matched at first no longer did in a retry.
-  boolean skippedKeys() {
+  boolean hasSkippedKeys() {
     return skippedKeys;
   }
 

@@ -48,15 +48,15 @@ final class PartialUpdateMerger {
 
   /// The context that memory is charged to. The context passed to [#merge] does not track memory in
   /// a retry.
-  private final CallContext request;
+  private final CallContext requestContext;
 
   /// The largest merge reservation of any attempt. A retry that finds larger rows reserves only the
   /// difference.
   private final AtomicLong reservedBytes = new AtomicLong();
 
-  PartialUpdateMerger(ProxyDeps deps, ShardReader shardReader, CallContext request) {
+  PartialUpdateMerger(ProxyDeps deps, ShardReader shardReader, CallContext requestContext) {
     this.deps = deps;
-    this.request = request;
+    this.requestContext = requestContext;
     this.shardReader = shardReader;
   }
 
@@ -99,7 +99,7 @@ final class PartialUpdateMerger {
           long bytes = mergeBytes(collection.schema(), outputs, rows, stored);
           long more = Math.max(0, bytes - reservedBytes.getAndAccumulate(bytes, Math::max));
           return deps.withMemory(
-              request,
+              requestContext,
               collection,
               more,
               () -> {

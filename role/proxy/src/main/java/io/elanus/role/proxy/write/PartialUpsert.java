@@ -34,7 +34,7 @@ final class PartialUpsert {
   private final WalWriter.Write write;
   private final WriteRequest.Upsert request;
   private final ShardReader shardReader;
-  private final ReadModifyWrite update;
+  private final ReadModifyWrite readModifyWrite;
 
   /// The keys of the rows to insert: generated with auto ids, and the client's otherwise. Set by
   /// the first [#run], so that retries write the same keys.
@@ -51,7 +51,7 @@ final class PartialUpsert {
     this.write = write;
     this.request = request;
     this.shardReader = shardReader;
-    this.update = new ReadModifyWrite(deps.retry(), shardReader, write);
+    this.readModifyWrite = new ReadModifyWrite(deps.retry(), shardReader, write);
   }
 
   CompletableFuture<WriteResponse> run(Input input) {
@@ -73,7 +73,7 @@ final class PartialUpsert {
                   collection,
                   bytes,
                   () -> prepare(context, merger, input, keys, shards, guarantee));
-      return update
+      return readModifyWrite
           .run(collection, RowRouter.shardsOf(collection, keys), step)
           .thenApply(timeTick ->
               new WriteResponse(

@@ -38,13 +38,13 @@ class AnalyzerFilesTest {
   private final ProxyApi proxy = cluster.proxy();
 
   /// The object store path of the resource `words`.
-  private String content = "";
+  private String contentPath = "";
 
   @BeforeEach
   void addStopWordsFile() {
     byte[] words = "of\nthe\n".getBytes(UTF_8);
-    content = FileResourceMeta.contentPath(8, Sha256.hex(words));
-    cluster.files.put(new FileResourceMeta(8, "words", "my/stop.txt", content), words);
+    contentPath = FileResourceMeta.contentPath(8, Sha256.hex(words));
+    cluster.files.put(new FileResourceMeta(8, "words", "my/stop.txt", contentPath), words);
   }
 
   private static String params(String resource, String file) {
@@ -93,7 +93,7 @@ class AnalyzerFilesTest {
   @Test
   void bindsFileContentsToNewFields() {
     assertThat(filesOfCreated(create(params("words", "stop.txt"), Map.of())))
-        .isEqualTo(Map.of("words", content));
+        .isEqualTo(Map.of("words", contentPath));
     assertThat(filesOfCreated(create("", Map.of("words", "a client's")))).isEmpty();
   }
 
