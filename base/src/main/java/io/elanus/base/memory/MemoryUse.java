@@ -7,7 +7,7 @@ import java.util.Locale;
 ///
 /// Immutable.
 public enum MemoryUse {
-  /// Requests, their expansion, their intermediate results and their responses.
+  /// Requests, their parsed form, their intermediate results and their responses.
   REQUESTS(true, 30),
   /// Queued appends, the WAL's tail and flush buffers.
   WAL(true, 10),

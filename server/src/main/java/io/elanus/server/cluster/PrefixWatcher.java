@@ -130,8 +130,8 @@ final class PrefixWatcher implements AutoCloseable {
           if (failure == null) {
             next.complete(null);
           } else {
-            nextRefresh.compareAndSet(
-                next, null); // A full mailbox rejects the task that would reset this.
+            // If the loop's queue was full, the task that resets `nextRefresh` never ran.
+            nextRefresh.compareAndSet(next, null);
             next.completeExceptionally(failure);
           }
         });

@@ -22,8 +22,8 @@ public record BrowserConfig(
                     + " addresses; `*` accepts all. If empty, only ports bound to loopback check it.")
         String allowedHosts) {
   public BrowserConfig {
-    OriginList.parse(
-        "elanus.http.allowedOrigins", allowedOrigins); // Validates the list at startup.
+    // Validates the list at startup.
+    OriginList.parse("elanus.http.allowedOrigins", allowedOrigins);
   }
 
   OriginList origins() {

@@ -25,7 +25,7 @@ public final class JsonHeapEstimator {
             case ':' -> MEMBER_BYTES;
             case '[' -> ARRAY_BYTES;
             case '{' -> OBJECT_BYTES;
-            case '\\' -> isAsciiEscape(json, i, offset + length) ? OBJECT_BYTES : 1;
+            case '\\' -> isBracketEscape(json, i, offset + length) ? OBJECT_BYTES : 1;
             default -> 1;
           };
     }
@@ -34,7 +34,7 @@ public final class JsonHeapEstimator {
 
   /// Returns whether a Unicode escape for U+005x or U+007x, which include `[` and `{`, starts at
   /// `offset`. They count because the content of a string may itself be parsed as JSON.
-  private static boolean isAsciiEscape(byte[] json, int offset, int end) {
+  private static boolean isBracketEscape(byte[] json, int offset, int end) {
     return offset + 4 < end
         && json[offset + 1] == 'u'
         && json[offset + 2] == '0'

@@ -73,7 +73,9 @@ final class AutoIndexFamily implements IndexFamily {
     return VectorMetrics.isStructure(metric) ? FlatFamily.INSTANCE : HnswFamily.INSTANCE;
   }
 
-  /// Returns the HNSW codec: only a graph with neighbor codes reports AUTOINDEX as its type.
+  /// Returns the HNSW codec. A built index reports the type of its delegate, except for an HNSW
+  /// graph that stores quantized copies of each node's neighbors (*neighbor codes*). Only that
+  /// graph reports AUTOINDEX and is therefore written through this family.
   @Override
   public IndexCodec codec() {
     return HnswFamily.INSTANCE.codec();

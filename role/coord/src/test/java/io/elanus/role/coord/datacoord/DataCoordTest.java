@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 /// Tests flush reports, index builds and garbage collection against fake nodes.
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
-/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
-/// * id` to `10 * id + 9`.
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
+/// `10 * id` to `10 * id + 9`.
 ///
 /// Segments below 1,024 rows need no index file, and the DataNode runs two builds at a time.
 class DataCoordTest {
@@ -393,8 +393,8 @@ class DataCoordTest {
 
     assertThat(fixture.liveIds()).containsExactly(1L);
     assertThat(fixture.objects.list("segments/1/12/")).isEmpty();
-    fixture.flush(
-        3, PARTITION_2, SHARD_0, /* rows= */ 100); // A flush that was in flight during the drop.
+    // A flush that was in flight during the drop.
+    fixture.flush(3, PARTITION_2, SHARD_0, /* rows= */ 100);
     assertThat(fixture.liveIds()).containsExactly(1L);
   }
 

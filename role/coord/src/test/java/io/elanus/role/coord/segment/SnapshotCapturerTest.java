@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 /// Tests the contents of snapshots and their protection from garbage collection.
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
-/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
-/// * id` to `10 * id + 9`.
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
+/// `10 * id` to `10 * id + 9`.
 ///
 /// A capture's timestamp is `wal.lastTick + 10`, which is 1010 at first. Four small segments
 /// trigger a merge after 5 seconds.
@@ -66,8 +66,8 @@ class SnapshotCapturerTest {
   void capturesAllShardsUpToFlushTimestamp() {
     fixture.flush(1, /* rows= */ 100);
     CompletableFuture<Contents> pending = startCapture();
-    fixture.flush(
-        2, PARTITION_1, SHARD_1, /* rows= */ 100); // Still growing when the capture began.
+    // Still growing when the capture began.
+    fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);
     fixture.flush(900, /* rows= */ 100); // All its rows are newer than the capture.
     fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1, /* minTs= */ 500, /* maxTs= */ 600);
     fixture.flushDeltaLog(2, SHARD_0, /* entries= */ 1, /* minTs= */ 5000, /* maxTs= */ 6000);

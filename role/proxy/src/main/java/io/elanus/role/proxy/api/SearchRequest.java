@@ -57,7 +57,9 @@ public record SearchRequest(
   /// @param type a vector type, or VARCHAR for query strings
   /// @param elementType the vector type of an ARRAY_OF_VECTOR query; null to assume that of the
   ///   field
-  /// @param values one encoded vector, embedding list or UTF-8 string per query
+  /// @param values one vector, embedding list or UTF-8 string per query. A dense vector is its
+  ///   little-endian elements, a sparse vector its uint32 index and float32 value pairs, and an
+  ///   embedding list its concatenated vectors.
   /// @param declaredCount the `nq` of the request, or 0 if it is not set
   public record Queries(
       DataType type, @Nullable DataType elementType, List<byte[]> values, long declaredCount) {

@@ -19,6 +19,10 @@ public final class QuantizationParams {
   private QuantizationParams() {}
 
   /// Parses `m` and `nbits`, the parameters of a product quantizer.
+  ///
+  /// @param defaultSubspaces the default of `m`
+  /// @param stages the number of residual stages; 1 for plain PQ
+  /// @param isRefined the result of [#parseRefine]
   public static Quantization parseProduct(
       Map<String, String> params, int defaultSubspaces, int stages, boolean isRefined) {
     int subspaces =

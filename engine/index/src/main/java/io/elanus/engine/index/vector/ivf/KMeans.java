@@ -135,11 +135,11 @@ final class KMeans {
   }
 
   /// Supplies the address of a row as float32 values, converted into `buffer` if necessary.
-  private interface WideRow {
+  private interface Float32Rows {
     long addressOf(int row, long buffer);
   }
 
-  private IntArray assign(IntArray nearest, int bufferBytes, WideRow wide) {
+  private IntArray assign(IntArray nearest, int bufferBytes, Float32Rows rows) {
     ParallelRows.run(
         0,
         nearest.length(),
@@ -149,7 +149,7 @@ final class KMeans {
           MemorySegment buffer = context.allocate(bufferBytes);
           return row -> {
             try {
-              nearest.set(row, nearest(wide.addressOf(row, buffer.address()), dots));
+              nearest.set(row, nearest(rows.addressOf(row, buffer.address()), dots));
             } finally {
               Reference.reachabilityFence(buffer);
             }
