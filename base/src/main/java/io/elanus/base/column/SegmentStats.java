@@ -63,7 +63,7 @@ public record SegmentStats(
     spreads =
         spreads == null
             ? List.of()
-            : List.copyOf(spreads); // May be absent in catalogs of version 0.1.
+            : List.copyOf(spreads); // Absent in catalogs written by earlier builds.
   }
 
   /// Returns the statistics after setting every row's timestamp to `ts`.

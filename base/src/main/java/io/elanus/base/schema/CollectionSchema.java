@@ -47,7 +47,7 @@ public record CollectionSchema(
     structs =
         structs == null
             ? List.of()
-            : List.copyOf(structs); // Catalogs of version 0.1 may lack both lists.
+            : List.copyOf(structs); // Catalogs written by earlier builds may lack both lists.
     functions = functions == null ? List.of() : List.copyOf(functions);
   }
 

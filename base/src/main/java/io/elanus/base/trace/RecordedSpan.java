@@ -17,8 +17,8 @@ public final class RecordedSpan implements Span {
   private final Clock clock;
   private final Span delegate;
   private final long startNanos;
-  private final Map<String, Object> facts = new TreeMap<>();
-  private final List<RecordedSpan> steps = new ArrayList<>();
+  private final Map<String, Object> attributes = new TreeMap<>();
+  private final List<RecordedSpan> children = new ArrayList<>();
   private @Nullable String failure;
   private long endNanos;
   private boolean ended;
@@ -35,7 +35,7 @@ public final class RecordedSpan implements Span {
     return new RecordedSpan(name, clock, parent.child(name));
   }
 
-  /// An immutable snapshot of a span.
+  /// An immutable snapshot of a span, which the response to `explain` calls a *step*.
   ///
   /// @param name the operation that the span covers
   /// @param startUs the start in microseconds, relative to the root of the snapshot
@@ -62,28 +62,28 @@ public final class RecordedSpan implements Span {
         name,
         (startNanos - originNanos) / 1000,
         (end - startNanos) / 1000,
-        Map.copyOf(facts),
+        Map.copyOf(attributes),
         failure,
-        steps.stream().map(step -> step.snapshot(originNanos)).toList());
+        children.stream().map(child -> child.snapshot(originNanos)).toList());
   }
 
   @Override
-  public synchronized Span child(String child) {
-    RecordedSpan step = new RecordedSpan(child, clock, delegate.child(child));
-    steps.add(step);
-    return step;
+  public synchronized Span child(String childName) {
+    RecordedSpan child = new RecordedSpan(childName, clock, delegate.child(childName));
+    children.add(child);
+    return child;
   }
 
   @Override
   public synchronized Span with(String key, String value) {
-    facts.put(key, value);
+    attributes.put(key, value);
     delegate.with(key, value);
     return this;
   }
 
   @Override
   public synchronized Span with(String key, long value) {
-    facts.put(key, value);
+    attributes.put(key, value);
     delegate.with(key, value);
     return this;
   }

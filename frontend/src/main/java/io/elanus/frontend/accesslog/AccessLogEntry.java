@@ -8,7 +8,7 @@ import java.util.function.Function;
 /// @param startedMs the arrival time in epoch milliseconds
 /// @param durationNanos the time from arrival to response
 /// @param fields looks up a request field by its protobuf name, such as `collection_name`; returns
-///   an empty string if it is absent. No placeholder refers to a password.
+///   an empty string if it is absent. The log formats have no variable that reads a password.
 public record AccessLogEntry(
     String method,
     Client client,

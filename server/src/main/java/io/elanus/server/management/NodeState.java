@@ -110,6 +110,7 @@ public record NodeState(
   /// @param state `appending`, `acknowledging`, `queued` behind an earlier callback, or `callback`
   /// @param request id of the request that holds the locks
   /// @param keys the locked resource keys, as `DOMAIN:name`
+  /// @param progress the per-channel progress and the last error, named `way` in the JSON
   public record Broadcast(
       long id,
       String type,

@@ -7,7 +7,7 @@ public final class BuildVersion {
   /// The version of Elanus.
   public static final String PRODUCT = "0.1.0";
 
-  /// The Milvus release whose wire contract is implemented.
+  /// The Milvus release whose API is implemented.
   public static final String CONTRACT = "2.6";
 
   private BuildVersion() {}

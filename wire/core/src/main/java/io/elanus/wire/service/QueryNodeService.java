@@ -62,7 +62,7 @@ public interface QueryNodeService {
   /// @param modes the mmap and warm-up preferences; null is read as unspecified
   record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, @Nullable LoadModes modes) {
     public LoadSegment {
-      modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Version 0.1 may omit it.
+      modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Earlier builds omit it.
     }
 
     public LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas) {
@@ -100,7 +100,7 @@ public interface QueryNodeService {
   record ApplyDeletes(
       List<SegmentId> segments, @Nullable PartitionId partition, PrimaryKeys keys, long[] ticks) {
     public ApplyDeletes {
-      // Version 0.1 may omit it.
+      // Earlier builds omit it.
       partition = partition == null ? Message.Delete.ALL_PARTITIONS : partition;
     }
 
@@ -196,7 +196,7 @@ public interface QueryNodeService {
   /// @param limit bounds the result's size; null is read as [OutputLimit#LARGEST]
   record FetchRows(RowRef[] rows, List<FieldSchema> fields, @Nullable OutputLimit limit) {
     public FetchRows {
-      limit = limit == null ? OutputLimit.LARGEST : limit; // Version 0.1 may omit it.
+      limit = limit == null ? OutputLimit.LARGEST : limit; // Earlier builds omit it.
     }
 
     @Override

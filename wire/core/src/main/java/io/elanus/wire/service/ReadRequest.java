@@ -208,7 +208,7 @@ public sealed interface ReadRequest {
     }
   }
 
-  /// Supplies the default for proxies of version 0.1, which may omit the limit.
+  /// Supplies the default for proxies of earlier builds, which omit the limit.
   private static OutputLimit orLargest(@Nullable OutputLimit limit) {
     return limit == null ? OutputLimit.LARGEST : limit;
   }

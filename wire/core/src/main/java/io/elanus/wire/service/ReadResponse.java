@@ -30,7 +30,8 @@ public sealed interface ReadResponse {
     };
   }
 
-  /// The execution statistics of a read.
+  /// The execution statistics of a read. They also identify its snapshot: the shard
+  /// `waited.vchannel()` at `readTs`.
   ///
   /// @param readTs the MVCC timestamp at which the shard was read
   /// @param serviceUs the microseconds from the end of the guarantee wait to the response; a

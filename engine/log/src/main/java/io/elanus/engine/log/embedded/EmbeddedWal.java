@@ -29,9 +29,9 @@ import java.util.function.IntSupplier;
 /// unacknowledged append may survive in full or as a prefix of its records.
 ///
 /// A log that has lost an acknowledged record fails to open, or fails to read if an older segment
-/// is affected. Detection needs evidence that the record was durable: the durable mark, a later
-/// record, or the high-water mark passed to [#open]. The durable mark is exact after a process
-/// crash and may be several seconds old after a power failure.
+/// is affected. Detection needs evidence that the record was durable: the durable mark (a file with
+/// the last synced position), a later record, or the high-water mark passed to [#open]. The durable
+/// mark is exact after a process crash and may be several seconds old after a power failure.
 ///
 /// Only one process may use a directory at a time.
 ///

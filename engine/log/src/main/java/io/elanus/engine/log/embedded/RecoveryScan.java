@@ -9,8 +9,8 @@ import java.util.zip.CRC32C;
 /// Finds the end of the valid records in the newest segment during recovery.
 ///
 /// The first invalid record is treated as a torn tail unless there is evidence that it was durable,
-/// in which case the log is corrupt. The evidence is the caller's high-water mark, the durable
-/// mark, or a valid record of a later fsync group.
+/// in which case the log is corrupt. The evidence is the caller's high-water mark, the last synced
+/// position in the [DurableMark] file, or a valid record of a later fsync.
 ///
 /// A record's *sequence* is its message id, counted from 0. The *base* of a [LogSegment] is the
 /// sequence of its first record.

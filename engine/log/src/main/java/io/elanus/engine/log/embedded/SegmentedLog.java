@@ -18,7 +18,7 @@ import java.util.function.IntSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The segment files and durable mark of one PChannel's log. Implements recovery, appending,
+/// The segment files and [DurableMark] of one PChannel's log. Implements recovery, appending,
 /// rolling and truncation. Records become visible to readers through [LogSegment#durableEnd] and
 /// [#lastSequence].
 ///

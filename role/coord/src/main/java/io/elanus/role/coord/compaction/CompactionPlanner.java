@@ -29,8 +29,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Small segments with the same partition, shard and schema version are merged by size tier, so a
 /// row is rewritten only a few times before it is in a full segment. A single segment is rewritten
-/// if many of its rows are deleted or expired, or if it predates a function, whose output reads
-/// must otherwise compute.
+/// if many of its rows are deleted or expired, or if it predates a BM25 or MinHash function, so
+/// that its output is stored instead of computed by reads.
+///
+/// The *horizon* is the oldest timestamp that reads may still use. Rows deleted or expired after it
+/// must be kept.
 ///
 /// The deleted ratio is estimated by assuming that a delta log's entries are spread evenly over the
 /// rows that it may affect. Only delta logs entirely below both the checkpoint and the horizon

@@ -39,7 +39,7 @@ record ImportJob(
 
   /// The client's request.
   ///
-  /// @param files the paths of each file unit
+  /// @param files the paths of each input: one row-based file, or one NumPy file per column
   /// @param deadlineMs the deadline in epoch milliseconds, or 0 for none
   record Request(
       long jobId,
@@ -51,7 +51,7 @@ record ImportJob(
       long deadlineMs) {
     Request {
       files = files.stream().map(List::copyOf).toList();
-      options = options == null ? Map.of() : Map.copyOf(options); // May be absent in version 0.1.
+      options = options == null ? Map.of() : Map.copyOf(options); // Earlier builds omit it.
     }
   }
 

@@ -29,7 +29,7 @@ public final class ImportRequestValidator {
 
   /// Validates a request.
   ///
-  /// @param files the paths of each file unit
+  /// @param files the paths of each input: one row-based file, or one NumPy file per column
   /// @throws DbException PARAMETER_INVALID for an empty request or an invalid `auto_commit`;
   ///   IMPORT_FAILED for too many files or an unsupported file type or option
   public static void validate(List<List<String>> files, Map<String, String> options, int maxFiles) {

@@ -12,7 +12,8 @@
 /// - Versions increase, even across restarts.
 /// - A view never contains both a segment and its compaction outputs. A segment stays until its
 ///   outputs replace it, it is dropped, or its partition is released.
-/// - A segment enters a view with all its delta logs loaded, so the view's delta tick holds for it.
+/// - A segment enters a view with all its delta logs loaded, so it has every delete up to the
+///   view's delta tick.
 @NullMarked
 package io.elanus.role.coord.load;
 

@@ -28,7 +28,7 @@ public record SegmentRecord(
   public static final SegmentId NO_ROWS = new SegmentId(-1);
 
   public SegmentRecord {
-    // Version 0.1 stored 0 for a live segment.
+    // Earlier builds stored 0 for a live segment.
     replacedBy = replacedBy.stream().filter(id -> id.value() != 0).toList();
     attempts = attempts == null ? List.of() : List.copyOf(attempts);
   }

@@ -16,7 +16,8 @@ import java.util.Objects;
 ///
 /// @param collection empty if no collection is charged
 /// @param partitions the explicitly named partitions, which are charged too
-/// @param cost bytes for a write, query vectors for a search, and 1 otherwise
+/// @param cost bytes for a write, query vectors for a search, the length of the file paths for an
+///   import, and 1 otherwise
 public record QuotaRequest(
     RateClass rateClass, String database, String collection, List<String> partitions, double cost) {
   public QuotaRequest {

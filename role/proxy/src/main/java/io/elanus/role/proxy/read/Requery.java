@@ -183,8 +183,8 @@ public record Requery(
     Map<List<Object>, Batch> requested = new HashMap<>();
     int[] batchOf = new int[rows.keys().size()];
     for (int hit = 0; hit < batchOf.length; hit++) {
-      ReadResponse.Cost cost = rows.originOf(hit);
-      Origin origin = new Origin(cost.waited().vchannel(), cost.readTs());
+      ReadResponse.Cost source = rows.originOf(hit);
+      Origin origin = new Origin(source.waited().vchannel(), source.readTs());
       Object key = rows.keys().keyAt(hit);
       Batch batch = requested.get(List.of(origin, key));
       if (batch == null) {

@@ -48,6 +48,7 @@ public final class ShardReader {
     this.steps = steps;
   }
 
+  /// Returns the runner for the CPU-bound steps of a read, such as planning and merging.
   public ReadStepRunner steps() {
     return steps;
   }

@@ -478,6 +478,8 @@ class WriteTasksTest {
         proxy.insert(CONTEXT, insert(1, ids(2), vectors(1))), ErrorCode.TOO_MANY_REQUESTS, "");
   }
 
+  /// A write is *settled* once the proxy will no longer retry it. Each header carries the lowest
+  /// sequence that is not, so that the channel keeps its deduplication state.
   @Test
   void retriedWriteStaysUnsettled() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(/* shards= */ 1));

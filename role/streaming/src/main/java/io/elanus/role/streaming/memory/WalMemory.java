@@ -53,8 +53,8 @@ public final class WalMemory {
     return appends;
   }
 
-  /// Returns the gate for appends that hold key locks, since all holders of [#appends] may be
-  /// waiting for those locks.
+  /// Returns the gate for retries of conflicting read-modify-writes, which hold locks on their
+  /// primary keys. They cannot use [#appends], whose holders may all be waiting for those locks.
   public MemoryGate retries() {
     return retries;
   }

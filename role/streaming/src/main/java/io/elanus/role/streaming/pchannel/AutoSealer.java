@@ -73,7 +73,7 @@ final class AutoSealer {
     return chosen.values().stream().limit(MAX_SEALS).toList();
   }
 
-  /// Stamps Flush messages for the due segments while ticks remain.
+  /// Adds Flush messages for the due segments to the batch while it has time ticks left.
   void stamp(BatchStamper stamper, ChannelState working) {
     List<GrowingSegmentState> chosen = segmentsToSeal(working);
     for (ShardState shard : new ArrayList<>(working.shards())) {

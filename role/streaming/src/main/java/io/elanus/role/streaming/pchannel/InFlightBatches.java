@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// The window of batches that are stamped but not yet confirmed.
+/// The window of batches that are stamped with time ticks but not yet confirmed.
 ///
 /// Batches can finish out of order, for example when one carries only a tick, but they leave the
 /// window strictly in order. A published tick therefore never overtakes an earlier write.

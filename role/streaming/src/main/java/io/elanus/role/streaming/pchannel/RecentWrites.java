@@ -5,8 +5,9 @@ import io.elanus.base.time.HybridTs;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// The keys of a PChannel's latest writes, bounded to about 256 KiB. For ticks that were evicted or
-/// precede the current owner, every key is assumed to have been written.
+/// The primary key hashes of a PChannel's latest writes, which detect conflicts with a
+/// read-modify-write. Bounded to about 256 KiB: for ticks that were evicted or precede the current
+/// owner, every key is assumed to have been written.
 ///
 /// Confined to the sequencer's event loop.
 final class RecentWrites {

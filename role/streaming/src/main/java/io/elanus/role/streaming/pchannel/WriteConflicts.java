@@ -66,7 +66,7 @@ final class WriteConflicts {
     this.scheduler = scheduler;
   }
 
-  /// Returns true if `append` may be stamped now, or false if it is parked until [#requeue].
+  /// Returns true if `append` may get its time tick now, or false if it waits for [#requeue].
   ///
   /// @throws DbException INCONSISTENT_REQUERY if its precondition does not hold
   @SuppressWarnings("UndefinedEquals") // Response futures are compared by identity.

@@ -27,9 +27,10 @@ import java.util.concurrent.RejectedExecutionException;
 /// An embedded [MetaStore] on RocksDB. A commit thread evaluates queued transactions in order and
 /// writes them as one batch, so concurrent callers share an fsync. Reads run on the calling thread.
 ///
-/// The directory contains the database (`rocks`), the revision mark and the cached native library
-/// (`native`, which is safe to delete). RocksDB locks it against other processes. Values are read
-/// in full and should not exceed a few megabytes.
+/// The directory contains the database (`rocks`), the last committed revision (`revision.mark`,
+/// which reveals lost writes) and the cached native library (`native`, which is safe to delete).
+/// RocksDB locks it against other processes. Values are read in full and should not exceed a few
+/// megabytes.
 ///
 /// Thread-safe: `queueLock` guards the queue; writes are confined to the commit thread.
 public final class RocksMetaStore implements MetaStore {
