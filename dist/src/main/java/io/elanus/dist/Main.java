@@ -83,7 +83,7 @@ public final class Main {
         .formatted(
             BuildVersion.PRODUCT,
             commit.isEmpty() ? "unknown" : commit,
-            BuildVersion.CONTRACT,
+            BuildVersion.MILVUS_API,
             Runtime.version());
   }
 

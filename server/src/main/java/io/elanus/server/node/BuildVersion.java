@@ -8,7 +8,7 @@ public final class BuildVersion {
   public static final String PRODUCT = "0.1.0";
 
   /// The Milvus release whose API is implemented.
-  public static final String CONTRACT = "2.6";
+  public static final String MILVUS_API = "2.6";
 
   private BuildVersion() {}
 }

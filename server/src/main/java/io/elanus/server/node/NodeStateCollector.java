@@ -134,7 +134,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
         node.id().value(),
         node.roles().stream().map(Role::label).toList(),
         BuildVersion.PRODUCT,
-        BuildVersion.CONTRACT,
+        BuildVersion.MILVUS_API,
         runtime.port() < 0 ? "" : runtime.address() + ":" + runtime.port(),
         node.data(),
         (clock.nanoTime() - startedNanos) / 1_000_000_000,

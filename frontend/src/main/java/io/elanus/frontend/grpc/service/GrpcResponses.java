@@ -1,7 +1,6 @@
 package io.elanus.frontend.grpc.service;
 
 import com.google.protobuf.MessageLite;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallerInterceptor;

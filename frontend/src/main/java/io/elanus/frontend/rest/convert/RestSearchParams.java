@@ -1,7 +1,5 @@
 package io.elanus.frontend.rest.convert;
 
-import static io.elanus.frontend.rest.convert.RestJson.NODES;
-
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
