@@ -273,10 +273,18 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
     if (load == null) {
       begin(collection, target).step();
-    } else if (!load.isReleasing()) {
-      load.update(target);
+      return;
     }
-    // A load requested during a release starts in onReleased.
+    if (load.isReleasing()) {
+      return; // A load requested during a release starts in onReleased.
+    }
+    if (load.meta().createdTs().equals(target.createdTs())) {
+      load.update(target);
+    } else {
+      // The collection was released and loaded again since the last event. Its load modes may have
+      // changed in between, so the loaded copies cannot be kept.
+      load.release();
+    }
   }
 
   private CollectionLoad begin(CollectionMeta collection, LoadMeta target) {

@@ -9,6 +9,7 @@ import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
 import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING_NODE;
 import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,6 +23,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeDelegator;
 import io.elanus.role.coord.fixture.FakeQueryNode;
+import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -427,6 +429,28 @@ class QueryCoordTest {
     assertThat(fixture.delegator.shards).isEmpty();
     assertThat(fixture.queryNode.loaded).isEmpty();
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.NOT_LOADED);
+  }
+
+  /// Load modes such as mmap change while a collection is released and apply only to new copies.
+  @Test
+  void reloadsSegmentsWhenNextLoadIsRecordedBeforeReleaseIsHandled() {
+    fixture.flush(1, /* rows= */ 100);
+    fixture.load();
+    fixture.queryNode.autoComplete = false;
+    LoadMeta next =
+        requireNonNull(fixture.catalog.load(COLLECTION_ID)).withCreatedTs(new HybridTs(2));
+
+    fixture.catalog.loads.put(COLLECTION_ID, next);
+    fixture.queryCoord.loadDropped(COLLECTION_ID);
+    fixture.queryCoord.loadChanged(next);
+    fixture.threads.pump();
+
+    assertThat(fixture.loadedIds()).isEmpty();
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADING);
+    fixture.queryNode.finish(fixture.queryNode.pendingLoads.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.idsInView(SHARD_0)).containsExactly(1L);
   }
 
   @Test
