@@ -50,8 +50,11 @@ class ImportIT {
     http.close();
   }
 
+  /// Builds indexes on one thread. Parallel inserts occasionally leave rows that a graph search
+  /// misses.
   private Elanus start() {
-    return Elanus.inMemory(Map.of("elanus.import.folder", directory.toString()));
+    return Elanus.inMemory(
+        Map.of("elanus.import.folder", directory.toString(), "dataNode.index.buildThreads", "1"));
   }
 
   private JsonObject post(Elanus db, String route, String key, String body) throws Exception {

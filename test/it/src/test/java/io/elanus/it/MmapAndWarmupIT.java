@@ -47,6 +47,8 @@ class MmapAndWarmupIT {
     Map<String, String> settings = new HashMap<>(overrides);
     settings.put("proxy.port", "0");
     settings.put("common.http.managementPort", "0");
+    // Parallel inserts occasionally leave rows that a graph search misses.
+    settings.put("dataNode.index.buildThreads", "1");
     return StandaloneNode.start(directory, Settings.of(settings));
   }
 

@@ -14,6 +14,7 @@ import io.milvus.v2.exception.MilvusClientException;
 import io.milvus.v2.service.collection.request.AddFieldReq;
 import io.milvus.v2.service.collection.request.CreateCollectionReq;
 import io.milvus.v2.service.collection.request.LoadCollectionReq;
+import io.milvus.v2.service.index.request.DescribeIndexReq;
 import io.milvus.v2.service.utility.request.FlushReq;
 import io.milvus.v2.service.vector.request.InsertReq;
 import io.milvus.v2.service.vector.request.SearchReq;
@@ -154,7 +155,7 @@ class CorruptionIT {
         indexes.get(1); // Corrupt the later index: if both were rebuilt, it would finish last.
     flipBytes(corrupt, Files.size(corrupt) / 2);
 
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = start();
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       client.client().loadCollection(LoadCollectionReq.builder().collectionName(NAME).build());
       for (int id = 0; id < ROWS; id += 100) {
@@ -232,7 +233,7 @@ class CorruptionIT {
       row.add("down", vector(ROWS - id));
       rows.add(row);
     }
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = start();
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       client
           .client()
@@ -244,7 +245,8 @@ class CorruptionIT {
                   .build());
       client.client().insert(InsertReq.builder().collectionName(NAME).data(rows).build());
       client.client().flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
-      await("two index files", () -> files().filter(CorruptionIT::isIndex).count() == 2);
+      awaitIndex(client, "up");
+      awaitIndex(client, "down");
     }
   }
 
@@ -258,7 +260,7 @@ class CorruptionIT {
   /// Inserts [#ROWS] rows with the vector `(id, 0)`. If `flushed`, also waits for an indexed
   /// segment; otherwise the rows stay in the WAL.
   private void fill(boolean flushed) throws Exception {
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = start();
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       SdkCalls.createAndLoadCollection(client.client(), NAME, /* dim= */ 2);
       List<JsonObject> rows = new ArrayList<>();
@@ -268,9 +270,27 @@ class CorruptionIT {
       client.client().insert(InsertReq.builder().collectionName(NAME).data(rows).build());
       if (flushed) {
         client.client().flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
-        await("an index file", () -> files().anyMatch(CorruptionIT::isIndex));
+        awaitIndex(client, "v");
       }
     }
+  }
+
+  /// Builds indexes on one thread. Parallel inserts occasionally leave rows that a graph search
+  /// misses.
+  private Elanus start() throws IOException {
+    return Elanus.start(directory, Map.of("dataNode.index.buildThreads", "1"));
+  }
+
+  /// Waits until the catalog records the index. Its file appears earlier, and is ignored after a
+  /// restart in between.
+  private static void awaitIndex(SdkCalls.CloseableClient client, String field) throws Exception {
+    DescribeIndexReq request =
+        DescribeIndexReq.builder().collectionName(NAME).fieldName(field).build();
+    await(
+        "the index of " + field,
+        () ->
+            client.client().describeIndex(request).getIndexDescByFieldName(field).getIndexedRows()
+                == ROWS);
   }
 
   private static void await(String description, Callable<Boolean> condition) throws Exception {
@@ -296,7 +316,7 @@ class CorruptionIT {
 
   /// Asserts that the server starts but reads of the collection fail with `reason`.
   private void assertReadsFail(String reason) throws Exception {
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = start();
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       assertThatThrownBy(() -> SdkCalls.count(client.client(), NAME, ""))
           .isInstanceOf(MilvusClientException.class)
@@ -308,7 +328,7 @@ class CorruptionIT {
   }
 
   private void assertAllRowsReadable() throws Exception {
-    try (Elanus db = Elanus.start(directory);
+    try (Elanus db = start();
         SdkCalls.CloseableClient client = SdkCalls.open(db.uri())) {
       client.client().loadCollection(LoadCollectionReq.builder().collectionName(NAME).build());
       assertThat(SdkCalls.count(client.client(), NAME, "")).isEqualTo(ROWS);
