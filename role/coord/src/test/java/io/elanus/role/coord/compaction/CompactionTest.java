@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 /// Tests automatic, manual and clustering compaction, including crash recovery.
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
-/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
-/// * id` to `10 * id + 9`.
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
+/// `10*id` to `10*id+9`.
 ///
 /// Four small segments trigger a merge after 5 seconds; `flushFourSmallSegments` flushes segments 1
 /// to 4 with 100 rows each. A segment is rewritten if over 20% of its rows are deleted. Files are

@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 /// Tests flush reports, index builds and garbage collection against fake nodes.
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
-/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
-/// * id` to `10 * id + 9`.
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
+/// `10*id` to `10*id+9`.
 ///
 /// Segments below 1,024 rows need no index file, and the DataNode runs two builds at a time.
 class DataCoordTest {

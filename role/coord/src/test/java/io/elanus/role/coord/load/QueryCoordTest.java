@@ -40,8 +40,8 @@ import org.junit.jupiter.api.Test;
 /// Tests loading, view changes and failure handling with a single replica.
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
-/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
-/// * id` to `10 * id + 9`.
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
+/// `10*id` to `10*id+9`.
 ///
 /// Segments below 1,024 rows need no index file, and four small segments trigger a merge after 5
 /// seconds. The fake QueryNode treats an object that starts with a zero byte as corrupt.

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 /// Tests the contents of snapshots and their protection from garbage collection.
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
-/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks `10
-/// * id` to `10 * id + 9`.
+/// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
+/// `10*id` to `10*id+9`.
 ///
 /// A capture's timestamp is `wal.lastTick + 10`, which is 1010 at first. Four small segments
 /// trigger a merge after 5 seconds.
