@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /// Compares element-level search in growing and sealed segments with a sorted reference list.
 ///
-/// Each row has a struct array `s` of up to four elements with a vector, a price and the name `"p"
-/// + price % 3`. Hits are written as `row/element at score`.
+/// Each row has a struct array `s` of up to four elements with a vector, a price and one of the
+/// names `p0` to `p2`, by price. Hits are written as `row/element at score`.
 class ElementSearchTest {
   private static final int ROWS = 900;
   private static final int K = 40;

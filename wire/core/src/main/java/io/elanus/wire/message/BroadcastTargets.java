@@ -16,7 +16,7 @@ public enum BroadcastTargets {
   /// Every shard of a collection, and the control channel.
   SHARDS("VChannels + CChannel"),
   /// Every PChannel. The control channel's copy serves as the copy for its own PChannel.
-  PCHANNELS("all PChannels, the CChannel's copy for its own");
+  PCHANNELS("all PChannels");
 
   private final String text;
 

@@ -240,7 +240,7 @@ public final class ChunkCursor {
 
   private long[] wideLongs(int slot, long @Nullable [] reuse) {
     long[] buffer = reuse == null ? new long[CHUNK_ROWS] : reuse;
-    switch (type(slot)) {
+    switch (type(slot).physicalType()) {
       case INT32 -> {
         int[] values = ints(slot);
         for (int i = 0; i < rows; i++) {
@@ -253,7 +253,7 @@ public final class ChunkCursor {
           buffer[i] = values[i];
         }
       }
-      case INT8, BOOL -> {
+      case INT8, BOOLEAN -> {
         byte[] values = bytes(slot);
         for (int i = 0; i < rows; i++) {
           buffer[i] = values[i];
