@@ -1,5 +1,7 @@
 package io.elanus.engine.index;
 
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
+import io.elanus.engine.index.vector.qg.QuantizedGraphFamily;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
@@ -24,9 +26,6 @@ import java.util.Map;
 /// Thread-safe: stateless.
 final class AutoIndexFamily implements IndexFamily {
   static final IndexFamily INSTANCE = new AutoIndexFamily();
-
-  /// Higher than the default of HNSW, because users of AUTOINDEX expect good recall without tuning.
-  private static final int DEFAULT_EF = 64;
 
   private AutoIndexFamily() {}
 
@@ -54,30 +53,32 @@ final class AutoIndexFamily implements IndexFamily {
   @Override
   public int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
       throws InvalidParamException {
-    return IndexParamParser.candidateCount(params, "ef", Math.max(k, DEFAULT_EF), k, minEf);
+    return HnswFamily.INSTANCE.parseEf(type, k, minEf, params);
   }
 
   @Override
   public VectorIndex build(
       BuildParams params, MetricType metric, Column vectors, BuildContext context) {
-    return delegate(vectors.type(), metric).build(params, metric, vectors, context);
+    return delegate(vectors.type(), vectors.dim(), metric).build(params, metric, vectors, context);
   }
 
-  private static IndexFamily delegate(DataType dataType, MetricType metric) {
+  private static IndexFamily delegate(DataType dataType, int dim, MetricType metric) {
     if (dataType == DataType.SPARSE_FLOAT_VECTOR) {
       return SparseFamily.INSTANCE;
     }
     if (metric == MetricType.MHJACCARD) {
       return MinHashFamily.INSTANCE;
     }
+    if (ScanCodes.suits(dataType, dim)) {
+      return QuantizedGraphFamily.INSTANCE;
+    }
     return VectorMetrics.isStructure(metric) ? FlatFamily.INSTANCE : HnswFamily.INSTANCE;
   }
 
-  /// Returns the HNSW codec. A built index reports the type of its delegate, except for an HNSW
-  /// graph that stores quantized copies of each node's neighbors (*neighbor codes*). Only that
-  /// graph reports AUTOINDEX and is therefore written through this family.
+  /// Returns the codec of the quantized graph, which is the only index that reports the type
+  /// AUTOINDEX. The other delegates report their own types.
   @Override
   public IndexCodec codec() {
-    return HnswFamily.INSTANCE.codec();
+    return QuantizedGraphFamily.INSTANCE.codec();
   }
 }

@@ -118,14 +118,11 @@ class IndexParamsTest {
 
   @Test
   void appliesSearchDefaultsAndBounds() {
+    // 0 leaves the default to each segment's index.
     assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, Map.of()).ef())
-        .isEqualTo(16);
+        .isZero();
     assertThat(
-            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, /* k= */ 100, Map.of())
-                .ef())
-        .isEqualTo(100);
-    assertThat(
-            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, /* k= */ 10, Map.of()).ef())
+            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, Map.of("ef", "64")).ef())
         .isEqualTo(64);
     assertThat(
             IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, /* k= */ 100, Map.of())

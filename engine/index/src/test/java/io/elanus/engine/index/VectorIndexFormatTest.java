@@ -45,8 +45,7 @@ class VectorIndexFormatTest {
           BuildParams.flat(),
           BuildParams.hnsw(/* m= */ 6, /* efConstruction= */ 40),
           BuildParams.ivfFlat(/* nlist= */ 8),
-          new BuildParams(
-              IndexType.AUTOINDEX, /* m= */ 6, /* efConstruction= */ 40, /* nlist= */ 0),
+          BuildParams.auto(),
           quantized(IndexType.HNSW_SQ),
           quantized(IndexType.HNSW_PRQ),
           quantized(IndexType.DISKANN),
@@ -216,7 +215,7 @@ class VectorIndexFormatTest {
       ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
       int checksumOffset =
           SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * header.getInt(SECTION_COUNT_OFFSET);
-      header.putInt(VERSION_OFFSET, 7);
+      header.putInt(VERSION_OFFSET, 8);
       CRC32C crc = new CRC32C();
       crc.update(newer, 0, checksumOffset);
       header.putInt(checksumOffset, (int) crc.getValue());
@@ -226,13 +225,14 @@ class VectorIndexFormatTest {
           .matches(e -> e.code() == ErrorCode.OPERATION_UNSUPPORTED && !e.isRetriable())
           .withMessageContainingAll(
               "object " + KEY,
-              "format version 7",
-              "reads up to 6",
+              "format version 8",
+              "reads up to 7",
               "start it with the newer version");
     }
   }
 
-  /// Version 2 introduced quantized indexes, and version 3 the Fast Scan layout.
+  /// Version 2 introduced quantized indexes, version 3 the Fast Scan layout, and version 7 the
+  /// quantized graph.
   @Test
   void writesOldestSufficientVersion() throws IOException {
     for (BuildParams buildParams : INDEX_PARAMS) {
@@ -240,9 +240,10 @@ class VectorIndexFormatTest {
       int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(VERSION_OFFSET);
       boolean isFastScan =
           List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(buildParams.type());
+      int unquantized = buildParams.type() == IndexType.AUTOINDEX ? 7 : 1;
       assertThat(version)
           .as("%s", buildParams)
-          .isEqualTo(isFastScan ? 3 : buildParams.quantization() != null ? 2 : 1);
+          .isEqualTo(isFastScan ? 3 : buildParams.quantization() != null ? 2 : unquantized);
     }
   }
 

@@ -332,14 +332,14 @@ public final class VectorIndexBench {
     TopK out = new TopK();
     long hits = 0;
     long expected = 0;
-    long cpuNanos = 0;
+    // Reading the clock is a system call, so it is not done per query. The peers do the same.
+    long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     for (int q = 0; q < queryCount; q++) {
-      long before = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
       index.search(queries, q, k, params, filter, out);
-      cpuNanos += ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
       hits += countTrueHits(out, truth[q]);
       expected += truth[q].length;
     }
+    long cpuNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - before;
     return new Point((double) hits / Math.max(1, expected), queryCount / (cpuNanos / 1e9));
   }
 

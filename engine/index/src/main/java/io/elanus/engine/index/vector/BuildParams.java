@@ -20,7 +20,7 @@ public record BuildParams(
     int nlist,
     @Nullable Quantization quantization,
     MinHashParams minHashParams) {
-  /// With 32 neighbors at level 0, the neighbor codes of a node fill exactly two groups of 16.
+  /// The parameters of the HNSW graph that AUTOINDEX builds for binary and low-dimensional vectors.
   private static final int AUTO_M = 16;
 
   private static final int AUTO_EF_CONSTRUCTION = 240;

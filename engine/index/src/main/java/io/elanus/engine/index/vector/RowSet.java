@@ -59,6 +59,19 @@ public final class RowSet {
     return cardinality;
   }
 
+  /// Returns the number of rows of the set in `[from, from + length)`; `from` is a multiple of 64.
+  public int count(int from, int length) {
+    if (from == 0 && length >= rows) {
+      return cardinality;
+    }
+    int count = 0;
+    for (int i = 0; i < length; i += Long.SIZE) {
+      long word = words[(from + i) >> 6];
+      count += Long.bitCount(length - i >= Long.SIZE ? word : word & (1L << length) - 1);
+    }
+    return count;
+  }
+
   /// Returns the length of the bit set, which is the row count of the segment.
   public int rows() {
     return rows;

@@ -33,7 +33,8 @@ class VectorIndexProperties {
       List.of(
           BuildParams.flat(),
           BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 80),
-          BuildParams.ivfFlat(/* nlist= */ 16));
+          BuildParams.ivfFlat(/* nlist= */ 16),
+          BuildParams.auto());
 
   private static VectorIndex build(
       BuildParams buildParams, MetricType metric, TestVectors vectors) {
@@ -149,8 +150,7 @@ class VectorIndexProperties {
     for (BuildParams buildParams :
         List.of(
             BuildParams.hnsw(/* m= */ 12, /* efConstruction= */ 100),
-            new BuildParams(
-                IndexType.AUTOINDEX, /* m= */ 12, /* efConstruction= */ 100, /* nlist= */ 0))) {
+BuildParams.auto())) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
       filters.forEach((name, filter) -> {
         double recall =
@@ -383,40 +383,6 @@ class VectorIndexProperties {
     }
   }
 
-  @Test
-  void neighborCodesPreserveRecallAtEqualEf() {
-    for (MetricType metric : METRICS) {
-      for (int dim : new int[] {32, 50, 200}) {
-        TestVectors all =
-            TestVectors.clustered(/* seed= */ 13, /* count= */ 6060, dim, /* clusters= */ 60);
-        TestVectors base = all.slice(0, 6000);
-        TestVectors queries = all.slice(6000, 6060);
-        VectorIndex plain =
-            build(BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60), metric, base);
-        VectorIndex quantized =
-            build(
-                new BuildParams(
-                    IndexType.AUTOINDEX, /* m= */ 8, /* efConstruction= */ 60, /* nlist= */ 0),
-                metric,
-                base);
-        assertThat(quantized.type()).isEqualTo(IndexType.AUTOINDEX);
-        SearchParams params = SearchParams.ofEf(100);
-        double baseline = TestVectors.recall(plain, base, queries, /* k= */ 10, params, null);
-        double recall = TestVectors.recall(quantized, base, queries, /* k= */ 10, params, null);
-        assertThat(recall).as("%s dim %s", metric, dim).isGreaterThan(baseline - 0.04);
-        double filtered =
-            TestVectors.recall(
-                quantized,
-                base,
-                queries,
-                /* k= */ 10,
-                params,
-                TestVectors.randomSet(/* seed= */ 2, 6000, /* fraction= */ 0.5));
-        assertThat(filtered).as("%s dim %s filtered", metric, dim).isGreaterThan(0.95);
-      }
-    }
-  }
-
   /// Rare values that are a hundred times larger must not degrade the codes of the other rows.
   @Test
   void autoIndexPreservesRecallWithOutliers() {
@@ -428,26 +394,12 @@ class VectorIndexProperties {
                 .withOutliers(5, fraction, -250);
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
-        SearchParams params = SearchParams.ofEf(100);
-        VectorIndex plain =
-            build(BuildParams.hnsw(/* m= */ 8, /* efConstruction= */ 60), metric, base);
-        VectorIndex auto =
-            build(
-                new BuildParams(
-                    IndexType.AUTOINDEX, /* m= */ 8, /* efConstruction= */ 60, /* nlist= */ 0),
-                metric,
-                base);
-        double baseline = TestVectors.recall(plain, base, queries, /* k= */ 10, params, null);
-        double recall = TestVectors.recall(auto, base, queries, /* k= */ 10, params, null);
-        assertThat(recall).as("%s fraction %s", metric, fraction).isGreaterThan(baseline - 0.04);
+        VectorIndex auto = build(BuildParams.auto(), metric, base);
+        assertThat(TestVectors.recall(auto, base, queries, /* k= */ 10, SearchParams.DEFAULT, null))
+            .as("%s fraction %s", metric, fraction)
+            .isGreaterThan(0.99);
       }
     }
   }
 
-  @Test
-  void autoIndexBuildsPlainHnswForLowDimensions() {
-    TestVectors base =
-        TestVectors.clustered(/* seed= */ 13, /* count= */ 500, /* dim= */ 8, /* clusters= */ 6);
-    assertThat(build(BuildParams.auto(), MetricType.L2, base).type()).isEqualTo(IndexType.HNSW);
-  }
 }

@@ -19,9 +19,6 @@ public final class ExactScan {
 
   private static final int MAX_TILE_ROWS = 1024;
 
-  /// Must not exceed the initial batch capacity of [SearchScratch].
-  private static final int RESCORE_BATCH_SIZE = 64;
-
   private final VectorRows rows;
   private final SearchParams params;
   private final QueryBatch queries;
@@ -156,28 +153,14 @@ public final class ExactScan {
     }
   }
 
-  /// Scores the first `count` candidates of the scratch's pool with the original vectors and offers
-  /// those that `filter` accepts. A null filter accepts all.
-  public static void rescore(
-      VectorRows rows, SearchScratch scratch, int count, @Nullable RowSet filter, TopK out) {
-    QueryBatch queries = scratch.queries;
-    int next = 0;
-    while (next < count) {
-      WorkScope.checkCancelled();
-      int n = 0;
-      for (; next < count && n < RESCORE_BATCH_SIZE; next++) {
-        int row = ScoredId.id(scratch.pool.keys[next]);
-        if (filter == null || filter.contains(row)) {
-          scratch.ids[n++] = row;
-        }
-      }
-      rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
-      offerGathered(
-          rows, /* firstRow= */ 0, SearchParams.DEFAULT, scratch.ids, scratch.similarities, n, out);
+  /// Returns the lowest similarity that can still enter the result, given the search range.
+  public static float minCompetitiveSimilarity(VectorRows rows, SearchParams params, TopK out) {
+    if (out.isFull() || !params.isRange()) {
+      return minCompetitiveSimilarity(rows, out);
     }
+    return rows.metric().isLargerBetter() ? params.radius() : -params.radius();
   }
 
-  /// Returns the lowest similarity that can still enter the result.
   private static float minCompetitiveSimilarity(VectorRows rows, TopK out) {
     if (!out.isFull()) {
       return Float.NEGATIVE_INFINITY;

@@ -32,22 +32,7 @@ public final class SearchScratch {
 
   public final CandidatePool pool = new CandidatePool();
 
-  /// The Fast Scan scores of one node's neighbors.
-  public short[] codeScores = new short[0];
-
-  /// The Fast Scan lookup table, with 16 entries per subspace.
-  public byte[] codeTable = new byte[0];
-
-  /// The entries of `codeTable` before they are rounded to bytes.
-  public float[] partialScores = new float[0];
-
-  /// The query, padded with zeros to whole subspaces.
-  public float[] codeQuery = new float[0];
-
   public final QuantizedQuery quantizedQuery = new QuantizedQuery();
-
-  /// Consumes prefetching loads, so that the JIT compiler does not eliminate them.
-  public long prefetchSink;
 
   public final LongHeap candidates = new LongHeap();
   public final TopK results = new TopK();
@@ -59,19 +44,6 @@ public final class SearchScratch {
       ids = new int[n];
       auxIds = new int[n];
       similarities = new float[n];
-    }
-  }
-
-  /// Sizes the buffers for a 4-bit lookup table and the scores of one neighbor list.
-  public void ensureCodes(int subspaces, int subDim, int neighbors) {
-    // The kernels derive the shape from the array lengths, so the lengths must match exactly.
-    if (codeTable.length != 16 * subspaces || codeQuery.length != subspaces * subDim) {
-      codeTable = new byte[16 * subspaces];
-      partialScores = new float[16 * subspaces];
-      codeQuery = new float[subspaces * subDim];
-    }
-    if (codeScores.length < neighbors) {
-      codeScores = new short[neighbors];
     }
   }
 

@@ -114,12 +114,38 @@ public final class VectorRows {
     return new VectorRows(column, metric, relocated, copy, norms);
   }
 
+  /// Returns a view whose distances define which rows are near each other: the Euclidean distance
+  /// for IP, and otherwise this instance's own metric.
+  public VectorRows asMetricSpace() {
+    return metric == MetricType.IP
+        ? new VectorRows(column, MetricType.L2, matrix, memory, null)
+        : this;
+  }
+
+  /// Copies a numeric row to the start of `out`, normalized for COSINE.
+  ///
+  /// @param buffer the address of [#queryBytes] bytes of scratch memory
+  public void copyRow(int row, long buffer, float[] out) {
+    int dim = dim();
+    NativeMemory.copyOut(asQuery(row, buffer), out, dim);
+    if (normsAddress != 0) {
+      float factor = rowFactor(row);
+      for (int i = 0; i < dim; i++) {
+        out[i] *= factor;
+      }
+    }
+  }
+
   Column column() {
     return column;
   }
 
   public MetricType metric() {
     return metric;
+  }
+
+  public DataType type() {
+    return column.type();
   }
 
   public boolean isL2() {

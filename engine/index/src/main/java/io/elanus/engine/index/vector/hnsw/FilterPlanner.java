@@ -35,9 +35,6 @@ final class FilterPlanner {
   /// The step cost if accepted rows must be collected in a separate heap.
   private static final double FILTERED_STEP_COST = 5;
 
-  /// The filtered step cost with [NeighborCodes].
-  private static final double QUANTIZED_FILTERED_STEP_COST = 2.4;
-
   /// The step cost of a two-hop search, which reads many neighbor lists per step.
   private static final double TWO_HOP_STEP_COST = 20;
 
@@ -65,7 +62,6 @@ final class FilterPlanner {
   /// @param filter the accepted rows, or null for all
   static Strategy choose(
       HnswGraph graph,
-      boolean hasNeighborCodes,
       MetricType metric,
       SearchParams params,
       @Nullable RowSet filter,
@@ -86,7 +82,7 @@ final class FilterPlanner {
     double selectivity = (double) matching / rows;
     double exactCost = matching * EXACT_ROW_COST;
     double traversalCost =
-        step * (hasNeighborCodes ? QUANTIZED_FILTERED_STEP_COST : FILTERED_STEP_COST) / selectivity;
+        step * FILTERED_STEP_COST / selectivity;
     double twoHopCost = step * TWO_HOP_STEP_COST;
     boolean isExactCheap = exactCost <= EXACT_BONUS * Math.min(traversalCost, twoHopCost);
     if (matching <= ALWAYS_EXACT_ROWS || isExactCheap) {

@@ -1,5 +1,11 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.graph.GraphRepair;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.dense.SearchScratch;
@@ -19,10 +25,10 @@ import java.util.SplittableRandom;
 /// A node's level depends only on the seed and its row number, so all levels are known in advance.
 /// The highest node is the entry point from the start, and concurrent inserts never have to replace
 /// it. The other nodes are inserted in row order. The first 1,000 are inserted on one thread, so
-/// that the parallel inserts start from a connected graph.
+/// that the parallel inserts start from a connected graph. [GraphRepair] completes the graph.
 ///
 /// Thread-safe: each neighbor list is written under its lock stripe.
-final class HnswBuilder {
+final class HnswBuilder implements GraphRepair.Graph {
   private static final int SERIAL_ROWS = 1000;
   private static final int MAX_LEVEL = 24;
 
@@ -30,6 +36,8 @@ final class HnswBuilder {
   private static final long SEED_STRIDE = 0x9E3779B97F4A7C15L;
 
   private final VectorRows rows;
+  private final RowSet nodes;
+  private final int firstNode;
   private final NeighborTable table0;
   private final NeighborTable upperTable;
   private final HnswGraph graph;
@@ -37,10 +45,12 @@ final class HnswBuilder {
   private final Workspace temporary;
 
   private HnswBuilder(
-      VectorRows rows, int m, int efConstruction, BuildContext context, Workspace temporary) {
+      VectorRows rows, RowSet nodes, int m, int efConstruction, BuildContext context, Workspace temporary) {
     long seed = context.seed();
     this.temporary = temporary;
     this.rows = rows;
+    this.nodes = nodes;
+    firstNode = IntStream.range(0, rows.count()).filter(nodes::contains).findFirst().orElse(0);
     int count = rows.count();
     double scale = 1 / Math.log(m);
     int upperCount = 0;
@@ -81,16 +91,19 @@ final class HnswBuilder {
             new MemorySegment[] {table0.links, upperRows, upperStarts, upperTable.links});
   }
 
-  /// Builds the graph over all rows, in the context's workspace.
-  static HnswGraph build(VectorRows rows, int m, int efConstruction, BuildContext context) {
+  /// Builds the graph over the rows in `nodes`, in the context's workspace.
+  static HnswGraph build(VectorRows rows, RowSet nodes, int m, int efConstruction, BuildContext context) {
     int serial = Math.min(rows.count(), SERIAL_ROWS);
     BuildContext serialContext =
         new BuildContext(
             context.seed(), context.executor(), /* parallelism= */ 1, context.workspace());
     try (Workspace temporary = context.workspace().phase()) {
-      HnswBuilder builder = new HnswBuilder(rows, m, efConstruction, context, temporary);
+      HnswBuilder builder = new HnswBuilder(rows, nodes, m, efConstruction, context, temporary);
       ParallelRows.run(0, serial, serialContext, builder::worker);
       ParallelRows.run(serial, rows.count(), context, builder::worker);
+      if (rows.count() > 0) {
+        GraphRepair.repair(builder, nodes, rows.metric() != MetricType.IP, context);
+      }
       return builder.graph;
     } finally {
       rows.keepAlive();
@@ -99,19 +112,44 @@ final class HnswBuilder {
 
   /// Draws a node's level as `floor(-ln(u) × scale)`, where `u` is uniform in `(0, 1]` and is
   /// derived from the top 53 random bits.
-  private static int levelOf(long seed, int row, double scale) {
+  private int levelOf(long seed, int row, double scale) {
+    if (!nodes.contains(row)) {
+      return 0;
+    }
     long bits = new SplittableRandom(seed ^ row * SEED_STRIDE).nextLong();
     double uniform = ((bits >>> 11) + 1) * 0x1.0p-53;
-    return (int) Math.min(MAX_LEVEL, -Math.log(uniform) * scale);
+    int level = (int) Math.min(MAX_LEVEL, -Math.log(uniform) * scale);
+    // Without upper levels, a search would enter at row 0, which may not be a node.
+    return row > 0 && row == firstNode ? Math.max(1, level) : level;
   }
 
   private ParallelRows.Worker worker() {
     Inserter inserter = new Inserter();
     return row -> {
-      if (row != entryRow) {
+      if (row != entryRow && nodes.contains(row)) {
         inserter.insert(row);
       }
     };
+  }
+
+  @Override
+  public int degree() {
+    return graph.maxDegree0;
+  }
+
+  @Override
+  public long links(int node) {
+    return graph.list0(node);
+  }
+
+  @Override
+  public int[] entryPoints() {
+    return new int[] {entryRow};
+  }
+
+  @Override
+  public GraphRepair.Prober newProber() {
+    return new Inserter()::probe;
   }
 
   /// The per-thread state for inserting nodes.
@@ -133,6 +171,15 @@ final class HnswBuilder {
       } finally {
         Reference.reachabilityFence(this);
       }
+    }
+
+    int @Nullable [] probe(int row, int width) {
+      searcher.setQuery(rows.asQuery(row, query.address()), rows.rowFactor(row));
+      searcher.descend(0);
+      searcher.searchLevel0(width);
+      int[] best = new int[scratch.pool.size];
+      Arrays.setAll(best, i -> ScoredId.id(scratch.pool.keys[i]));
+      return (scratch.visited[row >> 6] >>> row & 1) != 0 ? null : best;
     }
 
     /// Links a row with its selected neighbors, in both directions, on each of its levels.

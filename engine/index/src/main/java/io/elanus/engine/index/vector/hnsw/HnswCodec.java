@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
@@ -18,16 +19,17 @@ import java.lang.foreign.MemorySegment;
 /// | kind | version | index types | level 0 section | additional sections |
 /// | --- | --- | --- | --- | --- |
 /// | 2 | 1 | HNSW | 10, see [HnswGraph] | none |
-/// | 4 | 1 | AUTOINDEX | 14, see [NeighborCodes] | 15, the codebooks |
+/// | 4 | 1 | AUTOINDEX of earlier builds | 14, see [#legacyStrideBytes] | 15, ignored |
 /// | 6 | 2 | HNSW_SQ, HNSW_PQ, HNSW_PRQ | 10 | see [DenseSections] |
 /// | 8 | 2 | DISKANN | 16, see [DiskNodeBlocks] | see [DenseSections] |
 ///
-/// Every kind stores the upper levels in sections 11 to 13.
+/// Every kind stores the upper levels in sections 11 to 13. A file with the sections of
+/// [NearDuplicates] has their version.
 ///
 /// Thread-safe: stateless.
 final class HnswCodec implements IndexCodec {
   private static final int KIND_PLAIN = 2;
-  private static final int KIND_NEIGHBOR_CODES = 4;
+  private static final int KIND_LEGACY_AUTO = 4;
   private static final int KIND_QUANTIZED = 6;
   private static final int KIND_DISKANN = 8;
 
@@ -36,20 +38,21 @@ final class HnswCodec implements IndexCodec {
   private static final int PARAM_UPPER_COUNT = 2;
   private static final int PARAM_MAX_LEVEL = 3;
   private static final int PARAM_ENTRY_SLOT = 4;
-  private static final int PARAM_SUB_DIM = 5;
+
+  /// 0 unless the index was built for AUTOINDEX. In kind 4, it is the dimension of a subspace.
+  private static final int PARAM_AUTO = 5;
 
   private static final int LINKS_0 = 10;
   private static final int UPPER_ROWS = 11;
   private static final int UPPER_STARTS = 12;
   private static final int UPPER_LINKS = 13;
-  private static final int NEIGHBOR_BLOCKS = 14;
-  private static final int CODEBOOKS = 15;
+  private static final int LEGACY_BLOCKS = 14;
   private static final int DISK_NODES = 16;
 
   @Override
   public boolean reads(int kind) {
     return kind == KIND_PLAIN
-        || kind == KIND_NEIGHBOR_CODES
+        || kind == KIND_LEGACY_AUTO
         || kind == KIND_QUANTIZED
         || kind == KIND_DISKANN;
   }
@@ -58,17 +61,14 @@ final class HnswCodec implements IndexCodec {
   public IndexFileWriter encode(VectorIndex index) {
     HnswIndex hnsw = (HnswIndex) index;
     HnswGraph graph = hnsw.graph();
-    NeighborCodes codes = hnsw.neighborCodes();
     QuantizedVectors quantized = hnsw.quantized();
     int kind =
         switch (hnsw.type()) {
           case HNSW -> KIND_PLAIN;
-          case AUTOINDEX -> KIND_NEIGHBOR_CODES;
           case DISKANN -> KIND_DISKANN;
           default -> KIND_QUANTIZED;
         };
-    int version = quantized == null ? 1 : 2;
-    int subDim = codes == null ? 0 : codes.subDim;
+    int version = !hnsw.duplicates().isEmpty() ? NearDuplicates.VERSION : quantized == null ? 1 : 2;
     IndexFileWriter file =
         new IndexFileWriter(
             index,
@@ -79,15 +79,13 @@ final class HnswCodec implements IndexCodec {
             graph.upperCount,
             graph.maxLevel,
             graph.entrySlot,
-            subDim);
+            hnsw.isAuto() ? 1 : 0);
     DenseSections.writeNorms(hnsw.vectorRows(), file);
     file.addSection(level0Section(kind), graph.links0);
     file.addSection(UPPER_ROWS, graph.upperRows);
     file.addSection(UPPER_STARTS, graph.upperStarts);
     file.addSection(UPPER_LINKS, graph.upperLinks);
-    if (codes != null) {
-      file.addSection(CODEBOOKS, codes.codebooks);
-    }
+    hnsw.duplicates().write(file);
     if (quantized != null) {
       DenseSections.writeQuantized(quantized, file);
     }
@@ -96,7 +94,7 @@ final class HnswCodec implements IndexCodec {
 
   private static int level0Section(int kind) {
     return switch (kind) {
-      case KIND_NEIGHBOR_CODES -> NEIGHBOR_BLOCKS;
+      case KIND_LEGACY_AUTO -> LEGACY_BLOCKS;
       case KIND_DISKANN -> DISK_NODES;
       default -> LINKS_0;
     };
@@ -110,35 +108,39 @@ final class HnswCodec implements IndexCodec {
       throw file.corrupt("invalid M " + m);
     }
     long linkBytes = 2L * m * Integer.BYTES;
+    NearDuplicates duplicates = NearDuplicates.read(file, rows);
+    boolean isAuto = file.param(PARAM_AUTO) != 0;
     return switch (file.kind()) {
-      case KIND_PLAIN -> new HnswIndex(rows, readGraph(file, linkBytes));
+      case KIND_PLAIN -> new HnswIndex(rows, readGraph(file, linkBytes), duplicates, isAuto);
+      case KIND_LEGACY_AUTO ->
+          new HnswIndex(rows, readGraph(file, legacyStrideBytes(file, m)), duplicates, isAuto);
       case KIND_QUANTIZED ->
           new HnswIndex(
-              rows,
-              readGraph(file, linkBytes),
-              DenseSections.readQuantized(file, rows, /* isFastScan= */ false));
-      case KIND_NEIGHBOR_CODES -> readWithNeighborCodes(file, rows, m);
-      case KIND_DISKANN -> readDiskAnn(file, rows, m);
+              rows, readGraph(file, linkBytes), duplicates, readCodes(file, rows), /* blocks= */ null);
+      case KIND_DISKANN -> {
+        HnswGraph graph = readGraph(file, DiskNodeBlocks.strideBytes(rows, m));
+        PageAdvice.adviseRandom(graph.links0);
+        DiskNodeBlocks blocks = DiskNodeBlocks.of(rows, m, graph.links0);
+        yield new HnswIndex(rows, graph, duplicates, readCodes(file, rows), blocks);
+      }
       default -> throw file.unsupportedKind();
     };
   }
 
-  private static HnswIndex readWithNeighborCodes(IndexFileReader file, VectorRows rows, int m) {
-    int dim = rows.dim();
-    int subDim = file.param(PARAM_SUB_DIM);
-    if (subDim < 1 || subDim > dim || !NeighborCodes.supportsDim(dim)) {
-      throw file.corrupt("invalid subspace dimension " + subDim + " for dimension " + dim);
-    }
-    HnswGraph graph = readGraph(file, NeighborCodes.blockBytes(dim, subDim, m));
-    MemorySegment codebooks = file.section(CODEBOOKS, NeighborCodes.codebookBytes(dim, subDim));
-    return new HnswIndex(rows, graph, new NeighborCodes(dim, subDim, m, graph.links0, codebooks));
+  private static QuantizedVectors readCodes(IndexFileReader file, VectorRows rows) {
+    return DenseSections.readQuantized(file, rows, /* isFastScan= */ false);
   }
 
-  private static HnswIndex readDiskAnn(IndexFileReader file, VectorRows rows, int m) {
-    HnswGraph graph = readGraph(file, DiskNodeBlocks.strideBytes(rows, m));
-    PageAdvice.adviseRandom(graph.links0);
-    QuantizedVectors quantized = DenseSections.readQuantized(file, rows, /* isFastScan= */ false);
-    return new HnswIndex(rows, graph, quantized, DiskNodeBlocks.of(rows, m, graph.links0));
+  /// Returns the size of a node's block in kind 4. The block starts with the neighbor list. The
+  /// 4-bit product quantization codes of the neighbors that follow it are no longer read.
+  private static long legacyStrideBytes(IndexFileReader file, int m) {
+    int subDim = file.param(PARAM_AUTO);
+    if (subDim < 1) {
+      throw file.corrupt("invalid subspace dimension " + subDim);
+    }
+    long subspaces = 4L * Math.ceilDiv(Math.ceilDiv(file.vectors().dim(), subDim), 4);
+    long bytesPer16Neighbors = 16 * Integer.BYTES + 8 * subspaces;
+    return 64 * Math.ceilDiv(Math.ceilDiv(2 * m, 16) * bytesPer16Neighbors, 64);
   }
 
   private static HnswGraph readGraph(IndexFileReader file, long linkStrideBytes) {

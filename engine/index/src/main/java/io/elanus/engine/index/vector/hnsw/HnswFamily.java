@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
@@ -17,8 +18,8 @@ import io.elanus.engine.index.vector.spi.IndexParamParser;
 import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
 
-/// Implements the index types HNSW, HNSW_SQ, HNSW_PQ, HNSW_PRQ and DISKANN, and builds the graph of
-/// AUTOINDEX.
+/// Implements the index types HNSW, HNSW_SQ, HNSW_PQ, HNSW_PRQ and DISKANN, and AUTOINDEX for
+/// binary and low-dimensional vectors.
 ///
 /// Thread-safe: stateless.
 public final class HnswFamily extends DenseIndexFamily {
@@ -125,8 +126,9 @@ public final class HnswFamily extends DenseIndexFamily {
     if (type == IndexType.DISKANN) {
       key = params.containsKey("search_list") ? "search_list" : "search_list_size";
     }
-    return IndexParamParser.candidateCount(
-        params, key, Math.max(k, HnswIndex.MIN_DEFAULT_EF), k, minEf);
+    // The default is up to the index.
+    int ef = IndexParamParser.candidateCount(params, key, Integer.MAX_VALUE, k, minEf);
+    return params.containsKey(key) ? ef : 0;
   }
 
   @Override
@@ -139,18 +141,18 @@ public final class HnswFamily extends DenseIndexFamily {
 
   @Override
   protected DenseIndex buildIndex(VectorRows rows, BuildParams params, BuildContext context) {
-    HnswGraph graph = HnswBuilder.build(rows, params.m(), params.efConstruction(), context);
-    if (params.type() == IndexType.AUTOINDEX) {
-      return NeighborCodesTrial.chooseIndex(rows, graph, context);
-    }
+    NearDuplicates duplicates = NearDuplicates.find(rows, context);
+    HnswGraph graph =
+        HnswBuilder.build(rows, duplicates.nodes(), params.m(), params.efConstruction(), context);
     if (params.quantization() == null) {
-      return new HnswIndex(rows, graph);
+      return new HnswIndex(rows, graph, duplicates, params.type() == IndexType.AUTOINDEX);
     }
     QuantizedVectors quantized = QuantizedVectorsBuilder.build(rows, params, null, context);
-    return params.type() == IndexType.DISKANN
-        ? new HnswIndex(
-            rows, graph, quantized, DiskNodeBlocks.write(rows, graph, context.workspace()))
-        : new HnswIndex(rows, graph, quantized);
+    DiskNodeBlocks blocks =
+        params.type() == IndexType.DISKANN
+            ? DiskNodeBlocks.write(rows, graph, context.workspace())
+            : null;
+    return new HnswIndex(rows, graph, duplicates, quantized, blocks);
   }
 
   @Override

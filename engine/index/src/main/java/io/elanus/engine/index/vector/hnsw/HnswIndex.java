@@ -1,5 +1,9 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.dense.QueryBatch;
+import io.elanus.engine.index.vector.graph.NearDuplicates;
+import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.base.column.Column;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
@@ -22,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// Nearest Neighbor Search Using Hierarchical Navigable Small World Graphs" (2016).
 ///
 /// An unfiltered search is a best-first traversal with `ef` candidates. It ranks them by the
-/// original vectors, by [NeighborCodes] or by [QuantizedVectors]. Candidates ranked by codes are
-/// rescored, so the returned scores are always exact.
+/// original vectors or by [QuantizedVectors]. Candidates ranked by codes are rescored, so the
+/// returned scores are always exact. The followers of [NearDuplicates] are scored last.
 ///
 /// For a filtered search, [FilterPlanner] chooses a scan, a two-hop search or a traversal that
 /// collects the accepted rows. A range search traverses until it leaves the range; under IP it
@@ -33,72 +37,76 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class HnswIndex implements DenseIndex {
   /// The default `ef`, unless `k` is larger.
-  static final int MIN_DEFAULT_EF = 16;
+  private static final int DEFAULT_EF = 16;
+
+  /// Users of AUTOINDEX expect a high recall without tuning.
+  private static final int AUTO_DEFAULT_EF = 128;
+
+  /// Must not exceed the initial batch capacity of [SearchScratch].
+  private static final int RESCORE_BATCH = 64;
 
   private final VectorRows rows;
   private final HnswGraph graph;
-  private final @Nullable NeighborCodes neighborCodes;
+  private final NearDuplicates duplicates;
   private final @Nullable QuantizedVectors quantized;
+  private final boolean isAuto;
 
   /// The vectors that rescore quantized candidates. For DISKANN, they are the copies in the node
   /// blocks.
   private final VectorRows rerankRows;
 
-  HnswIndex(VectorRows rows, HnswGraph graph) {
-    this(rows, graph, null, null, rows);
-  }
-
-  /// Creates an AUTOINDEX graph. `graph` must read its level 0 lists from `neighborCodes`.
-  HnswIndex(VectorRows rows, HnswGraph graph, NeighborCodes neighborCodes) {
-    this(rows, graph, neighborCodes, null, rows);
+  /// Creates an index without codes; `isAuto` tells whether it was built for AUTOINDEX.
+  HnswIndex(VectorRows rows, HnswGraph graph, NearDuplicates duplicates, boolean isAuto) {
+    this.rows = rows;
+    this.graph = graph;
+    this.duplicates = duplicates;
+    this.quantized = null;
+    this.isAuto = isAuto;
+    this.rerankRows = rows;
   }
 
   /// Creates a quantized index whose codes are in row order.
-  HnswIndex(VectorRows rows, HnswGraph graph, QuantizedVectors quantized) {
-    this(rows, graph, null, quantized, rows);
-  }
-
-  /// Creates a DISKANN index, which reads neighbor lists and vectors from `blocks`.
-  HnswIndex(VectorRows rows, HnswGraph graph, QuantizedVectors quantized, DiskNodeBlocks blocks) {
-    this(rows, blocks.graphView(graph), null, quantized, blocks.vectorView(rows));
-  }
-
-  private HnswIndex(
+  ///
+  /// @param blocks the neighbor lists and vectors of a DISKANN index, otherwise null
+  HnswIndex(
       VectorRows rows,
       HnswGraph graph,
-      @Nullable NeighborCodes neighborCodes,
-      @Nullable QuantizedVectors quantized,
-      VectorRows rerankRows) {
+      NearDuplicates duplicates,
+      QuantizedVectors quantized,
+      @Nullable DiskNodeBlocks blocks) {
     this.rows = rows;
-    this.graph = graph;
-    this.neighborCodes = neighborCodes;
+    this.graph = blocks == null ? graph : blocks.graphView(graph);
+    this.duplicates = duplicates;
     this.quantized = quantized;
-    this.rerankRows = rerankRows;
+    this.isAuto = false;
+    this.rerankRows = blocks == null ? rows : blocks.vectorView(rows);
   }
 
-  /// Returns the quantized type if there is one, AUTOINDEX with neighbor codes, and otherwise HNSW.
+  /// Returns the quantized type if there is one, and otherwise HNSW.
   @Override
   public IndexType type() {
-    if (quantized != null) {
-      return quantized.type;
-    }
-    return neighborCodes == null ? IndexType.HNSW : IndexType.AUTOINDEX;
+    return quantized == null ? IndexType.HNSW : quantized.type;
   }
 
   @Nullable QuantizedVectors quantized() {
     return quantized;
   }
 
-  @Nullable NeighborCodes neighborCodes() {
-    return neighborCodes;
+  NearDuplicates duplicates() {
+    return duplicates;
+  }
+
+  boolean isAuto() {
+    return isAuto;
   }
 
   @Override
   public long sizeBytes() {
     MemorySegment norms = rows.norms();
-    long codebooks = neighborCodes == null ? 0 : neighborCodes.codebooks.byteSize();
-    long codeBytes = quantized == null ? codebooks : quantized.sizeBytes();
-    return graph.sizeBytes() + codeBytes + (norms == null ? 0 : norms.byteSize());
+    return graph.sizeBytes()
+        + duplicates.sizeBytes()
+        + (quantized == null ? 0 : quantized.sizeBytes())
+        + (norms == null ? 0 : norms.byteSize());
   }
 
   @Override
@@ -124,11 +132,10 @@ public final class HnswIndex implements DenseIndex {
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
     int reranked = quantized == null ? k : rerankCount(quantized, k, k, params);
-    int ef = Math.max(k, params.ef() > 0 ? params.ef() : MIN_DEFAULT_EF);
+    int defaultEf = isAuto ? AUTO_DEFAULT_EF : DEFAULT_EF;
+    int ef = Math.max(Math.max(k, reranked), params.ef() > 0 ? params.ef() : defaultEf);
     try {
-      runStrategy(scratch, params, accepted, Math.max(ef, reranked), out);
-      if (hasTooFewHits(k, params, accepted, out)) {
-        // Too few accepted rows are reachable in the graph.
+      if (!searchGraph(scratch, params, accepted, ef) || hasTooFewHits(k, params, accepted, out)) {
         out.reset(k, rows.metric());
         ExactScan.scan(rows, params, accepted, scratch);
       }
@@ -147,70 +154,59 @@ public final class HnswIndex implements DenseIndex {
         && out.size() < Math.min(k, accepted == null ? rows() : accepted.cardinality());
   }
 
-  private void runStrategy(
-      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int ef, TopK out) {
-    switch (FilterPlanner.choose(
-        graph, neighborCodes != null, rows.metric(), params, accepted, ef)) {
-      case EXACT -> ExactScan.scan(rows, params, accepted, scratch);
-      case TWO_HOP -> searchTwoHop(scratch, Objects.requireNonNull(accepted), ef, out);
-      case TRAVERSE -> traverse(scratch, params, accepted, ef, out);
+  /// Runs the traversal that suits the codes, filter and range. Returns false if a scan is cheaper.
+  private boolean searchGraph(
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int ef) {
+    FilterPlanner.Strategy strategy =
+        FilterPlanner.choose(graph, rows.metric(), params, accepted, ef);
+    if (strategy == FilterPlanner.Strategy.EXACT) {
+      return false;
     }
-  }
-
-  /// Returns a searcher that has descended to level 0. With `approximation`, it reads no original
-  /// vectors.
-  private HnswSearcher enterLevel0(
-      SearchScratch scratch, @Nullable QuantizedVectors approximation) {
+    boolean isUnfiltered = accepted == null && !params.isRange();
     HnswSearcher searcher = new HnswSearcher(graph, rows, scratch);
     searcher.setQuery(scratch.queries.address(0), scratch.queries.factor(0));
-    if (approximation != null) {
-      searcher.useQuantized(approximation);
-    }
-    searcher.descend(0);
-    return searcher;
-  }
-
-  private void searchTwoHop(SearchScratch scratch, RowSet accepted, int ef, TopK out) {
-    HnswSearcher searcher = enterLevel0(scratch, null);
-    searcher.searchTwoHop(accepted, FilterPlanner.twoHopEf(ef));
-    collect(scratch, accepted, out);
-  }
-
-  /// Runs the traversal that suits the codes, filter and range. A filtered or range traversal that
-  /// exceeds its visit limit is replaced by a scan.
-  private void traverse(
-      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int ef, TopK out) {
-    boolean isUnfiltered = accepted == null && !params.isRange();
-    HnswSearcher searcher = enterLevel0(scratch, isUnfiltered ? quantized : null);
-    if (isUnfiltered && neighborCodes != null) {
-      new QuantizedHnswSearcher(neighborCodes, rows, scratch).search(searcher.entryRow(), ef, out);
-    } else if (isUnfiltered && quantized != null) {
+    if (isUnfiltered && quantized != null) {
+      searcher.useQuantized(quantized);
+      searcher.descend(0);
       searcher.searchLevel0(ef);
-      int reranked = rerankCount(quantized, out.k(), ef, params);
-      ExactScan.rescore(
-          rerankRows, scratch, Math.min(reranked, scratch.pool.size), /* filter= */ null, out);
-    } else if (isUnfiltered) {
-      searcher.searchLevel0(ef);
-      collect(scratch, null, out);
-    } else if (accepted != null && !params.isRange() && neighborCodes != null) {
-      int visitLimit = FilterPlanner.visitLimit(graph, accepted);
-      if (!new QuantizedHnswSearcher(neighborCodes, rows, scratch)
-          .search(searcher.entryRow(), ef, accepted, visitLimit, out)) {
-        ExactScan.scan(rows, params, accepted, scratch);
-      }
-    } else if (accepted != null
-        && !params.isRange()
-        && isNegativelyCorrelated(searcher, accepted)) {
-      searchTwoHop(scratch, accepted, ef, out);
-    } else if (searcher.searchFiltered(
-        accepted, params, ef, FilterPlanner.visitLimit(graph, accepted))) {
-      TopK found = scratch.results;
-      for (int i = 0; i < found.size(); i++) {
-        out.offer(found.rowAt(i), found.scoreAt(i));
-      }
+      int count = rerankCount(quantized, scratch.queries.out(0).k(), ef, params);
+      rescorePool(scratch, Math.min(count, scratch.pool.size));
     } else {
-      ExactScan.scan(rows, params, accepted, scratch);
+      searcher.descend(0);
+      RowSet nodes = accepted == null ? null : duplicates.acceptedNodes(accepted);
+      if (isUnfiltered) {
+        searcher.searchLevel0(ef);
+      } else if (nodes != null
+          && !params.isRange()
+          && (strategy == FilterPlanner.Strategy.TWO_HOP
+              || isNegativelyCorrelated(searcher, nodes))) {
+        searcher.searchTwoHop(nodes, FilterPlanner.twoHopEf(ef));
+      } else if (!searcher.searchFiltered(
+          nodes, params, ef, FilterPlanner.visitLimit(graph, accepted))) {
+        return false;
+      }
     }
+    collect(scratch, params, accepted);
+    return true;
+  }
+
+  /// Keeps the first `count` candidates of the pool, with their exact similarities.
+  private void rescorePool(SearchScratch scratch, int count) {
+    long[] keys = scratch.pool.keys;
+    QueryBatch queries = scratch.queries;
+    for (int from = 0; from < count; from += RESCORE_BATCH) {
+      WorkScope.checkCancelled();
+      int n = Math.min(RESCORE_BATCH, count - from);
+      for (int i = 0; i < n; i++) {
+        scratch.ids[i] = ScoredId.id(keys[from + i]);
+      }
+      rerankRows.scoreRows(
+          queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+      for (int i = 0; i < n; i++) {
+        keys[from + i] = ScoredId.pack(scratch.similarities[i], scratch.ids[i]);
+      }
+    }
+    scratch.pool.size = count;
   }
 
   /// Returns whether the filter accepts far fewer rows near the query than overall. A plain
@@ -220,14 +216,20 @@ public final class HnswIndex implements DenseIndex {
         < FilterPlanner.NEGATIVE_CORRELATION_THRESHOLD * accepted.cardinality() / accepted.rows();
   }
 
-  /// Offers the accepted candidates that a search has left in the pool.
-  private void collect(SearchScratch scratch, @Nullable RowSet accepted, TopK out) {
-    for (int i = 0; i < scratch.pool.size; i++) {
-      long key = scratch.pool.keys[i];
-      int row = ScoredId.id(key);
-      if (accepted == null || accepted.contains(row)) {
-        out.offer(row, rows.toScore(ScoredId.similarity(key)));
+  /// Offers the accepted candidates that a search has left in the pool, and their followers.
+  private void collect(SearchScratch scratch, SearchParams params, @Nullable RowSet accepted) {
+    CandidatePool pool = scratch.pool;
+    for (int i = 0; i < pool.size; i++) {
+      int row = ScoredId.id(pool.keys[i]);
+      float score = rows.toScore(ScoredId.similarity(pool.keys[i]));
+      if ((accepted == null || accepted.contains(row)) && params.inRange(score, rows.metric())) {
+        scratch.queries.out(0).offer(row, score);
       }
+    }
+    for (int i = 0; i < pool.size && !duplicates.isEmpty(); i++) {
+      long key = pool.keys[i];
+      duplicates.offerFollowers(
+          ScoredId.id(key), ScoredId.similarity(key), params, accepted, scratch);
     }
   }
 

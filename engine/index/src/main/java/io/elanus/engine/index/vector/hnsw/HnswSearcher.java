@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 final class HnswSearcher {
   /// Marks a candidate whose neighbors have been visited.
-  static final long EXPANDED = 1L << 31;
+  private static final long EXPANDED = 1L << 31;
 
   private final HnswGraph graph;
   private final VectorRows rows;
@@ -80,10 +80,6 @@ final class HnswSearcher {
       quantized.estimate(
           scratch.quantizedQuery, /* base= */ 0, ids, /* from= */ 0, count, scratch.similarities);
     }
-  }
-
-  int entryRow() {
-    return entryRow;
   }
 
   /// Searches the levels above `toLevel` greedily to find the entry point for `toLevel`.
@@ -336,8 +332,8 @@ final class HnswSearcher {
     return n;
   }
 
-  /// Searches level 0 through all nodes and collects in `scratch.results` the best `ef` rows that
-  /// satisfy the filter and the range. The search continues while it can improve the results. A
+  /// Searches level 0 through all nodes and leaves in the pool the best `ef` rows that
+  /// satisfy the filter and the range, and for a range search also the `ef` nearest rows. The search continues while it can improve the results. A
   /// range search also stops once it is outside both the range and the `ef` nearest rows.
   ///
   /// @return false if the search was abandoned after scoring more than `visitLimit` rows
@@ -375,7 +371,26 @@ final class HnswSearcher {
         }
       }
     }
+    moveResultsToPool(params);
     return true;
+  }
+
+  /// A range search keeps the nearest rows outside its range, whose near-duplicates may be within.
+  private void moveResultsToPool(SearchParams params) {
+    CandidatePool pool = scratch.pool;
+    int kept = 0;
+    for (int i = 0; i < pool.size; i++) {
+      if (!params.inRange(rows.toScore(ScoredId.similarity(pool.keys[i])), rows.metric())) {
+        pool.keys[kept++] = pool.keys[i];
+      }
+    }
+    TopK found = scratch.results;
+    pool.size = kept + found.size();
+    pool.widen(pool.size);
+    for (int i = 0; i < found.size(); i++) {
+      float similarity = rows.metric().isLargerBetter() ? found.scoreAt(i) : -found.scoreAt(i);
+      pool.keys[kept + i] = ScoredId.pack(similarity, found.rowAt(i));
+    }
   }
 
   private void collect(int row, float similarity, @Nullable RowSet filter, SearchParams params) {

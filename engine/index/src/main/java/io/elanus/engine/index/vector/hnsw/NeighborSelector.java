@@ -8,6 +8,10 @@ import java.lang.foreign.MemorySegment;
 /// without keeping pruned connections). From best to worst, a candidate is kept unless it is closer
 /// to a kept neighbor than to the node.
 ///
+/// A *hub*, such as a zero vector under L2, is closer to every row than the rows are to each other,
+/// so it would be everyone's only neighbor. If the nearest neighbor occludes all other candidates,
+/// the selection is therefore repeated among those.
+///
 /// Neighbors that survived one selection together are marked *diverse* and are never compared with
 /// each other again. This saves most of the work when a full list is pruned.
 ///
@@ -82,12 +86,9 @@ final class NeighborSelector {
 
   /// Moves up to `limit` selected candidates to the front, in order, and updates `count`.
   void select(int limit) {
-    int n = 0;
-    for (int i = 0; i < count && n < limit; i++) {
-      workspace.checkCancelled();
-      if (!isOccluded(i, n)) {
-        kept[n++] = i;
-      }
+    int n = keepDiverse(/* first= */ 0, limit);
+    if (n == 1) {
+      n = keepDiverse(/* first= */ 1, limit);
     }
     for (int i = 0; i < n; i++) {
       int from = kept[i];
@@ -99,13 +100,26 @@ final class NeighborSelector {
     count = n;
   }
 
-  /// Returns whether the candidate is closer to one of the kept neighbors than to the node.
-  private boolean isOccluded(int candidate, int keptCount) {
+  /// Keeps the candidates before `first`, and those that no kept one from `first` on occludes.
+  /// Returns their number.
+  private int keepDiverse(int first, int limit) {
+    int n = first;
+    for (int i = first; i < count && n < limit; i++) {
+      workspace.checkCancelled();
+      if (!isOccluded(i, first, n)) {
+        kept[n++] = i;
+      }
+    }
+    return n;
+  }
+
+  /// Returns whether the candidate is closer to one of `kept[first, keptCount)` than to the node.
+  private boolean isOccluded(int candidate, int first, int keptCount) {
     long query = rows.asQuery(rowIds[candidate], wideRow.address());
     float factor = rows.rowFactor(rowIds[candidate]);
     boolean isKnownDiverse = diverse[candidate];
     int n = 0;
-    for (int j = 0; j < keptCount; j++) {
+    for (int j = first; j < keptCount; j++) {
       int other = kept[j];
       if (isKnownDiverse && diverse[other]) {
         continue;

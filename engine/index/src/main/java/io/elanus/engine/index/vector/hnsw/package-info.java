@@ -1,4 +1,5 @@
-/// Graph indexes: HNSW, its quantized variants, DISKANN and the dense form of AUTOINDEX.
+/// Graph indexes: HNSW, its quantized variants, DISKANN and AUTOINDEX for binary and
+/// low-dimensional vectors.
 /// [HnswFamily] is the entry point. [HnswBuilder] builds an [HnswGraph]; [HnswIndex] searches it
 /// with the strategy that [FilterPlanner] chooses.
 ///

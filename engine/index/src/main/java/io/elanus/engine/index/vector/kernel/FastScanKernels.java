@@ -21,18 +21,6 @@ public sealed interface FastScanKernels permits SimdFastScanKernels, ScalarFastS
   /// @return a mask whose bit `v` is set if vector `v` scored more than `floor`
   int scoreGroup(Group group, byte[] table, int floor, short[] out, int pos);
 
-  /// Computes each centroid's contribution to the similarity with a query, shifted so that the
-  /// minimum of every subspace is 0.
-  ///
-  /// @param query `subspaces × subDim` values, padded with zeros
-  /// @param centroids coordinate `j` of centroid `k` in subspace `s` is at `(s × subDim + j) × 16 +
-  ///   k`
-  /// @param isL2 whether a coordinate contributes `-(q - c)²` rather than `q × c`
-  /// @param partialScores receives 16 values per subspace
-  /// @return the largest value written
-  float computePartialScores(
-      float[] query, float[] centroids, int subDim, boolean isL2, float[] partialScores);
-
   /// The address and subspace count of a group. Instances are created per call and not retained.
   record Group(long codes, int subspaces) {}
 

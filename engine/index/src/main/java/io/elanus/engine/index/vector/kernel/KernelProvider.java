@@ -1,5 +1,10 @@
 package io.elanus.engine.index.vector.kernel;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
 import io.elanus.base.schema.DataType;
 
 /// Selects the SIMD or scalar kernels once per process. The SIMD classes cannot be linked without
@@ -33,9 +38,25 @@ final class KernelProvider {
   }
 
   static NarrowKernels narrow(DataType type) {
-    return USES_SIMD && Simd.supportsNarrowLoads()
-        ? Simd.narrowKernels(type)
-        : new ScalarNarrowKernels(type);
+    return USES_SIMD ? Simd.narrowKernels(type) : new ScalarNarrowKernels(type);
+  }
+
+  static ArrayKernels bestArray() {
+    return USES_SIMD ? Simd.arrayKernels() : new ScalarArrayKernels();
+  }
+
+  static RaBitQKernels bestRaBitQ() {
+    return USES_SIMD ? Simd.raBitQKernels() : new ScalarRaBitQKernels();
+  }
+
+  /// Returns whether the CPU can shuffle 64 bytes with one instruction. The Vector API does not
+  /// tell, and emulates the shuffle more slowly than four of 16 bytes.
+  private static boolean hasWideByteShuffle() {
+    try (Stream<String> lines = Files.lines(Path.of("/proc/cpuinfo"))) {
+      return lines.filter(line -> line.startsWith("flags")).findFirst().orElse("").contains("vbmi");
+    } catch (IOException | UncheckedIOException e) {
+      return false;
+    }
   }
 
   /// Isolates all references to the SIMD classes, so that they are loaded lazily.
@@ -46,17 +67,22 @@ final class KernelProvider {
       return SimdKernels.lanes() >= 4;
     }
 
-    /// Returns whether one byte per float lane fills the smallest vector shape, which has 64 bits.
-    static boolean supportsNarrowLoads() {
-      return SimdKernels.lanes() >= 8;
-    }
-
     static NarrowKernels narrowKernels(DataType type) {
       return switch (type) {
         case FLOAT16_VECTOR -> new SimdFloat16Kernels();
         case BFLOAT16_VECTOR -> new SimdBFloat16Kernels();
         default -> new SimdInt8Kernels();
       };
+    }
+
+    static ArrayKernels arrayKernels() {
+      return new SimdArrayKernels();
+    }
+
+    static RaBitQKernels raBitQKernels() {
+      return SimdKernels.lanes() >= 16 && hasWideByteShuffle()
+          ? new Simd512RaBitQKernels()
+          : new Simd128RaBitQKernels();
     }
 
     static VectorKernels kernels() {

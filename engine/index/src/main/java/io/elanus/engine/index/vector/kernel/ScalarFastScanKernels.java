@@ -30,29 +30,4 @@ public final class ScalarFastScanKernels implements FastScanKernels {
     return above;
   }
 
-  @Override
-  public float computePartialScores(
-      float[] query, float[] centroids, int subDim, boolean isL2, float[] partialScores) {
-    float widest = 0;
-    for (int s = 0; s * subDim < query.length; s++) {
-      int pos = 16 * s;
-      Arrays.fill(partialScores, pos, pos + 16, 0);
-      for (int x = s * subDim; x < (s + 1) * subDim; x++) {
-        for (int k = 0; k < 16; k++) {
-          float c = centroids[16 * x + k];
-          float d = query[x] - c;
-          partialScores[pos + k] += isL2 ? -d * d : query[x] * c;
-        }
-      }
-      float low = Float.POSITIVE_INFINITY;
-      for (int k = 0; k < 16; k++) {
-        low = Math.min(low, partialScores[pos + k]);
-      }
-      for (int k = 0; k < 16; k++) {
-        partialScores[pos + k] -= low;
-        widest = Math.max(widest, partialScores[pos + k]);
-      }
-    }
-    return widest;
-  }
 }

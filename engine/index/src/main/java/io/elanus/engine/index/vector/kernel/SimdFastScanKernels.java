@@ -14,7 +14,6 @@ import jdk.incubator.vector.VectorSpecies;
 public final class SimdFastScanKernels implements FastScanKernels {
   private static final VectorSpecies<Byte> BYTES = ByteVector.SPECIES_128;
   private static final VectorSpecies<Short> SHORTS = ShortVector.SPECIES_128;
-  private static final VectorSpecies<Float> FLOATS = FloatVector.SPECIES_256;
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
   private static ByteVector load(long address) {
@@ -61,36 +60,4 @@ public final class SimdFastScanKernels implements FastScanKernels {
     return (int) (lower | upper << 8);
   }
 
-  @Override
-  public float computePartialScores(
-      float[] query, float[] centroids, int subDim, boolean isL2, float[] partialScores) {
-    FloatVector widest = FloatVector.zero(FLOATS);
-    int end = query.length / subDim;
-    for (int s = 0; s < end; s++) {
-      // `a` accumulates the subspace's centroids 0 to 7, and `b` the centroids 8 to 15.
-      FloatVector a = FloatVector.zero(FLOATS);
-      FloatVector b = a;
-      for (int x = s * subDim; x < (s + 1) * subDim; x++) {
-        FloatVector q = FloatVector.broadcast(FLOATS, query[x]);
-        FloatVector c = FloatVector.fromArray(FLOATS, centroids, 16 * x);
-        FloatVector d = FloatVector.fromArray(FLOATS, centroids, 16 * x + 8);
-        if (isL2) {
-          c = q.sub(c);
-          d = q.sub(d);
-          a = a.sub(c.mul(c));
-          b = b.sub(d.mul(d));
-        } else {
-          a = q.fma(c, a);
-          b = q.fma(d, b);
-        }
-      }
-      float low = a.min(b).reduceLanes(VectorOperators.MIN);
-      a = a.sub(low);
-      b = b.sub(low);
-      widest = widest.max(a).max(b);
-      a.intoArray(partialScores, 16 * s);
-      b.intoArray(partialScores, 16 * s + 8);
-    }
-    return widest.reduceLanes(VectorOperators.MAX);
-  }
 }

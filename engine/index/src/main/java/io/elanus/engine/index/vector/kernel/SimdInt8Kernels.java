@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
+import jdk.incubator.vector.IntVector;
 import io.elanus.base.schema.DataType;
 import java.nio.ByteOrder;
 import jdk.incubator.vector.ByteVector;
@@ -19,12 +20,24 @@ import jdk.incubator.vector.VectorSpecies;
 final class SimdInt8Kernels extends NarrowKernels {
   private static final VectorSpecies<Float> S = FloatVector.SPECIES_PREFERRED;
   private static final VectorSpecies<Byte> QUARTER =
-      VectorSpecies.of(byte.class, VectorShape.forBitSize(S.vectorBitSize() / 4));
+      VectorSpecies.of(byte.class, VectorShape.forBitSize(Math.max(64, S.vectorBitSize() / 4)));
   private static final int LANES = S.length();
 
   private final ScalarNarrowKernels scalarFallback = new ScalarNarrowKernels(DataType.INT8_VECTOR);
 
+  /// Moves byte `i` of an int to the top of lane `i`.
+  private static final IntVector BYTE_SHIFTS =
+      IntVector.fromArray(IntVector.SPECIES_128, new int[] {24, 16, 8, 0}, 0);
+
   private static FloatVector load(long address) {
+    if (LANES == 4) {
+      // The smallest vector shape has 8 bytes, which would read past the end of the last row.
+      return (FloatVector)
+          IntVector.broadcast(IntVector.SPECIES_128, NativeMemory.intAt(address))
+              .lanewise(VectorOperators.LSHL, BYTE_SHIFTS)
+              .lanewise(VectorOperators.ASHR, 24)
+              .convert(VectorOperators.I2F, 0);
+    }
     return (FloatVector)
         ByteVector.fromMemorySegment(QUARTER, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN)
             .convertShape(VectorOperators.B2F, S, 0);

@@ -86,28 +86,42 @@ public final class IndexFileReader {
     return intAt(PARAMS_OFFSET + 4L * index);
   }
 
+  /// Returns whether the file has a section with this id.
+  public boolean hasSection(int id) {
+    return entryOf(id) >= 0;
+  }
+
+  /// Returns the offset of a section's entry in the section table, or -1.
+  private long entryOf(int id) {
+    for (int i = 0; i < intAt(SECTION_COUNT_OFFSET); i++) {
+      long entry =
+          IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
+      if (intAt(entry) == id) {
+        return entry;
+      }
+    }
+    return -1;
+  }
+
   /// Verifies the checksum of a section and returns the section as a slice of native memory.
   ///
   /// @param length the expected length in bytes
   /// @throws DbException DATA_INTEGRITY if the section is missing, corrupt or of another length
   public MemorySegment section(int id, long length) {
-    for (int i = 0; i < intAt(SECTION_COUNT_OFFSET); i++) {
-      long entry =
-          IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
-      if (intAt(entry) == id) {
-        long offset = bytes.get(LONG, entry + ENTRY_START_OFFSET);
-        long actual = bytes.get(LONG, entry + ENTRY_LENGTH_OFFSET);
-        if (actual != length || offset < 0 || offset > bytes.byteSize() - length) {
-          throw corrupt("section " + id + " has invalid bounds: " + actual + " bytes at " + offset);
-        }
-        MemorySegment section = bytes.asSlice(offset, length);
-        if (IndexFileLayout.checksum(section) != intAt(entry + ENTRY_CHECKSUM_OFFSET)) {
-          throw corrupt("checksum of section " + id + " does not match");
-        }
-        return section;
-      }
+    long entry = entryOf(id);
+    if (entry < 0) {
+      throw corrupt("section " + id + " is missing");
     }
-    throw corrupt("section " + id + " is missing");
+    long offset = bytes.get(LONG, entry + ENTRY_START_OFFSET);
+    long actual = bytes.get(LONG, entry + ENTRY_LENGTH_OFFSET);
+    if (actual != length || offset < 0 || offset > bytes.byteSize() - length) {
+      throw corrupt("section " + id + " has invalid bounds: " + actual + " bytes at " + offset);
+    }
+    MemorySegment section = bytes.asSlice(offset, length);
+    if (IndexFileLayout.checksum(section) != intAt(entry + ENTRY_CHECKSUM_OFFSET)) {
+      throw corrupt("checksum of section " + id + " does not match");
+    }
+    return section;
   }
 
   /// Returns a DATA_INTEGRITY error that names this file.

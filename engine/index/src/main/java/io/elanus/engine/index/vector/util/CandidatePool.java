@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.util;
 
+import java.util.Arrays;
 import io.elanus.base.work.WorkScope;
 
 /// The candidate list of a graph search: a bounded array of [ScoredId] keys, sorted best first.
@@ -12,13 +13,24 @@ public final class CandidatePool {
 
   /// Resets the pool to the single entry `key` and sets its capacity.
   public void start(long key, int newLimit) {
+    clear(newLimit);
+    keys[0] = key;
+    size = 1;
+  }
+
+  /// Empties the pool and sets its capacity.
+  public void clear(int newLimit) {
+    size = 0;
+    widen(newLimit);
+  }
+
+  /// Sets the capacity, which must not be below the size.
+  public void widen(int newLimit) {
     limit = newLimit;
     if (keys.length <= newLimit) {
       WorkScope.reserve((long) Long.BYTES * newLimit);
-      keys = new long[newLimit + 1];
+      keys = Arrays.copyOf(keys, newLimit + 1);
     }
-    keys[0] = key;
-    size = 1;
   }
 
   public boolean isFull() {

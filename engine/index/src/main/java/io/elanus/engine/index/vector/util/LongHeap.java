@@ -18,6 +18,15 @@ public final class LongHeap {
     return size == 0;
   }
 
+  public int size() {
+    return size;
+  }
+
+  /// Returns the smallest value. The heap must not be empty.
+  public long peek() {
+    return values[0];
+  }
+
   /// Adds a value. Growth is charged to the current request.
   public void push(long value) {
     if (size == values.length) {

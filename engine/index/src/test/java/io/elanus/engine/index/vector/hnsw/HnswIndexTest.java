@@ -35,24 +35,4 @@ class HnswIndexTest {
     assertThat(first.graph().upperLinks.mismatch(second.graph().upperLinks)).isEqualTo(-1);
   }
 
-  @Test
-  void autoIndexReturnsExactScoresAndFindsEntryPoint() {
-    TestVectors base =
-        TestVectors.clustered(/* seed= */ 17, /* count= */ 3000, /* dim= */ 40, /* clusters= */ 12);
-    HnswIndex index =
-        (HnswIndex)
-            build(
-                new BuildParams(
-                    IndexType.AUTOINDEX, /* m= */ 6, /* efConstruction= */ 40, /* nlist= */ 0),
-                MetricType.L2,
-                base);
-    int entry = index.graph().rowOfSlot(index.graph().entrySlot);
-    TopK out = new TopK();
-    for (int row : new int[] {entry, 0, 1, 1500, 2999}) {
-      index.search(
-          TestVectors.column(base.rows[row]), 0, /* k= */ 1, SearchParams.ofEf(64), null, out);
-      assertThat(out.rowAt(0)).isEqualTo(row);
-      assertThat(out.scoreAt(0)).isZero();
-    }
-  }
 }

@@ -75,37 +75,4 @@ class FastScanKernelsTest {
     }
   }
 
-  @Test
-  void simdAndScalarAgreeOnPartialScores() {
-    for (boolean isL2 : new boolean[] {true, false}) {
-      for (int subDim : new int[] {1, 2, 4}) {
-        int subspaces = 12;
-        float[] query = new float[subspaces * subDim];
-        float[] centroids = new float[16 * query.length];
-        for (int i = 0; i < centroids.length; i++) {
-          centroids[i] = random.nextFloat() - 0.5f;
-        }
-        for (int i = 0; i < query.length; i++) {
-          query[i] = random.nextFloat() - 0.5f;
-        }
-        float[] simd = new float[16 * subspaces];
-        float[] scalar = new float[16 * subspaces];
-        float a =
-            new SimdFastScanKernels().computePartialScores(query, centroids, subDim, isL2, simd);
-        float b =
-            new ScalarFastScanKernels()
-                .computePartialScores(query, centroids, subDim, isL2, scalar);
-
-        assertThat(a).isCloseTo(b, within(1e-5f));
-        for (int s = 0; s < subspaces; s++) {
-          float low = Float.POSITIVE_INFINITY;
-          for (int k = 0; k < 16; k++) {
-            assertThat(simd[16 * s + k]).isCloseTo(scalar[16 * s + k], within(1e-5f));
-            low = Math.min(low, simd[16 * s + k]);
-          }
-          assertThat(low).isZero();
-        }
-      }
-    }
-  }
 }

@@ -1,0 +1,186 @@
+package io.elanus.engine.index.vector.graph;
+
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.util.ParallelRows;
+import org.jspecify.annotations.Nullable;
+
+/// Adds links to a finished graph until every node can be reached from an entry point, and a narrow
+/// search for a node's own vector finds it.
+///
+/// Pruning removes all links to some nodes, such as outliers, and leaves well-separated clusters
+/// unconnected. The repair searches for every node, and links each one that is missed from the
+/// nearest node that the search did visit. That is where searches for similar vectors end too. The
+/// new link replaces the last one of a full list that is neither in a spanning tree of the graph
+/// nor an earlier repair.
+///
+/// Not thread-safe. The first round of searches runs in parallel, before any link changes.
+public final class GraphRepair {
+  /// A narrower search than any default, so that queries have a margin.
+  private static final int PROBE_WIDTH = 16;
+
+  /// The bottom level of a graph under construction.
+  public interface Graph {
+    /// Returns the capacity of a neighbor list.
+    int degree();
+
+    /// Returns the address of a node's int32 neighbors. A list that is not full ends with -1.
+    long links(int node);
+
+    /// Returns the nodes from which searches start.
+    int[] entryPoints();
+
+    /// Creates the search state for one thread.
+    Prober newProber();
+
+    /// Called after a node's list has changed.
+    default void onLinksChanged(int node) {}
+  }
+
+  /// Searches a graph for the vectors of its own nodes.
+  public interface Prober {
+    /// Returns null if a search with `width` candidates visits `node`. Otherwise, returns the best
+    /// nodes that it visits, best first.
+    int @Nullable [] probe(int node, int width);
+  }
+
+  private final Graph graph;
+  private final RowSet nodes;
+  private final BuildContext context;
+
+  /// For each node, 0 if it is unreachable, and otherwise 1 + its parent in the spanning tree.
+  private final IntArray parents;
+
+  /// For each repaired node, 1 + the node that now links to it.
+  private final IntArray repairedFrom;
+
+  private final IntArray queue;
+
+  private GraphRepair(Graph graph, RowSet nodes, BuildContext context, Workspace temporary) {
+    this.graph = graph;
+    this.nodes = nodes;
+    this.context = context;
+    parents = IntArray.allocate(temporary, nodes.rows());
+    repairedFrom = IntArray.allocate(temporary, nodes.rows());
+    queue = IntArray.allocate(temporary, nodes.rows());
+  }
+
+  /// Repairs a graph over the rows in `nodes`.
+  ///
+  /// @param findsItself whether a vector is its own best match, which does not hold for IP; if not,
+  ///   only unreachable nodes get a link
+  public static void repair(Graph graph, RowSet nodes, boolean findsItself, BuildContext context) {
+    try (Workspace temporary = context.workspace().phase()) {
+      GraphRepair repair = new GraphRepair(graph, nodes, context, temporary);
+      IntArray isMissed = IntArray.allocate(temporary, nodes.rows());
+      if (findsItself) {
+        repair.markMissed(isMissed);
+      }
+      repair.linkMissed(isMissed);
+    }
+  }
+
+  private void markMissed(IntArray isMissed) {
+    ParallelRows.run(
+        0,
+        nodes.rows(),
+        context,
+        () -> {
+          Prober prober = graph.newProber();
+          return row -> {
+            if (nodes.contains(row) && prober.probe(row, PROBE_WIDTH) != null) {
+              isMissed.set(row, 1);
+            }
+          };
+        });
+  }
+
+  private void linkMissed(IntArray isMissed) {
+    for (int entry : graph.entryPoints()) {
+      reach(entry, entry);
+    }
+    Prober prober = graph.newProber();
+    for (int row = 0; row < nodes.rows(); row++) {
+      if (nodes.contains(row) && (isMissed.get(row) != 0 || parents.get(row) == 0)) {
+        context.checkCancelled();
+        // An earlier repair has often made the node findable.
+        int[] visited = prober.probe(row, PROBE_WIDTH);
+        if (!(visited != null && linkFromAny(visited, row)) && parents.get(row) == 0) {
+          linkFromSomewhere(row);
+        }
+      }
+    }
+  }
+
+  private boolean linkFromAny(int[] candidates, int node) {
+    for (int from : candidates) {
+      if (tryLink(from, node)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// The last resort for an unreachable node. A leaf of the spanning tree has a replaceable link
+  /// unless all of them are repairs.
+  private void linkFromSomewhere(int node) {
+    for (int i = 1; i < nodes.rows(); i++) {
+      if (tryLink((node + i) % nodes.rows(), node)) {
+        return;
+      }
+    }
+  }
+
+  private boolean tryLink(int from, int to) {
+    int slot = parents.get(from) == 0 ? -1 : replaceableSlot(from, to);
+    if (slot < 0) {
+      return false;
+    }
+    NativeMemory.putInt(graph.links(from) + 4L * slot, to);
+    graph.onLinksChanged(from);
+    repairedFrom.set(to, from + 1);
+    reach(to, from);
+    return true;
+  }
+
+  /// Returns the slot of `from` for a link to `to`, or -1 if it has none or has that link already.
+  private int replaceableSlot(int from, int to) {
+    int replaceable = -1;
+    for (int slot = 0; slot < graph.degree(); slot++) {
+      int neighbor = NativeMemory.intAt(graph.links(from) + 4L * slot);
+      if (neighbor < 0 || neighbor == to) {
+        return neighbor < 0 ? slot : -1;
+      }
+      if (parents.get(neighbor) != from + 1 && repairedFrom.get(neighbor) != from + 1) {
+        replaceable = slot;
+      }
+    }
+    return replaceable;
+  }
+
+  /// Adds a node and everything that it makes reachable to the spanning tree.
+  private void reach(int start, int parent) {
+    if (parents.get(start) != 0) {
+      return;
+    }
+    parents.set(start, parent + 1);
+    queue.set(0, start);
+    for (int head = 0, tail = 1; head < tail; head++) {
+      context.checkCancelled();
+      int node = queue.get(head);
+      for (int slot = 0; slot < graph.degree(); slot++) {
+        int neighbor = NativeMemory.intAt(graph.links(node) + 4L * slot);
+        if (neighbor < 0) {
+          break;
+        }
+        if (parents.get(neighbor) == 0) {
+          parents.set(neighbor, node + 1);
+          queue.set(tail++, neighbor);
+        }
+      }
+    }
+  }
+}

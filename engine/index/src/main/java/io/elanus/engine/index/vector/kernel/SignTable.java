@@ -1,0 +1,90 @@
+package io.elanus.engine.index.vector.kernel;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+
+/// A query's lookup table for [RaBitQKernels]: for every four dimensions, its dot products with the
+/// 16 possible sign patterns, rounded to small integers.
+///
+/// The dot product with a vector of signs is `offset + step × (the sum of its entries)`.
+///
+/// Not thread-safe. Instances are reusable.
+public final class SignTable {
+  /// The kernels add four entries in a byte, and all entries in 16 bits.
+  private static final int MAX_ENTRY = 63;
+
+  private static final int MAX_SUM = 0xFFFF;
+
+  /// Entries are computed in four 16-bit lanes of a `long`, with 8 fractional bits.
+  private static final int ONE = 256;
+
+  private static final long ALL_LANES = 0x0001_0001_0001_0001L;
+  private static final long ODD_LANES = 0x0001_0000_0001_0000L;
+  private static final long UPPER_LANES = 0x0001_0001_0000_0000L;
+  private static final long HIGH_BYTES = 0xFF00_FF00_FF00_FF00L;
+
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  byte[] entries = new byte[0];
+  int dim;
+  float step;
+  float offset;
+
+  /// Fills the table from the first `newDim` values of `query`, which must be finite.
+  ///
+  /// @param newDim a multiple of 32
+  public void fill(float[] query, int newDim) {
+    dim = newDim;
+    if (entries.length < 4 * dim) {
+      entries = new byte[4 * dim];
+    }
+    float widest = 0;
+    float total = 0;
+    for (int i = 0; i < dim; i += 4) {
+      float range =
+          (Math.abs(query[i]) + Math.abs(query[i + 1]))
+              + (Math.abs(query[i + 2]) + Math.abs(query[i + 3]));
+      total += range;
+      if (range > widest) {
+        widest = range;
+      }
+    }
+    float unit = widest / Math.min(MAX_ENTRY, MAX_SUM / (dim / 4));
+    step = 2 * unit;
+    offset = -total;
+    float scale = ONE / unit < Float.POSITIVE_INFINITY ? ONE / unit : 0;
+    for (int i = 0; i < dim; i += 4) {
+      put(
+          4 * i,
+          (int) (query[i] * scale),
+          (int) (query[i + 1] * scale),
+          (int) (query[i + 2] * scale),
+          (int) (query[i + 3] * scale));
+    }
+  }
+
+  /// Writes the 16 subset sums of four values, shifted so that the smallest is zero.
+  private void put(int pos, int a, int b, int c, int d) {
+    int smallest = (a & a >> 31) + (b & b >> 31) + (c & c >> 31) + (d & d >> 31);
+    long even = (ONE / 2 - smallest) * ALL_LANES + b * ODD_LANES + c * UPPER_LANES;
+    LONGS.set(entries, pos, interleave(even, even + a * ALL_LANES));
+    even += d * ALL_LANES;
+    LONGS.set(entries, pos + 8, interleave(even, even + a * ALL_LANES));
+  }
+
+  private static long interleave(long even, long odd) {
+    return (even & HIGH_BYTES) >>> 8 | (odd & HIGH_BYTES);
+  }
+
+  /// Returns the variance that the rounding of the entries adds to a dot product.
+  public float roundingVariance() {
+    return step * step * (dim / 4f) / 12;
+  }
+
+  /// Adds `margin` to every dot product, which turns estimates into upper bounds.
+  public void addMargin(float margin) {
+    offset += margin;
+  }
+}

@@ -1,0 +1,94 @@
+package io.elanus.engine.index.vector.kernel;
+
+import java.nio.ByteOrder;
+import jdk.incubator.vector.ByteVector;
+import jdk.incubator.vector.FloatVector;
+import jdk.incubator.vector.IntVector;
+import jdk.incubator.vector.ShortVector;
+import jdk.incubator.vector.VectorOperators;
+import jdk.incubator.vector.VectorShuffle;
+import jdk.incubator.vector.VectorSpecies;
+
+/// Implements [RaBitQKernels] with 512-bit vectors. One shuffle performs 64 lookups in the tables
+/// of two rows, which is a single instruction only with AVX-512 VBMI.
+///
+/// Thread-safe: stateless.
+final class Simd512RaBitQKernels implements RaBitQKernels {
+  private static final VectorSpecies<Byte> BYTES = ByteVector.SPECIES_512;
+  private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
+
+  /// The start of the low nibble's table for each byte: the second row's tables follow the first's.
+  private static final ByteVector LOW_TABLES =
+      ByteVector.zero(BYTES).addIndex(1).and((byte) GROUP);
+
+  private static final ByteVector HIGH_TABLES = LOW_TABLES.add((byte) 16);
+
+  private static final VectorShuffle<Integer> SWAP_HALVES =
+      VectorShuffle.fromOp(IntVector.SPECIES_512, i -> i ^ 8);
+
+  /// Selects the low 16 bits in the first eight lanes and the high 16 bits in the others.
+  private static final IntVector HALF_SHIFTS =
+      IntVector.zero(IntVector.SPECIES_512).addIndex(2).and(16);
+
+  @Override
+  public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {
+    sumEntries(group + FACTOR_BYTES, table.entries, 4 * table.dim, out, pos);
+    return applyFactors(group, table, base, floor, out, pos)
+        | applyFactors(group + FACTOR_BYTES / 2, table, base, floor, out, pos + 16) << 16;
+  }
+
+  private static void sumEntries(long codes, byte[] entries, int end, float[] out, int pos) {
+    ShortVector all = ShortVector.zero(ShortVector.SPECIES_512);
+    ShortVector odd = all;
+    for (int i = 0; i < end; i += 4 * GROUP) {
+      ShortVector pairs =
+          lookUp(codes + i, entries, i)
+              .add(lookUp(codes + i + 2 * GROUP, entries, i + 2 * GROUP))
+              .reinterpretAsShorts();
+      // `all` accumulates even + 256 × odd; the odd part is subtracted after the loop.
+      all = all.add(pairs);
+      odd = odd.add(pairs.lanewise(VectorOperators.LSHR, 8));
+    }
+    addRows(all.sub(odd.lanewise(VectorOperators.LSHL, 8))).intoArray(out, pos);
+    addRows(odd).intoArray(out, pos + 16);
+  }
+
+  /// Returns the sums of the entries for both nibbles of two rows.
+  private static ByteVector lookUp(long address, byte[] entries, int from) {
+    ByteVector signs = ByteVector.fromMemorySegment(BYTES, NativeMemory.ALL, address, LE);
+    ByteVector shifted =
+        signs.reinterpretAsShorts().lanewise(VectorOperators.LSHR, 4).reinterpretAsBytes();
+    ByteVector tables = ByteVector.fromArray(BYTES, entries, from);
+    return signs
+        .and((byte) 15)
+        .or(LOW_TABLES)
+        .selectFrom(tables)
+        .add(shifted.and((byte) 15).or(HIGH_TABLES).selectFrom(tables));
+  }
+
+  /// Adds the sums of the even and the odd rows, which are in the two halves.
+  private static FloatVector addRows(ShortVector sums) {
+    IntVector pairs = sums.reinterpretAsInts();
+    return (FloatVector)
+        pairs
+            .add(pairs.rearrange(SWAP_HALVES))
+            .lanewise(VectorOperators.LSHR, HALF_SHIFTS)
+            .and(0xFFFF)
+            .convert(VectorOperators.I2F, 0);
+  }
+
+  /// Replaces 16 sums in `out` with their estimates.
+  private static int applyFactors(
+      long address, SignTable table, float base, float floor, float[] out, int pos) {
+    IntVector factors =
+        IntVector.fromMemorySegment(IntVector.SPECIES_512, NativeMemory.ALL, address, LE);
+    FloatVector estimates =
+        FloatVector.fromArray(FloatVector.SPECIES_512, out, pos)
+            .mul(table.step)
+            .add(table.offset)
+            .mul(factors.lanewise(VectorOperators.LSHL, 16).reinterpretAsFloats())
+            .add(factors.and(0xFFFF0000).reinterpretAsFloats().add(base));
+    estimates.intoArray(out, pos);
+    return (int) estimates.compare(VectorOperators.GT, floor).toLong();
+  }
+}

@@ -1,0 +1,169 @@
+package io.elanus.engine.index.vector.qg;
+
+import java.util.EnumSet;
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.VectorIndexFormat;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.HostileVectors;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TestVectors;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.TypedVectors;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.io.ByteArrayOutputStream;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+
+/// Tests AUTOINDEX on segments with and without a graph: files, ranges, element types and values at
+/// the limits of float32.
+class QuantizedGraphIndexTest {
+  private static final HostileVectors FAMILIES = HostileVectors.families(/* seed= */ 2, 33_000, 0.02);
+  private static final VectorIndex GRAPH = build(MetricType.L2, FAMILIES.column());
+
+  private static VectorIndex build(MetricType metric, Column vectors) {
+    return VectorIndexBuilder.build(
+        BuildParams.auto(), metric, vectors, BuildContext.singleThreaded(/* seed= */ 1));
+  }
+
+  private static List<Integer> search(
+      VectorIndex index, int row, int k, SearchParams params, @Nullable RowSet filter) {
+    TopK out = new TopK();
+    index.search(index.vectors(), row, k, params, filter, out);
+    return TestVectors.rowsOf(out);
+  }
+
+  /// Returns the fraction of the exact hits that are found, over 50 stored rows as queries.
+  private static double recall(
+      VectorIndex index, int k, SearchParams params, @Nullable RowSet filter) {
+    int found = 0;
+    int total = 0;
+    for (int i = 0; i < 50; i++) {
+      int row = i * (index.rows() / 50);
+      List<Integer> expected = search(index.exhaustive(), row, k, params, filter);
+      List<Integer> actual = search(index, row, k, params, filter);
+      assertThat(actual).hasSizeLessThanOrEqualTo(expected.size()).doesNotHaveDuplicates();
+      found += (int) actual.stream().filter(expected::contains).count();
+      total += expected.size();
+    }
+    assertThat(total).isPositive();
+    return (double) found / total;
+  }
+
+  @Test
+  void reopenedGraphReturnsSameHits() throws IOException {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    VectorIndexFormat.write(GRAPH, file);
+    QuantizedGraphIndex opened =
+        (QuantizedGraphIndex)
+            VectorIndexFormat.open("index", MemorySegment.ofArray(file.toByteArray()), GRAPH.vectors());
+
+    assertThat(opened.graph()).isNotNull();
+    assertThat(opened.defaultEf()).isEqualTo(((QuantizedGraphIndex) GRAPH).defaultEf());
+    for (int row = 0; row < 100; row++) {
+      assertThat(search(opened, row, 70, SearchParams.ofEf(70), null))
+          .isEqualTo(search(GRAPH, row, 70, SearchParams.ofEf(70), null));
+    }
+  }
+
+  @Test
+  void rangeSearchFindsFollowersAndRowsBeyondThem() {
+    // The first range excludes only the query's own row, and the second its whole family.
+    assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(0.01f, 1e-9f), null)).isEqualTo(1);
+    assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(5, 0.01f), null)).isGreaterThan(0.95);
+  }
+
+  @Test
+  void findsFollowersOfDeletedLeaders() {
+    RowSet nodes = requireNonNull(((QuantizedGraphIndex) GRAPH).graph()).duplicates().nodes();
+    long[] words = RowSet.all(GRAPH.rows()).words();
+    Arrays.setAll(words, i -> words[i] & ~nodes.words()[i]);
+
+    assertThat(nodes.cardinality()).isLessThan(GRAPH.rows() / 40);
+    assertThat(recall(GRAPH, 10, SearchParams.DEFAULT, RowSet.of(words, GRAPH.rows()))).isEqualTo(1);
+  }
+
+  @Test
+  void parallelBuildOfOrderedPointsFindsEveryRow() {
+    float[][] points = new float[40_000][];
+    Arrays.setAll(points, i -> Arrays.copyOf(new float[] {i, i % 7}, 32));
+    try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
+      for (BuildParams params : List.of(BuildParams.auto(), BuildParams.hnsw(16, 100))) {
+        VectorIndex index =
+            VectorIndexBuilder.build(
+                params, MetricType.L2, TestVectors.column(points), new BuildContext(1, pool, 4));
+        for (int row = 0; row < points.length; row++) {
+          assertThat(search(index, row, 1, SearchParams.DEFAULT, null)).as("%s", params.type()).containsExactly(row);
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FLOAT16_VECTOR", "BFLOAT16_VECTOR", "INT8_VECTOR"})
+  void scansNarrowTypes(DataType type) {
+    Column vectors = TypedVectors.clustered(type, /* seed= */ 1, 2000, /* dim= */ 70, /* clusters= */ 9);
+    for (MetricType metric : List.of(MetricType.L2, MetricType.IP, MetricType.COSINE)) {
+      assertThat(recall(build(metric, vectors), 10, SearchParams.DEFAULT, null)).isGreaterThan(0.99);
+    }
+  }
+
+  /// Squares of these values overflow or underflow, or a common offset dwarfs their differences.
+  @ParameterizedTest
+  @CsvSource({"1e17, 0", "1e-17, 0", "1e-24, 0", "1, 10000"})
+  void scanMatchesBruteForceAtExtremeScales(float scale, float offset) {
+    float[][] rows = TestVectors.clustered(/* seed= */ 3, 1000, /* dim= */ 40, /* clusters= */ 5).rows;
+    // Half of the rows keep their scale.
+    for (int row = 0; row < rows.length; row++) {
+      for (int i = 0; i < rows[row].length; i++) {
+        rows[row][i] = rows[row][i] * (row % 40 < 20 ? scale : 1) + offset;
+      }
+    }
+    // With the offset, all cosines differ only by rounding errors.
+    MetricType third = offset == 0 ? MetricType.COSINE : MetricType.L2;
+    for (MetricType metric : EnumSet.of(MetricType.L2, MetricType.IP, third)) {
+      assertThat(recall(build(metric, TestVectors.column(rows)), 10, SearchParams.DEFAULT, null))
+          .as("%s", metric)
+          .isGreaterThan(0.99);
+    }
+  }
+
+  @Test
+  void graphOfIdenticalRowsReturnsTheFirstAcceptedOnes() {
+    float[][] rows = new float[33_000][];
+    Arrays.fill(rows, Arrays.copyOf(new float[] {1, 2, 3}, 32));
+    VectorIndex index = build(MetricType.COSINE, TestVectors.column(rows));
+    RowSet filter = TestVectors.randomSet(/* seed= */ 1, rows.length, 0.5);
+
+    assertThat(recall(index, 10, SearchParams.DEFAULT, filter)).isEqualTo(1);
+  }
+
+  /// The file has neighbor lists with product quantization codes, which AUTOINDEX used to build.
+  @Test
+  void opensIndexOfEarlierBuilds() throws IOException {
+    Column vectors = TestVectors.clustered(/* seed= */ 4, 160, /* dim= */ 33, /* clusters= */ 4).column();
+    byte[] file = Files.readAllBytes(Path.of("src/test/golden/kind-4.index"));
+    VectorIndex index = VectorIndexFormat.open("index", MemorySegment.ofArray(file), vectors);
+
+    // With a larger ef, so few rows would be scanned and the graph never read.
+    assertThat(recall(index, 5, SearchParams.ofEf(8), null)).isGreaterThan(0.8);
+  }
+}
