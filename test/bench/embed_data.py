@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Makes a data set of real sentence embeddings: WordNet glosses under all-MiniLM-L6-v2 (384 dimensions).
+
+    python test/bench/embed_data.py WORDNET_DICT OUT --rows 50000
+
+The queries are other glosses than the rows. Downloads the model from Hugging Face. Needs numpy, onnxruntime, tokenizers<0.23
+and huggingface_hub.
+"""
+import random
+from pathlib import Path
+
+import numpy as np
+import onnxruntime
+from huggingface_hub import hf_hub_download
+from tokenizers import Tokenizer
+
+from harness.cli import new_parser
+
+MODEL = "Xenova/all-MiniLM-L6-v2"
+BATCH = 64
+
+
+def read_glosses(directory):
+    lines = (line for path in sorted(directory.glob("data.*")) for line in path.read_text().splitlines())
+    return [line.split(" | ")[1].split(";")[0].strip() for line in lines if " | " in line]
+
+
+def embed(texts):
+    tokenizer = Tokenizer.from_file(hf_hub_download(MODEL, "tokenizer.json"))
+    session = onnxruntime.InferenceSession(hf_hub_download(MODEL, "onnx/model.onnx"))
+    # Texts of similar length share a batch, so that little time goes into padding.
+    order = np.argsort([len(text) for text in texts])
+    vectors = np.empty((len(texts), 384), dtype=np.float32)
+    for start in range(0, len(texts), BATCH):
+        rows = order[start:start + BATCH]
+        # The tokenizer pads with the id 0, to a fixed length or not at all, depending on its version.
+        encoded = [[token for token in tokenizer.encode(texts[row]).ids if token] for row in rows]
+        ids = np.array([each + [0] * (max(map(len, encoded)) - len(each)) for each in encoded])
+        mask = (ids != 0).astype(np.int64)
+        tokens = session.run(None, {"input_ids": ids, "attention_mask": mask, "token_type_ids": 0 * ids})[0]
+        vectors[rows] = (tokens * mask[:, :, None]).sum(axis=1)
+    return vectors / np.linalg.norm(vectors, axis=1, keepdims=True)
+
+
+def main():
+    parser = new_parser(__doc__)
+    parser.add_argument("dictionary", type=Path)
+    parser.add_argument("out", type=Path)
+    parser.add_argument("--rows", type=int, default=50_000)
+    parser.add_argument("--queries", type=int, default=1000)
+    args = parser.parse_args()
+    vectors = embed(random.Random(1).sample(read_glosses(args.dictionary), args.rows + args.queries))
+    args.out.mkdir(parents=True, exist_ok=True)
+    np.save(args.out / "base.npy", vectors[:args.rows])
+    np.save(args.out / "queries.npy", vectors[args.rows:])
+
+
+if __name__ == "__main__":
+    main()
