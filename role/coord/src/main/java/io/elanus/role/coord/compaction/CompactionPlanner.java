@@ -222,7 +222,10 @@ final class CompactionPlanner {
               && bytes + segment.stats().sizeBytes() <= config.targetBytes()
               && bin.size() < DataCoordConfig.Compaction.MAX_INPUTS;
       if (!fits) {
-        addIfWorthMerging(bin, rows, bytes, bins);
+        // The bin cannot grow, so waiting for more segments would leave these unmerged for good.
+        if (bin.size() >= 2) {
+          bins.add(bin);
+        }
         bin = new ArrayList<>();
         rows = 0;
         bytes = 0;

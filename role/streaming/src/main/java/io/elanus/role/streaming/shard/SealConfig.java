@@ -12,8 +12,16 @@ public record SealConfig(
             defaultValue = "1024",
             unit = "MB",
             doc =
-                "Growing segments are sealed at this size, or earlier if the memory budget is small.")
+                "Upper limit on elanus.streaming.sealSizeMb.")
         long maxSizeMb,
+    @Key(
+            value = "elanus.streaming.sealSizeMb",
+            defaultValue = "64",
+            unit = "MB",
+            doc =
+                "Growing segments are sealed at this size, or earlier if the memory budget is"
+                    + " small. Compaction then merges them up to dataCoord.segment.maxSize.")
+        long sealSizeMb,
     @Key(
             value = "dataCoord.segment.maxIdleTime",
             defaultValue = "600",
@@ -50,7 +58,7 @@ public record SealConfig(
         long maxReplayMb) {
 
   public long maxSizeBytes() {
-    return maxSizeMb << 20;
+    return Math.min(maxSizeMb, sealSizeMb) << 20;
   }
 
   public long minIdleSizeBytes() {
