@@ -15,10 +15,19 @@ public final class MemoryBudget {
   public static final String SETTING = "elanus.memory.budgetMb";
 
   private final Map<MemoryUse, MemoryPool> pools = new EnumMap<>(MemoryUse.class);
+  private final MappingBudget mappings;
   private volatile Path spillDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
-  /// Creates a budget whose pools share the given amounts, which exclude the JVM's own overhead.
+  /// Creates a budget that does not limit memory mappings.
   public MemoryBudget(long heapBytes, long offHeapBytes) {
+    this(heapBytes, offHeapBytes, Integer.MAX_VALUE);
+  }
+
+  /// Creates a budget whose pools share the given amounts, which exclude the JVM's own overhead.
+  ///
+  /// @param maxMappings the number of files that may be memory-mapped at a time
+  public MemoryBudget(long heapBytes, long offHeapBytes, int maxMappings) {
+    this.mappings = new MappingBudget(maxMappings);
     MemoryRegion heap = new MemoryRegion(heapBytes);
     MemoryRegion offHeap = new MemoryRegion(offHeapBytes);
     for (MemoryUse use : MemoryUse.values()) {
@@ -33,6 +42,10 @@ public final class MemoryBudget {
 
   public MemoryPool pool(MemoryUse use) {
     return Objects.requireNonNull(pools.get(use));
+  }
+
+  public MappingBudget mappings() {
+    return mappings;
   }
 
   /// Returns the bytes currently reserved in all pools.
@@ -59,6 +72,6 @@ public final class MemoryBudget {
     // Tasks and growing segments can last for hours, so they must leave memory for network buffers.
     long limitBytes =
         use == MemoryUse.TASK_BUFFERS ? pool.limitBytes() / 2 : pool.limitBytes() / 3 * 2;
-    return new SpillArena(pool.open(purpose), limitBytes, spillDirectory, cancellation);
+    return new SpillArena(pool.open(purpose), limitBytes, mappings, spillDirectory, cancellation);
   }
 }

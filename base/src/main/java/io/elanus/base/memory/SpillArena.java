@@ -20,6 +20,7 @@ public final class SpillArena implements Arena {
   private final Arena lifetime = Arena.ofShared();
   private final Reservation reservation;
   private final long poolLimitBytes;
+  private final MappingBudget mappings;
   private final Path directory;
   private final Cancellation cancellation;
 
@@ -27,20 +28,28 @@ public final class SpillArena implements Arena {
   private MemorySegment slab = MemorySegment.NULL;
 
   private long spilledBytes;
+  private int spillFiles;
 
   /// Creates an arena that spills instead of filling its pool beyond `poolLimitBytes`.
   SpillArena(
-      Reservation reservation, long poolLimitBytes, Path directory, Cancellation cancellation) {
+      Reservation reservation,
+      long poolLimitBytes,
+      MappingBudget mappings,
+      Path directory,
+      Cancellation cancellation) {
     this.reservation = reservation;
     this.poolLimitBytes = poolLimitBytes;
+    this.mappings = mappings;
     this.directory = directory;
     this.cancellation = cancellation;
   }
 
-  /// Allocates zeroed memory from the pool, or else from a spill file.
+  /// Allocates zeroed memory from the pool, or else from a spill file. Without a free mapping, the
+  /// whole pool is used.
   ///
   /// @throws io.elanus.base.error.DbException `DISK_LIMIT_EXCEEDED` if neither the pool nor the
-  ///   disk has space, `IO_FAILED` if the spill file cannot be written
+  ///   disk has space, `IO_FAILED` if the spill file cannot be written, `MEMORY_LIMIT_EXCEEDED` if
+  ///   the pool is full and no mapping is left
   @Override
   public synchronized MemorySegment allocate(long byteSize, long byteAlignment) {
     if (byteSize == 0
@@ -49,6 +58,12 @@ public final class SpillArena implements Arena {
       return lifetime.allocate(byteSize, byteAlignment);
     }
     if (padding(slab, byteAlignment) + byteSize > slab.byteSize()) {
+      if (!mappings.tryAcquire()) {
+        if (!reservation.tryGrow(byteSize)) {
+          throw mappings.exhausted(reservation.purpose());
+        }
+        return lifetime.allocate(byteSize, byteAlignment);
+      }
       // Slabs grow with the arena: small arenas stay cheap and large ones need few mappings.
       long slabBytes = Math.clamp(spilledBytes, MIN_SLAB_BYTES, MAX_SLAB_BYTES);
       if (byteSize + byteAlignment > slabBytes / 2) {
@@ -69,11 +84,18 @@ public final class SpillArena implements Arena {
     return -segment.address() & (alignment - 1);
   }
 
+  /// Maps a spill file with a mapping that the caller has acquired.
   private MemorySegment map(long sizeBytes) {
-    MemorySegment mapped =
-        SpillFiles.map(directory, sizeBytes, lifetime, reservation.purpose(), cancellation);
-    spilledBytes += sizeBytes;
-    return mapped;
+    try {
+      MemorySegment mapped =
+          SpillFiles.map(directory, sizeBytes, lifetime, reservation.purpose(), cancellation);
+      spilledBytes += sizeBytes;
+      spillFiles++;
+      return mapped;
+    } catch (RuntimeException e) {
+      mappings.release(1);
+      throw e;
+    }
   }
 
   /// Returns the bytes that this arena holds in its pool.
@@ -92,6 +114,7 @@ public final class SpillArena implements Arena {
     synchronized (this) {
       if (lifetime.scope().isAlive()) {
         lifetime.close();
+        mappings.release(spillFiles);
       }
     }
     reservation.close();

@@ -47,6 +47,21 @@ class SpillArenaTest {
   }
 
   @Test
+  void usesWholePoolAndThenFailsOnceMappingsRunOut(@TempDir Path directory) {
+    MemoryBudget scarce = new MemoryBudget(0, 1 << 20, /* maxMappings= */ 1);
+    scarce.spillTo(directory);
+    long poolBytes = scarce.pool(MemoryUse.SEGMENTS).limitBytes();
+    try (SpillArena arena = scarce.arena(MemoryUse.SEGMENTS, "the test")) {
+      assertThatThrownBy(() -> arena.allocate(1L << 60)).hasMessageContaining("disk limit");
+      assertThat(arena.allocate(poolBytes).isMapped()).isTrue();
+      assertThat(arena.allocate(poolBytes).isMapped()).isFalse();
+      assertThatThrownBy(() -> arena.allocate(poolBytes))
+          .hasMessageContainingAll("memory limit exceeded", "vm.max_map_count");
+    }
+    assertThat(scarce.mappings().used()).isZero();
+  }
+
+  @Test
   void phasesCountAgainstTheirTask() {
     try (Workspace task = Workspace.open(budget, "the test", Cancellation.NONE)) {
       long nearLimit = budget.pool(MemoryUse.TASKS).limitBytes() - 10;

@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.memory.MappingBudget;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
@@ -16,6 +17,8 @@ final class MemoryMetrics {
 
   static void register(MemoryConfig config, MemoryBudget budget, MeterRegistry registry) {
     Gauge.builder("elanus_memory_budget_bytes", config::totalBytes).register(registry);
+    registry.gauge("elanus_memory_mappings", budget.mappings(), MappingBudget::used);
+    registry.gauge("elanus_memory_mappings_limit", budget.mappings(), MappingBudget::limit);
     for (MemoryUse use : MemoryUse.values()) {
       MemoryPool pool = budget.pool(use);
       Tags tags = Tags.of("pool", use.label());
