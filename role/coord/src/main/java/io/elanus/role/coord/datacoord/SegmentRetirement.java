@@ -14,6 +14,7 @@ import io.elanus.role.coord.segment.SegmentListener;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
@@ -41,6 +42,7 @@ final class SegmentRetirement {
   private final GarbageCollector gc;
   private final SegmentListener listener;
   private final SegmentUsage usage;
+  private final Coalescer<CollectionId> replacedScans;
 
   SegmentRetirement(
       SchedulerDeps deps,
@@ -57,6 +59,7 @@ final class SegmentRetirement {
     this.gc = gc;
     this.listener = listener;
     this.usage = usage;
+    this.replacedScans = new Coalescer<>(loop, segments::recordCount, this::dropReplacedNow);
   }
 
   /// Cancels the tasks of a dropped collection and schedules the removal of its data.
@@ -119,6 +122,10 @@ final class SegmentRetirement {
 
   /// Drops the compaction inputs that are no longer in use.
   void dropReplaced(CollectionId id) {
+    replacedScans.request(id);
+  }
+
+  private void dropReplacedNow(CollectionId id) {
     boolean any = segments.of(id).records().stream().anyMatch(record -> isRetirable(id, record));
     if (!any) {
       return;
@@ -139,7 +146,7 @@ final class SegmentRetirement {
         outcome -> {
           if (outcome instanceof CallOutcome.Success<Integer>(var dropped) && dropped > 0) {
             gc.collect(id);
-            dropReplaced(id);
+            dropReplacedNow(id);
           }
         });
   }

@@ -16,6 +16,7 @@ import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.SegmentUsage;
 import io.elanus.role.coord.segment.SnapshotCapturer;
 import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.FileResourceMeta;
@@ -70,6 +71,7 @@ public final class GarbageCollector {
   private final SegmentUsage usage;
   private final SnapshotCapturer capturer;
   private final Supplier<ImportHolds> holds;
+  private final Coalescer<CollectionId> passes;
 
   /// Dropped segments whose files are scheduled for deletion.
   private final TreeSet<SegmentId> pendingDeletion = new TreeSet<>();
@@ -103,6 +105,7 @@ public final class GarbageCollector {
     this.usage = usage;
     this.capturer = capturer;
     this.holds = holds;
+    this.passes = new Coalescer<>(loop, segments::recordCount, this::collectNow);
   }
 
   /// Starts collecting segments, delta logs and orphans. The catalog must contain all snapshots.
@@ -186,6 +189,10 @@ public final class GarbageCollector {
 
   /// Schedules the removal of a collection's dropped segments and obsolete delta logs. Idempotent.
   public void collect(CollectionId id) {
+    passes.request(id);
+  }
+
+  private void collectNow(CollectionId id) {
     if (!started || closed || dropping.contains(id)) {
       return;
     }
@@ -251,7 +258,7 @@ public final class GarbageCollector {
                   .isAtLeast(meta.stats().maxTs())) {
                 return false;
               }
-              if (state.records().stream().anyMatch(r -> r.replacedBy().contains(segment))) {
+              if (!state.inputsOf(segment).isEmpty()) {
                 return false;
               }
               change.remove(segment);

@@ -18,6 +18,7 @@ import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.segment.TaskAttempts;
 import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.IdPool;
 import io.elanus.wire.meta.CollectionMeta;
@@ -88,6 +89,7 @@ public final class IndexScheduler {
   private final DataCoordConfig.Indexing config;
   private final BiConsumer<CollectionId, SegmentRecord> onBuildFinished;
   private final AttemptTracker attempts;
+  private final Coalescer<CollectionId> scans;
   private final TreeSet<Task> pending = new TreeSet<>();
   private final TreeMap<Task, Build> running = new TreeMap<>();
 
@@ -111,6 +113,7 @@ public final class IndexScheduler {
     this.ids = deps.ids();
     this.config = config;
     this.onBuildFinished = onBuildFinished;
+    this.scans = new Coalescer<>(loop, segments::recordCount, this::scheduleMissingNow);
     this.attempts =
         new AttemptTracker(deps, new ExponentialBackoff(config.retryDelay(), MAX_RETRY_DELAY));
   }
@@ -127,6 +130,10 @@ public final class IndexScheduler {
 
   /// Queues a build for every missing index file of a collection. Idempotent.
   public void scheduleMissing(CollectionId id) {
+    scans.request(id);
+  }
+
+  private void scheduleMissingNow(CollectionId id) {
     CollectionMeta collection = catalog.collection(id);
     if (collection == null || closed) {
       return;

@@ -5,6 +5,7 @@ import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.datacoord.DataCoord;
+import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
@@ -29,6 +30,7 @@ final class LoadContext {
   final LoadConfig config;
   final ExponentialBackoff backoff;
   final LoadSlots slots;
+  final Coalescer<ShardLoad> steps;
   private long lastVersion;
 
   LoadContext(
@@ -50,6 +52,7 @@ final class LoadContext {
     this.config = config;
     this.backoff = config.backoff();
     this.slots = new LoadSlots(config.loadsPerNode());
+    this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
   }
 
   /// Makes all later versions larger than `version`. A new TSO timestamp exceeds every version of a

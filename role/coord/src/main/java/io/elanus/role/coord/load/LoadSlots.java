@@ -17,8 +17,8 @@ final class LoadSlots {
     this.perNode = perNode;
   }
 
-  /// Acquires a slot on `node`. If none is free, returns false and calls [ShardLoad#step] when the
-  /// next slot is released.
+  /// Acquires a slot on `node`. If none is free, returns false and calls [ShardLoad#onSlotReleased]
+  /// when the next slot is released.
   boolean tryAcquire(NodeId node, ShardLoad shard) {
     int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {
@@ -33,6 +33,6 @@ final class LoadSlots {
     inUse.computeIfPresent(node, (_, busy) -> busy == 1 ? null : busy - 1);
     List<ShardLoad> waiters = List.copyOf(waiting);
     waiting.clear();
-    waiters.forEach(ShardLoad::step);
+    waiters.forEach(ShardLoad::onSlotReleased);
   }
 }

@@ -74,6 +74,7 @@ final class QueryViewPlanner {
   Target target(SortedSet<PartitionId> partitions, boolean underMemoryPressure) {
     List<SegmentRecord> segments = new ArrayList<>();
     boolean reliesOnGrowingCopies = false;
+    Set<SegmentId> replacingLost = successorsOfLostSegments();
     for (SegmentRecord record : stored.recordsOf(vchannel)) {
       PartitionId partition = partitionOf(record);
       if (!record.isLive() || !partitions.contains(partition)) {
@@ -84,7 +85,7 @@ final class QueryViewPlanner {
               || views.mayContain(record.id())
               || availability.isKnown(record.id())
               || availability.isIndexed(record)
-              || replacesLostSegment(record.id());
+              || replacingLost.contains(record.id());
       boolean isGrowing = !loadNow && isServedFromGrowingCopies(record.id());
       if (loadNow || (isGrowing && underMemoryPressure)) {
         segments.add(record);
@@ -97,11 +98,7 @@ final class QueryViewPlanner {
   /// Returns whether a segment outside the view is served from its own growing copy or from that of
   /// one of its compaction inputs.
   private boolean isServedFromGrowingCopies(SegmentId segment) {
-    List<SegmentId> inputs =
-        stored.records().stream()
-            .filter(other -> other.replacedBy().contains(segment))
-            .map(SegmentRecord::id)
-            .toList();
+    List<SegmentId> inputs = stored.inputsOf(segment);
     return inputs.isEmpty()
         || inputs.stream().anyMatch(input -> !views.mayContain(input) && mayHaveGrowingCopy(input));
   }
@@ -113,14 +110,15 @@ final class QueryViewPlanner {
     return record != null && record.isReplaced() && !views.acked().replaced().contains(segment);
   }
 
-  /// Returns whether `successor` replaces a segment of the view that has no loaded copy left.
-  private boolean replacesLostSegment(SegmentId successor) {
+  /// Returns the segments that replace those of the view that have no loaded copy left.
+  private Set<SegmentId> successorsOfLostSegments() {
+    Set<SegmentId> successors = new TreeSet<>();
     for (SegmentId segment : views.segments()) {
-      if (!availability.isLoaded(segment) && stored.successors(segment).contains(successor)) {
-        return true;
+      if (!availability.isLoaded(segment)) {
+        successors.addAll(stored.successors(segment));
       }
     }
-    return false;
+    return successors;
   }
 
   /// Returns whether every target segment has a ready copy, as [#initialView] requires.
@@ -174,14 +172,15 @@ final class QueryViewPlanner {
         next.put(id, current);
       }
     }
-    removeIncompleteOutputs(next);
-    for (SegmentId id : views.segments()) {
+    SortedSet<SegmentId> inView = views.segments();
+    removeIncompleteOutputs(next, inView);
+    for (SegmentId id : inView) {
       SortedSet<NodeId> current = views.nodesOf(id);
       SegmentRecord record = stored.record(id);
       if (current != null
           && record != null
           && !next.containsKey(id)
-          && staysInView(record, next.keySet(), target.partitions())) {
+          && staysInView(record, inView, next.keySet(), target.partitions())) {
         SortedSet<NodeId> ready = availability.readyNodes(record);
         next.put(id, ready.isEmpty() ? current : ready);
       }
@@ -210,8 +209,8 @@ final class QueryViewPlanner {
 
   /// Removes the outputs of a compaction from `next` unless all of them are in it. Until then the
   /// inputs or their growing copies stay, and an output would duplicate their rows.
-  private void removeIncompleteOutputs(SortedMap<SegmentId, SortedSet<NodeId>> next) {
-    SortedSet<SegmentId> current = views.segments();
+  private void removeIncompleteOutputs(
+      SortedMap<SegmentId, SortedSet<NodeId>> next, Set<SegmentId> current) {
     boolean changed;
     do {
       changed = false;
@@ -227,12 +226,15 @@ final class QueryViewPlanner {
 
   /// Returns whether a segment of the current view must stay because nothing replaces its rows yet.
   private boolean staysInView(
-      SegmentRecord record, Set<SegmentId> next, Set<PartitionId> requested) {
+      SegmentRecord record,
+      Set<SegmentId> current,
+      Set<SegmentId> next,
+      Set<PartitionId> requested) {
     if (record.isDropped() || !requested.contains(partitionOf(record))) {
       return false;
     }
     // Once its successors were sent, even without an acknowledgment, a segment never returns.
-    return !stored.isCovered(record.id(), views.segments()) && !stored.isCovered(record.id(), next);
+    return !stored.isCovered(record.id(), current) && !stored.isCovered(record.id(), next);
   }
 
   /// Returns the segments whose growing copies the delegator can drop: their rows are in `next`,

@@ -9,6 +9,7 @@ import io.elanus.role.coord.load.SegmentDistribution.CopyId;
 import io.elanus.role.coord.load.SegmentDistribution.LoadFailure;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedFiles;
+import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.meta.CollectionMeta;
@@ -22,11 +23,14 @@ import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,6 +54,9 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
   final SegmentDistribution distribution = new SegmentDistribution();
   private List<ReplicaNodes.GroupAssignment> assignments = List.of();
 
+  /// The segments that the last [#ensureLoaded] found due and that wait for a slot, by node.
+  private final TreeMap<NodeId, Queue<SegmentId>> queued = new TreeMap<>();
+
   SegmentLoadScheduler(LoadContext loadContext, CollectionId collection, ShardLoad shard) {
     this.loadContext = loadContext;
     this.collection = collection;
@@ -61,6 +68,7 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
   void ensureLoaded(
       Collection<SegmentRecord> targetSegments,
       List<ReplicaNodes.GroupAssignment> currentAssignments) {
+    queued.clear();
     distribution.retainNodes(new TreeSet<>(loadContext.queryNodes.nodes()));
     if (loadContext.catalog.collection(collection) == null) {
       return;
@@ -75,20 +83,44 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
         targetCopies.add(copy);
         SegmentMeta target = withoutCorruptIndexes(indexed, copy);
         if (!distribution.isBusy(record.id(), node) && !isComplete(record, target, node)) {
-          ensureLoaded(record, target, copy, now);
+          enqueueIfDue(copy, now);
         }
       }
     }
     distribution.failures.keySet().retainAll(targetCopies);
+    startQueuedLoads();
   }
 
-  private void ensureLoaded(SegmentRecord record, SegmentMeta target, CopyId copy, long now) {
+  private void enqueueIfDue(CopyId copy, long now) {
     LoadFailure failure = distribution.failures.get(copy);
     if (failure != null && failure.notBeforeNanos() - now > 0) {
       shard.scheduleStep(Duration.ofNanos(failure.notBeforeNanos() - now));
-    } else if (loadContext.slots.tryAcquire(copy.node(), shard)) {
-      load(record, target, copy);
+    } else {
+      queued.computeIfAbsent(copy.node(), _ -> new ArrayDeque<>()).add(copy.segment());
     }
+  }
+
+  /// Starts queued loads while their nodes have free slots.
+  void startQueuedLoads() {
+    if (loadContext.catalog.collection(collection) == null) {
+      return;
+    }
+    CollectionSegments stored = loadContext.dataCoord.segmentCatalog().of(collection);
+    queued.forEach((node, segments) -> {
+      for (; !segments.isEmpty(); segments.remove()) {
+        SegmentRecord record = stored.record(segments.element());
+        // The change that made a queued load obsolete has also requested a step.
+        if (record == null || !record.isLive() || distribution.isBusy(record.id(), node)) {
+          continue;
+        }
+        if (!loadContext.slots.tryAcquire(node, shard)) {
+          return;
+        }
+        CopyId copy = new CopyId(record.id(), node);
+        SegmentMeta indexed = loadContext.dataCoord.withFinishedIndexes(record);
+        load(record, withoutCorruptIndexes(indexed, copy), copy);
+      }
+    });
   }
 
   private boolean isComplete(SegmentRecord record, SegmentMeta target, NodeId node) {

@@ -198,8 +198,25 @@ final class ShardLoad {
   }
 
   /// Compares the target with the current state and starts the calls that close the gap. It is safe
-  /// to call at any time.
+  /// to call at any time. With many segments, several calls share one later step.
   void step() {
+    context.steps.request(this);
+  }
+
+  /// Returns the number of segments that a step visits.
+  int segmentCount() {
+    return stored().records().size();
+  }
+
+  /// Starts the segment loads that the last step had no slots for.
+  void onSlotReleased() {
+    if (!closed && !load.isReleasing()) {
+      loader.startQueuedLoads();
+    }
+  }
+
+  /// Runs a [#step] without delay.
+  void stepNow() {
     if (closed) {
       return;
     }

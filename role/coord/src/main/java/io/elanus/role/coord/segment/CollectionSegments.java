@@ -30,6 +30,9 @@ public final class CollectionSegments {
   private final TreeMap<Long, DeltaLogMeta> deltas = new TreeMap<>();
   private final TreeMap<VChannel, ChannelCheckpoint> checkpoints = new TreeMap<>();
 
+  /// The inverse of [SegmentRecord#replacedBy].
+  private final TreeMap<SegmentId, Set<SegmentId>> inputs = new TreeMap<>();
+
   CollectionSegments(CollectionId id) {
     this.id = id;
   }
@@ -127,6 +130,11 @@ public final class CollectionSegments {
         && delta.maxTs().isAfter(segment.deletesAppliedTs());
   }
 
+  /// Returns the segments that still have a record and were compacted directly into `segment`.
+  public List<SegmentId> inputsOf(SegmentId segment) {
+    return List.copyOf(inputs.getOrDefault(segment, Set.of()));
+  }
+
   /// Returns the live segments that now hold the rows of `segment`, following compactions
   /// transitively. A live segment is its own successor.
   ///
@@ -166,11 +174,21 @@ public final class CollectionSegments {
   }
 
   void put(SegmentRecord record) {
+    removeSegment(record.id());
     records.put(record.id(), record);
+    for (SegmentId output : record.replacedBy()) {
+      inputs.computeIfAbsent(output, _ -> new TreeSet<>()).add(record.id());
+    }
   }
 
   void removeSegment(SegmentId segment) {
-    records.remove(segment);
+    SegmentRecord removed = records.remove(segment);
+    if (removed != null) {
+      for (SegmentId output : removed.replacedBy()) {
+        inputs.computeIfPresent(
+            output, (_, ids) -> ids.remove(segment) && ids.isEmpty() ? null : ids);
+      }
+    }
   }
 
   void put(DeltaLogMeta delta) {
@@ -187,6 +205,7 @@ public final class CollectionSegments {
 
   void clear() {
     records.clear();
+    inputs.clear();
     deltas.clear();
     checkpoints.clear();
   }

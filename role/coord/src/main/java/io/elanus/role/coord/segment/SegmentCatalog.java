@@ -104,6 +104,11 @@ public final class SegmentCatalog {
     return state == null ? new CollectionSegments(id) : state;
   }
 
+  /// Returns the number of a collection's segment records, in any state.
+  public int recordCount(CollectionId id) {
+    return of(id).records().size();
+  }
+
   /// Returns a read-only view of the collections that have records, including dropped ones.
   public Collection<CollectionSegments> all() {
     return Collections.unmodifiableCollection(collections.values());

@@ -129,6 +129,32 @@ class QueryCoordTest {
     assertThat(fixture.idsInView(SHARD_1)).isEmpty();
   }
 
+  /// A step visits every segment, so one step for each flush or load would take quadratic time.
+  @Test
+  void manySegmentsAreHandedOffAndLoadedInFewSteps() {
+    int few = 300;
+    int many = 1000;
+    fixture.load();
+    for (int id = 1; id <= many; id++) {
+      if (id == few) {
+        fixture.replicaLookups = 0;
+      }
+      fixture.flush(id, /* rows= */ 10);
+    }
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(many);
+
+    fixture.release();
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(fixture.loadedIds()).isEmpty();
+    fixture.load();
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(many);
+    assertThat(fixture.replicaLookups).isLessThan(50);
+  }
+
   @Test
   void reportsMemoryRejectionUntilLoadSucceeds() {
     fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 10);
