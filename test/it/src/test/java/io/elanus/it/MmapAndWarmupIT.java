@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
 import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MappingBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.it.support.SdkCalls;
@@ -16,6 +17,7 @@ import io.milvus.v2.service.collection.request.AlterCollectionPropertiesReq;
 import io.milvus.v2.service.collection.request.LoadCollectionReq;
 import io.milvus.v2.service.collection.request.ReleaseCollectionReq;
 import io.milvus.v2.service.index.request.AlterIndexPropertiesReq;
+import io.milvus.v2.service.partition.request.CreatePartitionReq;
 import io.milvus.v2.service.utility.request.FlushReq;
 import io.milvus.v2.service.vector.request.InsertReq;
 import java.net.URI;
@@ -54,6 +56,10 @@ class MmapAndWarmupIT {
 
   /// Returns the bytes of loaded data that are `mapped`, or `held` as copies in memory.
   private static long metric(StandaloneNode node, String name) throws Exception {
+    return gauge(node, "milvus_querynode_loaded_" + name + "_bytes");
+  }
+
+  private static long gauge(StandaloneNode node, String name) throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + node.managementPort() + "/metrics");
     try (HttpClient client = HttpClient.newHttpClient()) {
       String body =
@@ -61,7 +67,7 @@ class MmapAndWarmupIT {
               .send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
               .body();
       return body.lines()
-          .filter(line -> line.startsWith("milvus_querynode_loaded_" + name + "_bytes "))
+          .filter(line -> line.startsWith(name + " "))
           .mapToLong(line -> (long) Double.parseDouble(line.substring(line.indexOf(' ') + 1)))
           .findFirst()
           .orElseThrow();
@@ -162,6 +168,37 @@ class MmapAndWarmupIT {
       setLoadProperties(client, /* isMapped= */ true, "sync");
       load(client);
       assertCorrectResults(client);
+    }
+  }
+
+  @Test
+  void servesAndRestartsWithMoreSegmentsThanMappings() throws Exception {
+    int segments = 8;
+    Map<String, String> settings =
+        Map.of(MappingBudget.SETTING, "4", "dataCoord.compaction.enableAutoCompaction", "false");
+    try (StandaloneNode node = start(settings);
+        SdkCalls.CloseableClient connection = SdkCalls.open(node.uri())) {
+      MilvusClientV2 client = connection.client();
+      SdkCalls.createAndLoadCollection(client, NAME, /* dim= */ 2);
+      for (int id = 0; id < segments; id++) {
+        String partition = "p" + id;
+        client.createPartition(
+            CreatePartitionReq.builder().collectionName(NAME).partitionName(partition).build());
+        List<JsonObject> row = List.of(SdkCalls.row(id, 0, new float[] {id, 0}));
+        client.insert(
+            InsertReq.builder().collectionName(NAME).partitionName(partition).data(row).build());
+      }
+      client.flush(FlushReq.builder().collectionNames(List.of(NAME)).build());
+    }
+
+    try (StandaloneNode node = start(settings);
+        SdkCalls.CloseableClient connection = SdkCalls.open(node.uri())) {
+      load(connection.client());
+
+      assertThat(SdkCalls.count(connection.client(), NAME, "")).isEqualTo(segments);
+      await(node, "held", bytes -> bytes > 0);
+      assertThat(gauge(node, "elanus_memory_mappings_limit")).isEqualTo(4);
+      assertThat(gauge(node, "elanus_memory_mappings")).isBetween(2L, 3L);
     }
   }
 

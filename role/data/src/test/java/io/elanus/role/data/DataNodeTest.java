@@ -19,6 +19,7 @@ import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.format.DeltaLog;
+import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.data.SegmentFixture.Row;
@@ -190,9 +191,11 @@ class DataNodeTest {
   void failsBuildOnCorruptVectors() {
     SegmentMeta segment =
         segments.write(11, rows(/* fromKey= */ 0, /* count= */ 100, /* ts= */ 100));
-    String key = segment.path() + "/f101.col";
+    String key = segment.path() + "/compound";
     byte[] bytes = store.get(key);
-    bytes[500] ^= 1; // Inside the vector data.
+    // The vector column follows the key column.
+    long keyBytes = SegmentManifest.read(store, segment.path()).files().getFirst().sizeBytes();
+    bytes[(int) keyBytes + 500] ^= 1;
 
     store.put(key, bytes);
 
@@ -293,7 +296,7 @@ class DataNodeTest {
     SegmentMeta input = segments.write(11, rows(/* fromKey= */ 0, /* count= */ 3, /* ts= */ 100));
     SegmentMeta lost = segments.write(12, rows(/* fromKey= */ 10, /* count= */ 3, /* ts= */ 100));
     store.deleteAll(lost.path());
-    store.put("segments/1/7/99/f100.col", new byte[] {1});
+    store.put("segments/1/7/99/compound", new byte[] {1});
 
     assertThatThrownBy(() -> compact(List.of(input, lost), List.of(), /* readTs= */ 500))
         .isInstanceOfSatisfying(

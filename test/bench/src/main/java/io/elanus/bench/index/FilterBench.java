@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -175,7 +174,7 @@ public final class FilterBench {
           segment.attachScalarIndex("index", field.id(), LazyIndex.of(index));
           plan = "" + segment.plan(compile(filter, schema));
           indexNanos = Math.min(indexNanos, timeSelect(segment, compile(filter, schema)));
-          segment.retainScalarIndexes(Set.of());
+          segment.detachScalarIndex("index", () -> {});
           scanNanos = Math.min(scanNanos, timeSelect(segment, compile(filter, schema)));
         }
         System.out.printf(

@@ -100,10 +100,10 @@ class CorruptionIT {
     fill(/* flushed= */ true);
     Path manifest = largest(path -> path.endsWith("manifest"));
     byte[] bytes = Files.readAllBytes(manifest);
-    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 3, bytes.length);
+    setVersion(bytes, MANIFEST_VERSION_OFFSET, /* version= */ 4, bytes.length);
     Files.write(manifest, bytes);
     assertReadsFail(
-        "format version 3, this version reads up to 2; start it with the newer version");
+        "format version 4, this version reads up to 3; start it with the newer version");
   }
 
   /// Writes `version` at `offset` and updates the CRC32C that ends the first `checkedBytes` bytes.
@@ -118,15 +118,15 @@ class CorruptionIT {
   @Test
   void corruptColumnFailsReads() throws Exception {
     fill(/* flushed= */ true);
-    Path column = largest(path -> path.toString().endsWith(".col"));
-    flipBytes(column, Files.size(column) / 2);
+    Path compound = largest(path -> path.endsWith("compound"));
+    flipBytes(compound, Files.size(compound) / 2);
     assertReadsFail("checksum");
   }
 
   @Test
-  void missingColumnFailsReads() throws Exception {
+  void missingCompoundObjectFailsReads() throws Exception {
     fill(/* flushed= */ true);
-    Files.delete(largest(path -> path.toString().endsWith(".col")));
+    Files.delete(largest(path -> path.endsWith("compound")));
     assertReadsFail("is missing");
   }
 

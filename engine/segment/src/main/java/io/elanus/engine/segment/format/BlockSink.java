@@ -8,10 +8,11 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.WritableByteChannel;
-import java.util.Arrays;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
-/// Writes a file sequentially through a one-block buffer and computes the CRC32C of each block.
+/// Writes files one after another through a buffer, and computes the CRC32C of each of their
+/// blocks.
 ///
 /// Not thread-safe.
 final class BlockSink {
@@ -20,22 +21,30 @@ final class BlockSink {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
+  private static final int BUFFER_BYTES = 64 << 10;
+  private static final byte[] PADDING = new byte[SegmentFormat.ALIGNMENT];
+
   private final WritableByteChannel out;
-  private final byte[] block = new byte[SegmentFormat.BLOCK_BYTES];
+  private final byte[] buffer = new byte[BUFFER_BYTES];
   private final byte[] scratch = new byte[8];
   private final CRC32C crc = new CRC32C();
   private int used;
-  private long flushed;
-  private int[] checksums = new int[4];
-  private int blocks;
+
+  /// The end of the part of `buffer` that the checksums cover.
+  private int checksummed;
+
+  /// The number of bytes of the current file that the checksums cover.
+  private long fileBytes;
+
+  private IntStream.Builder checksums = IntStream.builder();
 
   BlockSink(WritableByteChannel out) {
     this.out = out;
   }
 
-  /// Returns the number of bytes written so far.
+  /// Returns the number of bytes written to the current file.
   long position() {
-    return flushed + used;
+    return fileBytes + used - checksummed;
   }
 
   void i32(int value) throws IOException {
@@ -55,11 +64,11 @@ final class BlockSink {
   void bytes(MemorySegment from, long offset, long length) throws IOException {
     long done = 0;
     while (done < length) {
-      if (used == block.length) {
+      if (used == buffer.length) {
         flush();
       }
-      int count = (int) Math.min(block.length - used, length - done);
-      MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset + done, block, used, count);
+      int count = (int) Math.min(buffer.length - used, length - done);
+      MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset + done, buffer, used, count);
       used += count;
       done += count;
     }
@@ -67,35 +76,47 @@ final class BlockSink {
 
   /// Pads with zeros up to the next section boundary.
   void align() throws IOException {
-    int rest = used % SegmentFormat.ALIGNMENT;
-    if (rest != 0) {
-      int pad = SegmentFormat.ALIGNMENT - rest;
-      Arrays.fill(block, used, used + pad, (byte) 0);
-      used += pad;
-    }
+    bytes(PADDING, 0, Math.floorMod(-position(), SegmentFormat.ALIGNMENT));
   }
 
-  private void flush() throws IOException {
-    if (used == 0) {
-      return;
+  /// Ends the current file and returns the checksums of its blocks.
+  int[] endFile() {
+    updateChecksums();
+    if (fileBytes % SegmentFormat.BLOCK_BYTES != 0) {
+      endBlock();
     }
-    crc.reset();
-    crc.update(block, 0, used);
-    if (blocks == checksums.length) {
-      checksums = Arrays.copyOf(checksums, 2 * blocks);
+    int[] all = checksums.build().toArray();
+    checksums = IntStream.builder();
+    fileBytes = 0;
+    return all;
+  }
+
+  /// Writes the buffered bytes to the channel.
+  void flush() throws IOException {
+    updateChecksums();
+    ByteBuffer pending = ByteBuffer.wrap(buffer, 0, used);
+    while (pending.hasRemaining()) {
+      out.write(pending);
     }
-    checksums[blocks++] = (int) crc.getValue();
-    ByteBuffer buffer = ByteBuffer.wrap(block, 0, used);
-    while (buffer.hasRemaining()) {
-      out.write(buffer);
-    }
-    flushed += used;
     used = 0;
+    checksummed = 0;
   }
 
-  /// Flushes the last block and returns the checksums of all blocks.
-  int[] finish() throws IOException {
-    flush();
-    return Arrays.copyOf(checksums, blocks);
+  private void updateChecksums() {
+    while (checksummed < used) {
+      int leftInBlock = SegmentFormat.BLOCK_BYTES - (int) (fileBytes % SegmentFormat.BLOCK_BYTES);
+      int count = Math.min(used - checksummed, leftInBlock);
+      crc.update(buffer, checksummed, count);
+      checksummed += count;
+      fileBytes += count;
+      if (count == leftInBlock) {
+        endBlock();
+      }
+    }
+  }
+
+  private void endBlock() {
+    checksums.add((int) crc.getValue());
+    crc.reset();
   }
 }

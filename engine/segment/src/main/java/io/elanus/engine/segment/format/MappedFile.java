@@ -1,11 +1,14 @@
 package io.elanus.engine.segment.format;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
 import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -36,27 +39,34 @@ public final class MappedFile {
 
   private volatile boolean verified;
 
-  private MappedFile(StoredFile stored, FileEntry entry, MemorySegment bytes) {
+  private MappedFile(String key, StoredFile stored, FileEntry entry, MemorySegment bytes) {
     this.stored = stored;
-    this.key = stored.key();
+    this.key = key;
     this.entry = entry;
     this.bytes = bytes;
   }
 
-  /// Opens a file and checks it against its manifest entry.
+  /// Opens the files of the segment in the directory `path` and checks them against its manifest.
   ///
-  /// @throws io.elanus.base.error.DbException DATA_INTEGRITY if it does not match,
-  ///   SEGMENT_LOAD_FAILED if it is missing, OPERATION_UNSUPPORTED if a newer version wrote it
-  public static MappedFile open(
-      SegmentMemory memory, StoredFile stored, FileEntry entry, int rows) {
-    MemorySegment bytes = SegmentObjects.openOrFail(memory, stored);
-    if (bytes.byteSize() != entry.sizeBytes()) {
-      throw SegmentManifest.corrupt(
-          stored.key(), bytes.byteSize() + " bytes instead of " + entry.sizeBytes());
+  /// @throws DbException DATA_INTEGRITY if one does not match, SEGMENT_LOAD_FAILED if an object is
+  ///   missing, OPERATION_UNSUPPORTED if a newer version wrote it
+  public static List<MappedFile> openAll(
+      SegmentMemory memory, String path, SegmentManifest manifest) {
+    List<MappedFile> files = new ArrayList<>();
+    for (StoredObject object : manifest.objects(path)) {
+      MemorySegment contents = SegmentObjects.openOrFail(memory, object);
+      long offset = 0;
+      for (StoredFile stored : object.files()) {
+        MemorySegment bytes =
+            memory.openFile(object, stored, contents.asSlice(offset, stored.sizeBytes()));
+        FileEntry entry = manifest.files().get(files.size());
+        MappedFile file = new MappedFile(object.key(), stored, entry, bytes);
+        file.checkHeader(manifest.rows());
+        files.add(file);
+        offset += stored.sizeBytes();
+      }
     }
-    MappedFile file = new MappedFile(stored, entry, bytes);
-    file.checkHeader(rows);
-    return file;
+    return files;
   }
 
   private void checkHeader(int rows) {
@@ -73,12 +83,12 @@ public final class MappedFile {
             && bytes.get(INT, DIM_OFFSET) == entry.dim()
             && bytes.get(INT, ROWS_OFFSET) == rows;
     if (!matches) {
-      throw SegmentManifest.corrupt(key, "header does not match the manifest");
+      throw corrupt("header does not match the manifest");
     }
     for (int section = 0; section < SegmentManifest.SECTIONS; section++) {
       long end = entry.offsetOf(section) + entry.lengthOf(section);
       if (end > bytes.byteSize()) {
-        throw SegmentManifest.corrupt(key, "a section extends past the end of the file");
+        throw corrupt("a section extends past the end of the file");
       }
     }
   }
@@ -91,8 +101,9 @@ public final class MappedFile {
     return entry;
   }
 
-  public String key() {
-    return key;
+  /// Returns a DATA_INTEGRITY error that names this file and its object.
+  public DbException corrupt(String detail) {
+    return SegmentManifest.corrupt(key, "file " + entry.name() + ": " + detail);
   }
 
   /// Verifies and returns a section, or returns null if the file does not have it. Fails with
@@ -109,13 +120,13 @@ public final class MappedFile {
   public MemorySegment sectionOrFail(int section) {
     MemorySegment found = section(section);
     if (found == null) {
-      throw SegmentManifest.corrupt(key, "section " + section + " is missing");
+      throw corrupt("section " + section + " is missing");
     }
     return found;
   }
 
   /// Verifies all blocks that are not yet verified. If a checksum does not match, fails with a
-  /// DATA_INTEGRITY error that names the object and the block.
+  /// DATA_INTEGRITY error that names the object, the file and the block.
   public void verify() {
     verify(0, bytes.byteSize());
   }
@@ -127,8 +138,8 @@ public final class MappedFile {
     synchronized (lock) {
       int[] checksums = entry.blockChecksums();
       if (blocksUntil(bytes.byteSize()) != checksums.length) {
-        throw SegmentManifest.corrupt(
-            key, checksums.length + " checksums for " + blocksUntil(bytes.byteSize()) + " blocks");
+        throw corrupt(
+            checksums.length + " checksums for " + blocksUntil(bytes.byteSize()) + " blocks");
       }
       int to = (int) blocksUntil(offset + length);
       int block = verifiedBlocks.nextClearBit((int) (offset / SegmentFormat.BLOCK_BYTES));
@@ -151,7 +162,7 @@ public final class MappedFile {
     CRC32C crc = new CRC32C();
     crc.update(bytes.asSlice(from, length).asByteBuffer());
     if ((int) crc.getValue() != checksum) {
-      throw SegmentManifest.corrupt(key, "checksum of block " + block + " does not match");
+      throw corrupt("checksum of block " + block + " does not match");
     }
   }
 }

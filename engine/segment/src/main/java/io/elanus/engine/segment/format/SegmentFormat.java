@@ -2,20 +2,20 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.id.FieldId;
 
-/// The file names and constants of the segment format, version 1.
+/// The file names and constants of the segment format.
 ///
-/// A segment is a directory of immutable objects. The manifest is written last, so a directory
-/// without one is incomplete.
+/// A segment is a directory of two immutable objects: `compound`, the concatenation of its files,
+/// and the [SegmentManifest] that lists them. The manifest is written last, so a directory without
+/// one is incomplete. Before manifest version 3, each file was an object of its own.
 ///
-/// | object | content |
+/// | file | content |
 /// | --- | --- |
 /// | `f<field id>.col` | one column: header, data, offsets, validity, zone map |
-/// | `f1.col` | the row timestamps, as an INT64 column |
+/// | `f1.col` | the row timestamps, as an INT64 column, unless they are all equal |
 /// | `f<field id>.terms` | the term index of a VARCHAR field ([TermFile]) |
 /// | `keys.idx` | header, sorted keys (INT64 only), their rows as int32 |
-/// | `manifest` | [SegmentManifest] |
 ///
-/// All values are little-endian. Every file except the manifest starts with a 64-byte header:
+/// All values are little-endian. Every file starts with a 64-byte header:
 ///
 /// | offset | bytes | content |
 /// | --- | --- | --- |
@@ -47,7 +47,10 @@ public final class SegmentFormat {
   /// The size of a [ZoneMap] entry: two 8-byte bounds, an int32 null count and padding.
   static final int ZONE_BYTES = 24;
 
-  /// The file name of the [SegmentManifest].
+  /// The name of the object that holds the segment's files.
+  public static final String COMPOUND = "compound";
+
+  /// The name of the object that holds the [SegmentManifest].
   public static final String MANIFEST = "manifest";
 
   /// The file name of the primary key index.
@@ -65,7 +68,7 @@ public final class SegmentFormat {
     return "f" + field.value() + TERMS_SUFFIX;
   }
 
-  /// Returns the object key of the file `name` in the segment directory `path`.
+  /// Returns the key of the object `name` in the segment directory `path`.
   public static String key(String path, String name) {
     return path.endsWith("/") ? path + name : path + "/" + name;
   }

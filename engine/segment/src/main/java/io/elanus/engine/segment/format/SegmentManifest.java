@@ -10,31 +10,36 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.StoredFile.Kind;
+import io.elanus.engine.storage.object.ObjectStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
 /// Lists the files of a sealed segment with their sections and checksums.
 ///
-/// The version is 2 if the segment has term files, which older servers would mistake for columns,
-/// and otherwise 1. The layout is:
+/// Version 3 is written; versions 1 and 2 lack the compound flag, which reads as false. The layout
+/// is:
 ///
 /// - Magic `ELSM` i32, version i32, rows varint, schema version varint, minTs i64, maxTs i64, key
-///   field varint, file count varint.
+///   field varint, compound flag u8, file count varint.
 /// - Per file: name string, field varint, type u8, dim varint, size varint, four pairs of section
 ///   offset and length varints, block count varint, one CRC32C i32 per block.
 /// - The CRC32C of all preceding bytes, i32.
 ///
 /// Immutable, provided that the arrays are not modified.
+///
+/// @param isCompound whether the files are concatenated in one object instead of being one each
 public record SegmentManifest(
     int rows,
     int schemaVersion,
     HybridTs minTs,
     HybridTs maxTs,
     FieldId keyField,
+    boolean isCompound,
     List<FileEntry> files) {
   private static final int MAGIC = 0x4D534C45; // "ELSM"
-  private static final int VERSION_WITH_TERMS = 2;
+  private static final int VERSION = 3;
+  private static final int FIRST_COMPOUND_VERSION = 3;
 
   /// The section with a column's values. In the key file, it holds the sorted INT64 keys.
   public static final int DATA = 0;
@@ -86,15 +91,40 @@ public record SegmentManifest(
     }
   }
 
-  /// Returns the object key and classification of `file` in the segment directory `path`.
-  public StoredFile describe(String path, FileEntry file) {
+  /// Returns whether every row has the timestamp [#minTs]. The timestamp column is then absent or
+  /// ignored.
+  public boolean hasUniformTimestamps() {
+    return minTs.equals(maxTs);
+  }
+
+  /// Returns the manifest of the same segment with the timestamp `ts` for every row.
+  SegmentManifest withTimestamp(HybridTs ts) {
+    // Earlier builds rewrote a separate timestamp column first, so it may not match its checksums.
+    List<FileEntry> kept =
+        files.stream()
+            .filter(file -> isCompound || !file.field.equals(CollectionSchema.TIMESTAMP))
+            .toList();
+    return new SegmentManifest(rows, schemaVersion, ts, ts, keyField, isCompound, kept);
+  }
+
+  /// Returns the objects in the segment directory `path`. Their files are in the order of [#files].
+  public List<StoredObject> objects(String path) {
+    List<StoredFile> stored = files.stream().map(this::describe).toList();
+    return isCompound
+        ? List.of(new StoredObject(SegmentFormat.key(path, SegmentFormat.COMPOUND), stored))
+        : stored.stream()
+            .map(file -> new StoredObject(SegmentFormat.key(path, file.name()), List.of(file)))
+            .toList();
+  }
+
+  private StoredFile describe(FileEntry file) {
     boolean isKey =
         file.name.equals(SegmentFormat.KEYS)
             || file.field.equals(keyField)
             || file.field.equals(CollectionSchema.TIMESTAMP);
     boolean isVector = DataType.isKnown(file.type) && DataType.ofNumber(file.type).isVector();
     Kind kind = isKey ? Kind.KEY : isVector ? Kind.VECTOR : Kind.SCALAR;
-    return new StoredFile(SegmentFormat.key(path, file.name), file.field, kind, file.sizeBytes);
+    return new StoredFile(file.name, file.field, kind, file.sizeBytes);
   }
 
   /// Returns the total size of the listed files.
@@ -108,12 +138,9 @@ public record SegmentManifest(
 
   byte[] encode() {
     ByteWriter out = new ByteWriter(1024);
-    boolean hasTerms = files.stream().anyMatch(FileEntry::isTerms);
-    out.i32(MAGIC)
-        .i32(hasTerms ? VERSION_WITH_TERMS : SegmentFormat.VERSION)
-        .varint(rows)
-        .varint(schemaVersion);
-    out.i64(minTs.value()).i64(maxTs.value()).varint(keyField.value()).varint(files.size());
+    out.i32(MAGIC).i32(VERSION).varint(rows).varint(schemaVersion);
+    out.i64(minTs.value()).i64(maxTs.value()).varint(keyField.value());
+    out.u8(isCompound ? 1 : 0).varint(files.size());
     for (FileEntry file : files) {
       out.string(file.name).varint(file.field.value()).u8(file.type).varint(file.dim);
       out.varint(file.sizeBytes);
@@ -131,11 +158,13 @@ public record SegmentManifest(
     return out.toArray();
   }
 
-  /// Decodes the manifest that was read from the object `key`.
+  /// Reads the manifest of the segment in the directory `path`. Blocks on the object store.
   ///
-  /// @throws DbException DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if a newer version
-  ///   wrote it
-  public static SegmentManifest decode(String key, byte[] bytes) {
+  /// @throws DbException SEGMENT_LOAD_FAILED if it is missing, DATA_INTEGRITY if it is corrupt,
+  ///   OPERATION_UNSUPPORTED if a newer version wrote it
+  public static SegmentManifest read(ObjectStore store, String path) {
+    String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
+    byte[] bytes = SegmentObjects.getOrFail(store, key);
     // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();
@@ -148,18 +177,19 @@ public record SegmentManifest(
       throw corrupt(key, "not a segment manifest");
     }
     int version = in.i32();
-    checkVersion(key, version, VERSION_WITH_TERMS);
+    checkVersion(key, version, VERSION);
     int rows = Math.toIntExact(in.varint());
     int schemaVersion = Math.toIntExact(in.varint());
     HybridTs minTs = new HybridTs(in.i64());
     HybridTs maxTs = new HybridTs(in.i64());
     FieldId keyField = new FieldId(in.varint());
+    boolean isCompound = version >= FIRST_COMPOUND_VERSION && in.u8() != 0;
     int count = Math.toIntExact(in.varint());
     List<FileEntry> files = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       files.add(readFile(in));
     }
-    return new SegmentManifest(rows, schemaVersion, minTs, maxTs, keyField, files);
+    return new SegmentManifest(rows, schemaVersion, minTs, maxTs, keyField, isCompound, files);
   }
 
   private static FileEntry readFile(ByteReader in) {
@@ -179,7 +209,7 @@ public record SegmentManifest(
     return new FileEntry(name, field, type, dim, sizeBytes, sections, checksums);
   }
 
-  /// Checks a version number whose checksum has already been verified. Fails as [#decode] does.
+  /// Checks a version number whose checksum has already been verified. Fails as [#read] does.
   static void checkVersion(String key, int found, int supported) {
     if (found > supported) {
       throw FormatErrors.versionTooNew("object " + key, found, supported);

@@ -4,7 +4,6 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.storage.object.ObjectStore;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /// Maps or loads the files of one sealed segment and owns their memory. The segment closes it when
@@ -12,9 +11,15 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Not thread-safe: the thread that opens the segment calls [#open]; any thread may close it later.
 public interface SegmentMemory extends AutoCloseable {
-  /// Returns the read-only contents of a file, valid until [#close]. Fails as [ObjectStore#map]
-  /// does.
-  MemorySegment open(StoredFile file);
+  /// Returns the read-only contents of an object, valid until [#close]. Fails as [ObjectStore#map]
+  /// does, or with MEMORY_LIMIT_EXCEEDED if it can neither be mapped nor be held in memory.
+  MemorySegment open(StoredObject object);
+
+  /// Returns the memory from which to read one file of an object: `bytes`, which is its part of the
+  /// result of [#open], or a copy.
+  default MemorySegment openFile(StoredObject object, StoredFile file, MemorySegment bytes) {
+    return bytes;
+  }
 
   /// Returns the budget for the segment's deletes, terms and computed fields.
   default MemoryBudget budget() {
@@ -29,31 +34,9 @@ public interface SegmentMemory extends AutoCloseable {
   @Override
   void close();
 
-  /// Returns an instance that maps every file and uses the budget and cancellation of `task`.
-  @SuppressWarnings("MustBeClosedChecker") // The returned instance closes the arena.
+  /// Returns an instance that maps objects while mappings are left, and uses the budget and the
+  /// cancellation of `task`.
   static SegmentMemory mapped(ObjectStore store, Workspace task) {
-    Arena arena = Arena.ofShared();
-    return new SegmentMemory() {
-      @Override
-      public MemoryBudget budget() {
-        return task.budget();
-      }
-
-      @Override
-      public Cancellation cancellation() {
-        return task.cancellation();
-      }
-
-      @Override
-      public MemorySegment open(StoredFile file) {
-        task.checkCancelled();
-        return store.map(file.key(), arena);
-      }
-
-      @Override
-      public void close() {
-        arena.close();
-      }
-    };
+    return new TaskSegmentMemory(store, task);
   }
 }

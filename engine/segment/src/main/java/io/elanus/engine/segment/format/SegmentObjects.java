@@ -21,12 +21,19 @@ public final class SegmentObjects {
     }
   }
 
-  static MemorySegment openOrFail(SegmentMemory memory, StoredFile file) {
+  /// Opens an object. Fails with DATA_INTEGRITY if its size differs from that of its files.
+  static MemorySegment openOrFail(SegmentMemory memory, StoredObject object) {
+    MemorySegment bytes;
     try {
-      return memory.open(file);
+      bytes = memory.open(object);
     } catch (DbException e) {
-      throw loadFailure(file.key(), e);
+      throw loadFailure(object.key(), e);
     }
+    if (bytes.byteSize() != object.sizeBytes()) {
+      throw SegmentManifest.corrupt(
+          object.key(), bytes.byteSize() + " bytes instead of " + object.sizeBytes());
+    }
+    return bytes;
   }
 
   private static DbException loadFailure(String key, DbException cause) {

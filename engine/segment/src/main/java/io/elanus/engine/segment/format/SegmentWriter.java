@@ -24,7 +24,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/// Writes the files of one sealed segment. Writing the same directory again replaces its files.
+/// Writes one sealed segment as a compound object and a manifest. Writing the same directory again
+/// replaces them.
 ///
 /// Batches are retained without copying, so their memory must stay valid and unchanged until
 /// [#finish]. A field that a batch lacks is written as its function output, its default or null.
@@ -78,7 +79,7 @@ public final class SegmentWriter {
     return pendingBytes;
   }
 
-  /// Writes all files, the manifest last, and returns the segment's statistics. Blocks on the
+  /// Writes the segment, the manifest last, and returns the segment's statistics. Blocks on the
   /// object store.
   public SegmentStats finish() {
     return finish(Workspace.UNTRACKED);
@@ -88,20 +89,11 @@ public final class SegmentWriter {
   public SegmentStats finish(Workspace task) {
     try (Workspace scratch = task.phase()) {
       workspace = scratch;
-      return writeFiles();
+      return writeSegment();
     }
   }
 
-  private SegmentStats writeFiles() {
-    for (FieldSchema field : schema.fields()) {
-      files.add(writeField(field));
-      if (TermFile.isWrittenFor(field)) {
-        files.add(writeTerms(field));
-      }
-    }
-    files.add(writeTimestamps());
-    FieldSchema key = schema.primaryKey();
-    files.add(writeKeys(key));
+  private SegmentStats writeSegment() {
     HybridTs min = HybridTs.MAX;
     HybridTs max = HybridTs.ZERO;
     for (long[] batchTimestamps : timestamps) {
@@ -114,9 +106,20 @@ public final class SegmentWriter {
     if (rows == 0) {
       min = HybridTs.ZERO;
     }
+    boolean needsTimestamps = !min.equals(max);
+    store.put(
+        SegmentFormat.key(path, SegmentFormat.COMPOUND),
+        channel -> writeFiles(new BlockSink(workspace.cancellable(channel)), needsTimestamps));
     SegmentManifest manifest =
-        new SegmentManifest(rows, schema.version(), min, max, key.id(), files);
-    int manifestBytes = write(manifest);
+        new SegmentManifest(
+            rows,
+            schema.version(),
+            min,
+            max,
+            schema.primaryKey().id(),
+            /* isCompound= */ true,
+            files);
+    int manifestBytes = write(store, path, manifest);
     return new SegmentStats(
         rows,
         manifest.sizeBytes() + manifestBytes,
@@ -126,13 +129,27 @@ public final class SegmentWriter {
         timestampQuantiles());
   }
 
+  private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {
+    for (FieldSchema field : schema.fields()) {
+      files.add(writeField(sink, field));
+      if (TermFile.isWrittenFor(field)) {
+        files.add(writeTerms(sink, field));
+      }
+    }
+    if (needsTimestamps) {
+      files.add(writeTimestamps(sink));
+    }
+    files.add(writeKeys(sink, schema.primaryKey()));
+    sink.flush();
+  }
+
   private static LongStream values(Column column) {
     return IntStream.range(0, column.rows())
         .filter(row -> !column.isNull(row))
         .mapToLong(column::longAt);
   }
 
-  private int write(SegmentManifest manifest) {
+  private static int write(ObjectStore store, String path, SegmentManifest manifest) {
     byte[] bytes = manifest.encode();
     store.put(SegmentFormat.key(path, SegmentFormat.MANIFEST), bytes);
     return bytes.length;
@@ -150,20 +167,10 @@ public final class SegmentWriter {
         .toList();
   }
 
-  /// Sets the timestamp of every row of the existing segment in the directory to `ts`. Only the
-  /// timestamp column and the manifest are rewritten, and the size does not change. The segment
-  /// must not be open. Idempotent, so a new writer can retry after a failure.
-  public void rewriteTimestamps(HybridTs ts) {
-    String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
-    SegmentManifest old = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
-    rows = old.rows();
-    long[] all = new long[rows];
-    Arrays.fill(all, ts.value());
-    timestamps.add(all);
-    for (FileEntry file : old.files()) {
-      files.add(file.field().equals(CollectionSchema.TIMESTAMP) ? writeTimestamps() : file);
-    }
-    write(new SegmentManifest(rows, old.schemaVersion(), ts, ts, old.keyField(), files));
+  /// Sets the timestamp of every row of the segment in the directory `path` to `ts`. Only the
+  /// manifest is rewritten, so the change is atomic and idempotent. The segment must not be open.
+  public static void rewriteTimestamps(ObjectStore store, String path, HybridTs ts) {
+    write(store, path, SegmentManifest.read(store, path).withTimestamp(ts));
   }
 
   /// Returns the field's columns in row order, with defaults for the batches that lack it.
@@ -189,9 +196,10 @@ public final class SegmentWriter {
     return columns;
   }
 
-  private FileEntry writeField(FieldSchema field) {
+  private FileEntry writeField(BlockSink sink, FieldSchema field) throws IOException {
     List<Column> columns = columnsOf(field);
     return write(
+        sink,
         SegmentFormat.columnName(field.id()),
         field.id(),
         field.type().number(),
@@ -200,8 +208,9 @@ public final class SegmentWriter {
   }
 
   /// Writes a term index. Term files keep the analyzer version in the header's dimension field.
-  private FileEntry writeTerms(FieldSchema field) {
+  private FileEntry writeTerms(BlockSink sink, FieldSchema field) throws IOException {
     return write(
+        sink,
         SegmentFormat.termsName(field.id()),
         field.id(),
         /* type= */ 0,
@@ -209,9 +218,10 @@ public final class SegmentWriter {
         sections -> TermFile.write(field, columnsOf(field), sections, workspace));
   }
 
-  private FileEntry writeTimestamps() {
+  private FileEntry writeTimestamps(BlockSink sink) throws IOException {
     FieldId id = CollectionSchema.TIMESTAMP;
     return write(
+        sink,
         SegmentFormat.columnName(id),
         id,
         DataType.INT64.number(),
@@ -227,14 +237,15 @@ public final class SegmentWriter {
         });
   }
 
-  private FileEntry writeKeys(FieldSchema key) {
+  private FileEntry writeKeys(BlockSink sink, FieldSchema key) throws IOException {
     RowSorter order = new RowSorter(workspace, rows);
     for (Column column : columnsOf(key)) {
       for (int row = 0; row < column.rows(); row++) {
         order.add(column, row);
       }
     }
-    return write(SegmentFormat.KEYS, key.id(), /* type= */ 0, /* dim= */ 0, order::writeKeyFile);
+    return write(
+        sink, SegmentFormat.KEYS, key.id(), /* type= */ 0, /* dim= */ 0, order::writeKeyFile);
   }
 
   /// Writes the sections of one file.
@@ -242,24 +253,20 @@ public final class SegmentWriter {
     void write(SectionSink sections) throws IOException;
   }
 
-  private FileEntry write(String name, FieldId field, int type, int dim, SectionWriter writer) {
-    FileEntry[] entry = new FileEntry[1];
-    store.put(
-        SegmentFormat.key(path, name),
-        channel -> {
-          BlockSink sink = new BlockSink(workspace.cancellable(channel));
-          sink.i32(SegmentFormat.MAGIC);
-          sink.i32(SegmentFormat.VERSION);
-          sink.i64(field.value());
-          sink.i32(type);
-          sink.i32(dim);
-          sink.i32(rows);
-          sink.align();
-          SectionSink sections = new SectionSink(sink);
-          writer.write(sections);
-          long size = sink.position();
-          entry[0] = new FileEntry(name, field, type, dim, size, sections.table(), sink.finish());
-        });
-    return entry[0];
+  private FileEntry write(
+      BlockSink sink, String name, FieldId field, int type, int dim, SectionWriter writer)
+      throws IOException {
+    sink.i32(SegmentFormat.MAGIC);
+    sink.i32(SegmentFormat.VERSION);
+    sink.i64(field.value());
+    sink.i32(type);
+    sink.i32(dim);
+    sink.i32(rows);
+    sink.align();
+    SectionSink sections = new SectionSink(sink);
+    writer.write(sections);
+    sink.align(); // The padding keeps the sections of the next file aligned.
+    long size = sink.position();
+    return new FileEntry(name, field, type, dim, size, sections.table(), sink.endFile());
   }
 }

@@ -2,10 +2,15 @@ package io.elanus.engine.segment.format;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 
 /// The primary key index of a sealed segment. A *position* is an index into the rows sorted by key;
 /// rows with equal keys are adjacent.
@@ -49,6 +54,39 @@ public abstract sealed class SortedKeyIndex {
   /// Returns whether two positions hold the same key.
   public abstract boolean isSameKey(int a, int b);
 
+  /// Returns an index with another order among the rows of equal keys.
+  abstract SortedKeyIndex withRows(MemorySegment reordered);
+
+  /// Returns whether the rows of each key are in timestamp order. The file has them in row order,
+  /// which can differ after a compaction.
+  public boolean isInTimestampOrder(IntToLongFunction rowTs) {
+    // Most segments are in timestamp order as a whole, which needs no key comparisons.
+    return IntStream.range(1, size).allMatch(row -> compareTs(rowTs, row - 1, row) <= 0)
+        || IntStream.range(1, size).allMatch(at -> compareVersions(rowTs, at - 1, at) <= 0);
+  }
+
+  /// Returns a copy in which the rows of each key are in timestamp order.
+  ///
+  /// @param allocator provides the 4 bytes per row of the copy
+  public SortedKeyIndex inTimestampOrder(
+      IntToLongFunction rowTs, SegmentAllocator allocator, Workspace scratch) {
+    IntArray order = IntArray.sortedIndexes(scratch, size, (a, b) -> compareVersions(rowTs, a, b));
+    MemorySegment reordered = allocator.allocate(4L * size, 4);
+    for (int position = 0; position < size; position++) {
+      reordered.set(INT, 4L * position, rowAt(order.get(position)));
+    }
+    return withRows(reordered);
+  }
+
+  /// Orders two positions by key and then by timestamp.
+  private int compareVersions(IntToLongFunction rowTs, int a, int b) {
+    return isSameKey(a, b) ? compareTs(rowTs, rowAt(a), rowAt(b)) : Integer.compare(a, b);
+  }
+
+  private static int compareTs(IntToLongFunction rowTs, int rowA, int rowB) {
+    return Long.compareUnsigned(rowTs.applyAsLong(rowA), rowTs.applyAsLong(rowB));
+  }
+
   private static final class Longs extends SortedKeyIndex {
     private final MemorySegment sorted;
     private final long smallest;
@@ -59,6 +97,11 @@ public abstract sealed class SortedKeyIndex {
       this.sorted = sorted;
       this.smallest = size == 0 ? Long.MAX_VALUE : sorted.get(LONG, 0);
       this.largest = size == 0 ? Long.MIN_VALUE : sorted.get(LONG, 8L * (size - 1));
+    }
+
+    @Override
+    SortedKeyIndex withRows(MemorySegment reordered) {
+      return new Longs(sorted, reordered, size);
     }
 
     @Override
@@ -101,6 +144,11 @@ public abstract sealed class SortedKeyIndex {
     Strings(Column column, MemorySegment rows, int size) {
       super(rows, size);
       this.column = column;
+    }
+
+    @Override
+    SortedKeyIndex withRows(MemorySegment reordered) {
+      return new Strings(column, reordered, size);
     }
 
     @Override

@@ -252,8 +252,11 @@ public final class GrowingSegment implements Segment {
     for (int i = 0; i < requested.size(); i++) {
       GrowingKeyIndex.Lookup rowsOfKey = keys.lookup(requested, i);
       for (int row = rowsOfKey.next(); row >= 0; row = rowsOfKey.next()) {
-        if (row < first || row >= bound || deletes.isDeleted(row, readTs)) {
+        if (row >= bound) {
           continue;
+        }
+        if (row < first || deletes.isDeleted(row, readTs)) {
+          break; // All older rows of this key have expired or are deleted too.
         }
         if (n == found.length) {
           found = Arrays.copyOf(found, 2 * n);

@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -53,9 +54,8 @@ final class SealedColumns {
     this.manifest = manifest;
     this.memory = memory;
     MappedFile keys = null;
-    for (SegmentManifest.FileEntry entry : manifest.files()) {
-      MappedFile file =
-          MappedFile.open(memory, manifest.describe(path, entry), entry, manifest.rows());
+    for (MappedFile file : MappedFile.openAll(memory, path, manifest)) {
+      SegmentManifest.FileEntry entry = file.entry();
       if (entry.name().equals(SegmentFormat.KEYS)) {
         keys = file;
       } else if (entry.isTerms()) {
@@ -64,7 +64,8 @@ final class SealedColumns {
         files.put(entry.field(), file);
       }
     }
-    if (keys == null || !files.containsKey(CollectionSchema.TIMESTAMP)) {
+    if (keys == null
+        || !(manifest.hasUniformTimestamps() || files.containsKey(CollectionSchema.TIMESTAMP))) {
       throw SegmentManifest.corrupt(path, "the manifest lists no key file or no timestamp column");
     }
     this.keysFile = keys;
@@ -156,7 +157,11 @@ final class SealedColumns {
     return Objects.requireNonNull(column);
   }
 
-  Column timestamps() {
+  long rowTsAt(int row) {
+    return manifest.hasUniformTimestamps() ? manifest.minTs().value() : timestamps().longAt(row);
+  }
+
+  private Column timestamps() {
     Column cached = timestamps;
     if (cached == null) {
       cached = columnOrFail(CollectionSchema.TIMESTAMP);
@@ -182,19 +187,32 @@ final class SealedColumns {
     return (rows() + SegmentFormat.ZONE_ROWS - 1) / SegmentFormat.ZONE_ROWS;
   }
 
+  /// Returns the key index, in which the rows of each key are in timestamp order.
   SortedKeyIndex keyIndex() {
     SortedKeyIndex cached = keyIndex;
-    if (cached == null) {
-      // In the key file, OFFSETS holds the rows in key order, and DATA the sorted INT64 keys.
-      var rows = keysFile.sectionOrFail(SegmentManifest.OFFSETS);
-      var sorted = keysFile.section(SegmentManifest.DATA);
-      cached =
-          sorted == null
-              ? SortedKeyIndex.ofStrings(columnOrFail(manifest.keyField()), rows)
-              : SortedKeyIndex.ofLongs(sorted, rows, rows());
-      keyIndex = cached;
+    return cached == null ? openKeyIndex() : cached;
+  }
+
+  private synchronized SortedKeyIndex openKeyIndex() {
+    SortedKeyIndex index = keyIndex;
+    if (index != null) {
+      return index;
     }
-    return cached;
+    // In the key file, OFFSETS holds the rows in key order, and DATA the sorted INT64 keys.
+    var rows = keysFile.sectionOrFail(SegmentManifest.OFFSETS);
+    var sorted = keysFile.section(SegmentManifest.DATA);
+    index =
+        sorted == null
+            ? SortedKeyIndex.ofStrings(columnOrFail(manifest.keyField()), rows)
+            : SortedKeyIndex.ofLongs(sorted, rows, rows());
+    if (!manifest.hasUniformTimestamps() && !index.isInTimestampOrder(this::rowTsAt)) {
+      try (Workspace scratch =
+          Workspace.open(memory.budget(), "a key index", memory.cancellation())) {
+        index = index.inTimestampOrder(this::rowTsAt, arena, scratch);
+      }
+    }
+    keyIndex = index;
+    return index;
   }
 
   private Column open(MappedFile file) {
@@ -208,7 +226,7 @@ final class SealedColumns {
     }
     Column column = Column.fixed(type, entry.dim(), rows(), data, validity);
     if (data.byteSize() != (long) column.ordinalAt(rows()) * type.widthBytes(entry.dim())) {
-      throw SegmentManifest.corrupt(file.key(), "data section has the wrong length");
+      throw file.corrupt("data section has the wrong length");
     }
     return column;
   }

@@ -50,7 +50,9 @@ final class SealedFilterEvaluator {
 
   /// Returns the plan that evaluates `filter` with scalar indexes, or null if it needs a scan.
   @Nullable IndexPlan plan(SegmentFilter filter) {
-    return indexes.hasScalarIndexes() ? filter.predicate().plan(source) : null;
+    return indexes.hasScalarIndexes()
+        ? indexes.<@Nullable IndexPlan>withScalarIndexes(() -> filter.predicate().plan(source))
+        : null;
   }
 
   /// Returns the rows that match `filter`. Results are cached by the identity of the filter.
@@ -63,14 +65,21 @@ final class SealedFilterEvaluator {
         return cached.rows;
       }
     }
-    IndexPlan plan = plan(filter);
-    long[] words = plan == null ? scan(filter) : execute(plan, filter, segment);
+    long[] words =
+        indexes.hasScalarIndexes()
+            ? indexes.withScalarIndexes(() -> executeOrScan(filter, segment))
+            : scan(filter);
     // Applies random_sample, if the filter has one.
     filter.predicate().sample(words);
     RowSet rows = RowSet.of(words, columns.rows());
     int slot = Math.floorMod(nextCacheSlot.getAndIncrement(), CACHED_FILTERS);
     cache.set(slot, new CacheEntry(filter, rows));
     return rows;
+  }
+
+  private long[] executeOrScan(SegmentFilter filter, Segment segment) {
+    IndexPlan plan = filter.predicate().plan(source);
+    return plan == null ? scan(filter) : execute(plan, filter, segment);
   }
 
   /// Returns the matches as a bit set. An inexact plan yields a superset, which is checked against

@@ -33,10 +33,8 @@ import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.engine.segment.format.MappedFile;
-import io.elanus.engine.segment.format.SegmentFormat;
 import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.SegmentMemory;
-import io.elanus.engine.segment.format.SegmentObjects;
 import io.elanus.engine.segment.format.SortedKeyIndex;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.segment.memory.DeletedRows;
@@ -44,8 +42,8 @@ import io.elanus.engine.segment.memory.SegmentRefCount;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// A segment that is read in place from its files, which [SegmentMemory] maps or loads.
@@ -53,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 /// Opening checks the manifest, the file sizes and the headers. Block checksums are verified
 /// lazily, or eagerly by [#verify] and [#verifyAll], so any read may fail with DATA_INTEGRITY.
 ///
-/// Thread-safe: files are immutable, deletes have one writer at a time, and indexes are replaced
+/// Thread-safe: files are immutable, deletes may be applied concurrently, and indexes are replaced
 /// atomically.
 public final class SealedSegment implements Segment {
   private final SegmentManifest manifest;
@@ -85,9 +83,7 @@ public final class SealedSegment implements Segment {
   ///   DATA_INTEGRITY if one is corrupt, OPERATION_UNSUPPORTED if a newer version wrote it
   public static SealedSegment open(ObjectStore store, String path, SegmentMemory memory) {
     try {
-      String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
-      SegmentManifest manifest = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
-      return new SealedSegment(path, manifest, memory);
+      return new SealedSegment(path, SegmentManifest.read(store, path), memory);
     } catch (RuntimeException e) {
       memory.close();
       throw e;
@@ -102,6 +98,11 @@ public final class SealedSegment implements Segment {
   /// Reads a whole file and verifies its checksums, so that later reads do not have to. Blocks.
   public void verify(StoredFile file) {
     columns.allFiles().filter(mapped -> mapped.stored().equals(file)).forEach(MappedFile::verify);
+  }
+
+  /// Prepares the primary key index, so that the first delete or lookup does not have to. Blocks.
+  public void openKeyIndex() {
+    columns.keyIndex();
   }
 
   /// Verifies every file; see [#verify].
@@ -188,9 +189,16 @@ public final class SealedSegment implements Segment {
     indexes.attachScalar(name, field, index);
   }
 
-  /// Detaches every scalar index whose name is not in `names`.
-  public void retainScalarIndexes(Set<String> names) {
-    indexes.retainScalar(names);
+  /// Detaches the scalar index with this name, if there is one.
+  ///
+  /// @param onUnused runs, on any thread, once no read uses the index, and may free its memory
+  public void detachScalarIndex(String name, Runnable onUnused) {
+    indexes.detachScalar(name, onUnused);
+  }
+
+  /// Opens the scalar index with this name unless it has been detached. Blocks.
+  public void openScalarIndex(String name) {
+    indexes.openScalar(name);
   }
 
   /// Returns the plan that evaluates `filter` with scalar indexes, or null if it needs a scan.
@@ -217,17 +225,11 @@ public final class SealedSegment implements Segment {
 
   @Override
   public void applyDeletes(PrimaryKeys keys, long[] ticks) {
-    SortedKeyIndex index = columns.keyIndex();
-    for (int i = 0; i < ticks.length; i++) {
-      int position = index.lowerBound(keys, i);
-      while (index.matchesAt(position, keys, i)) {
-        int row = index.rowAt(position);
-        if (Long.compareUnsigned(rowTsAt(row), ticks[i]) < 0) {
-          deletes.add(row, ticks[i]);
-        }
-        position++;
-      }
-    }
+    versions().delete(keys, ticks);
+  }
+
+  private KeyVersions versions() {
+    return new KeyVersions(columns.keyIndex(), columns::rowTsAt, deletes);
   }
 
   @Override
@@ -242,7 +244,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public long rowTsAt(int row) {
-    return columns.timestamps().longAt(row);
+    return columns.rowTsAt(row);
   }
 
   /// Returns whether every row's timestamp is within the snapshot.
@@ -292,9 +294,8 @@ public final class SealedSegment implements Segment {
   }
 
   private void clearUncovered(long[] words, ReadPoint point) {
-    Column timestamps = columns.timestamps();
     for (int row = 0; row < rows(); row++) {
-      if (!point.covers(timestamps.longAt(row))) {
+      if (!point.covers(rowTsAt(row))) {
         words[row >> 6] &= ~(1L << row);
       }
     }
@@ -302,29 +303,13 @@ public final class SealedSegment implements Segment {
 
   /// Evaluates a primary key filter through the key index instead of a scan.
   private Selection selectKeys(ReadPoint point, SegmentFilter filter, PrimaryKeyLookup lookup) {
-    SortedKeyIndex index = columns.keyIndex();
-    PrimaryKeys keys = lookup.keys();
-    int[] found = new int[keys.size()];
-    int n = 0;
-    for (int i = 0; i < keys.size(); i++) {
-      int position = index.lowerBound(keys, i);
-      while (index.matchesAt(position, keys, i)) {
-        int row = index.rowAt(position);
-        if (isVisible(row, point)) {
-          if (n == found.length) {
-            found = Arrays.copyOf(found, 2 * n);
-          }
-          found[n++] = row;
-        }
-        position++;
-      }
+    KeyVersions versions = versions();
+    IntStream.Builder visible = IntStream.builder();
+    for (int i = 0; i < lookup.keys().size(); i++) {
+      versions.forEachVisible(lookup.keys(), i, point, visible);
     }
-    return PrimaryKeyRows.applyResidualFilter(this, filter, rows(), found, n);
-  }
-
-  private boolean isVisible(int row, ReadPoint point) {
-    return (coversAll(point) || point.covers(rowTsAt(row)))
-        && !deletes.isDeleted(row, point.readTs().value());
+    int[] found = visible.build().toArray();
+    return PrimaryKeyRows.applyResidualFilter(this, filter, rows(), found, found.length);
   }
 
   @Override

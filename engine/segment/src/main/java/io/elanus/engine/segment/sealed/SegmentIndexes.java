@@ -6,22 +6,29 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.VectorIndex;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Holds the vector and scalar indexes that are attached to a sealed segment.
 ///
-/// Thread-safe: the maps are copy-on-write, so readers take no lock.
+/// Thread-safe: the maps are copy-on-write, and `lock` guards the count of scalar index users.
 final class SegmentIndexes {
   private final Object lock = new Object();
   private final Map<FieldMetric, VectorIndex> bruteForce = new ConcurrentHashMap<>();
   private volatile Map<FieldId, LazyIndex<VectorIndex>> vectorIndexes = Map.of();
   private volatile Map<String, ScalarEntry> scalarIndexes = Map.of();
+
+  /// The number of running [#withScalarIndexes] calls.
+  private int scalarUsers;
+
+  /// The callbacks of detached scalar indexes, which run when there are no users.
+  private final List<Runnable> onUnused = new ArrayList<>(0);
 
   private record FieldMetric(FieldId field, MetricType metric) {}
 
@@ -64,19 +71,51 @@ final class SegmentIndexes {
     }
   }
 
-  void retainScalar(Set<String> names) {
+  /// Detaches an index, and runs `callback` once no [#withScalarIndexes] call can be using it.
+  void detachScalar(String name, Runnable callback) {
     synchronized (lock) {
       Map<String, ScalarEntry> next = new TreeMap<>(scalarIndexes);
-      next.keySet().retainAll(names);
+      next.remove(name);
       scalarIndexes = Map.copyOf(next);
+      onUnused.add(callback);
+      notifyIfUnused();
     }
+  }
+
+  /// Runs `action`, during which the results of [#scalarIndexes] stay readable.
+  <T extends @Nullable Object> T withScalarIndexes(Supplier<T> action) {
+    synchronized (lock) {
+      scalarUsers++;
+    }
+    try {
+      return action.get();
+    } finally {
+      synchronized (lock) {
+        scalarUsers--;
+        notifyIfUnused();
+      }
+    }
+  }
+
+  private void notifyIfUnused() {
+    while (scalarUsers == 0 && !onUnused.isEmpty()) {
+      onUnused.removeLast().run();
+    }
+  }
+
+  void openScalar(String name) {
+    withScalarIndexes(() -> {
+      ScalarEntry entry = scalarIndexes.get(name);
+      return entry != null && entry.index.get() != null;
+    });
   }
 
   boolean hasScalarIndexes() {
     return !scalarIndexes.isEmpty();
   }
 
-  /// Opens and returns the field's scalar indexes, omitting unreadable ones.
+  /// Opens and returns the field's scalar indexes, omitting unreadable ones. Must be called within
+  /// [#withScalarIndexes].
   List<ScalarIndex> scalarIndexes(FieldId field) {
     return scalarIndexes.values().stream()
         .filter(entry -> entry.field.equals(field))

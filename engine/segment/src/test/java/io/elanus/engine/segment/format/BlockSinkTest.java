@@ -23,7 +23,8 @@ class BlockSinkTest {
       sink.i64(0x05060708090A0B0CL);
       sink.bytes(new byte[SegmentFormat.BLOCK_BYTES], 0, SegmentFormat.BLOCK_BYTES);
 
-      int[] checksums = sink.finish();
+      int[] checksums = sink.endFile();
+      sink.flush();
 
       ByteBuffer file = ByteBuffer.wrap(out.toByteArray()).order(ByteOrder.LITTLE_ENDIAN);
       assertThat(file.getInt(start)).isEqualTo(0x01020304);
@@ -35,5 +36,20 @@ class BlockSinkTest {
         assertThat(checksums[block]).as("block %d", block).isEqualTo((int) crc.getValue());
       }
     }
+  }
+
+  @Test
+  void restartsPositionsAndBlocksWithEachFile() throws IOException {
+    BlockSink sink = new BlockSink(Channels.newChannel(new ByteArrayOutputStream()));
+    byte[] block = new byte[SegmentFormat.BLOCK_BYTES];
+    CRC32C crc = new CRC32C();
+    crc.update(block);
+    sink.i32(7);
+    assertThat(sink.endFile()).hasSize(1);
+
+    sink.bytes(block, 0, block.length);
+
+    assertThat(sink.position()).isEqualTo(block.length);
+    assertThat(sink.endFile()).containsExactly((int) crc.getValue());
   }
 }

@@ -3,6 +3,8 @@ package io.elanus.engine.segment.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.bytes.ByteWriter;
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -11,6 +13,8 @@ import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -33,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -45,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SegmentFilesTest {
   private static final int VERSION_OFFSET = 4;
   private static final String PATH = "segments/1/2/3";
+  private static final String COMPOUND = PATH + "/compound";
   private final Rng rng = new Rng(7);
 
   private List<SegmentFixtures.Row> rows(int count) {
@@ -125,10 +131,8 @@ class SegmentFilesTest {
     write(store, /* stringKeys= */ false, 3000);
     long size = sizeBytes(store);
 
-    new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ false))
-        .rewriteTimestamps(new HybridTs(99));
-    new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ false))
-        .rewriteTimestamps(new HybridTs(99));
+    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(99));
+    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(99));
 
     assertThat(sizeBytes(store)).isEqualTo(size);
     SealedSegment segment = SealedSegment.open(store, PATH);
@@ -185,12 +189,11 @@ class SegmentFilesTest {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, /* stringKeys= */ false, 3000);
     List<ObjectStat> objects = store.list(PATH);
-    // Six columns, the timestamps, the term file, the key index and the manifest.
-    assertThat(objects).hasSize(10);
+    assertThat(objects).map(ObjectStat::key).containsExactly(COMPOUND, PATH + "/manifest");
 
     for (ObjectStat object : objects) {
       byte[] good = store.get(object.key());
-      for (int i = 0; i < 25; i++) {
+      for (int i = 0; i < 125; i++) {
         int position = i == 0 ? good.length - 1 : rng.nextInt(good.length);
         byte[] bad = good.clone();
         bad[position] ^= (byte) (1 << rng.nextInt(8));
@@ -213,16 +216,25 @@ class SegmentFilesTest {
   void rejectsCorruptColumnOnFirstUse() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, /* stringKeys= */ false, 3000);
-    String key = PATH + "/f102.col";
-    byte[] bytes = store.get(key);
-    bytes[500] ^= 1;
-    store.put(key, bytes);
+    byte[] bytes = store.get(COMPOUND);
+    bytes[offsetOf(store, "f102.col") + 500] ^= 1;
+    store.put(COMPOUND, bytes);
 
     SealedSegment segment = SealedSegment.open(store, PATH);
 
     assertThat(segment.column(SegmentFixtures.TEXT)).isNotNull();
-    assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER)).hasMessageContaining(key);
-    assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER)).hasMessageContaining(key);
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER))
+          .hasMessageContainingAll(COMPOUND, "f102.col");
+    }
+  }
+
+  /// Returns the position of a file in the compound object.
+  private static int offsetOf(ObjectStore store, String name) {
+    return SegmentManifest.read(store, PATH).files().stream()
+        .takeWhile(file -> !file.name().equals(name))
+        .mapToInt(file -> (int) file.sizeBytes())
+        .sum();
   }
 
   @Test
@@ -280,61 +292,121 @@ class SegmentFilesTest {
     write(store, /* stringKeys= */ false, 10);
     setVersion(store, PATH + "/manifest", 5);
 
-    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 2);
+    assertVersionTooNew(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 3);
+  }
+
+  /// Earlier builds read the manifest first, and accept versions up to 2.
+  @Test
+  void writesManifestThatEarlierBuildsReportAsNewer() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, /* stringKeys= */ false, 10);
+    byte[] written = store.get(PATH + "/manifest");
+
+    setVersion(store, PATH + "/manifest", 3);
+
+    assertThat(written).startsWith('E', 'L', 'S', 'M').isEqualTo(store.get(PATH + "/manifest"));
+  }
+
+  /// Writes 300 rows, of which row `i` has the timestamp `i + 1`.
+  private ColumnBatch writeWithDistinctTimestamps(ObjectStore store) {
+    ColumnBatch batch = SegmentFixtures.batch(rows(300), /* stringKeys= */ false);
+    SegmentWriter writer =
+        new SegmentWriter(store, PATH, SegmentFixtures.schema(/* stringKeys= */ false));
+    writer.add(batch, LongStream.rangeClosed(1, 300).toArray());
+    writer.finish();
+    return batch;
+  }
+
+  /// Converts the segment to manifest version 2, which has one object per file.
+  private static void convertToVersion2(ObjectStore store) {
+    SegmentManifest manifest = SegmentManifest.read(store, PATH);
+    ByteWriter out = new ByteWriter(1024).i32(0x4D534C45).i32(2).varint(manifest.rows());
+    out.varint(manifest.schemaVersion()).i64(manifest.minTs().value());
+    out.i64(manifest.maxTs().value()).varint(manifest.keyField().value());
+    out.varint(manifest.files().size());
+    for (SegmentManifest.FileEntry file : manifest.files()) {
+      store.put(
+          PATH + "/" + file.name(),
+          store.getRange(COMPOUND, offsetOf(store, file.name()), (int) file.sizeBytes()));
+      out.string(file.name()).varint(file.field().value()).u8(file.type()).varint(file.dim());
+      out.varint(file.sizeBytes());
+      Arrays.stream(file.sections()).forEach(out::varint);
+      out.varint(file.blockChecksums().length);
+      Arrays.stream(file.blockChecksums()).forEach(out::i32);
+    }
+    store.put(PATH + "/manifest", out.i32(0).toArray());
+    setVersion(store, PATH + "/manifest", 2); // Fills in the checksum.
+    store.delete(COMPOUND);
   }
 
   @Test
-  void writesManifestVersion2OnlyWithTermFiles() {
+  void opensAndStampsSegmentWithOneObjectPerFile() {
     MemoryObjectStore store = new MemoryObjectStore();
-    write(store, /* stringKeys= */ false, 10);
-    CollectionSchema plain =
-        new CollectionSchema(
-            "c",
-            "",
-            /* dynamicFieldEnabled= */ false,
-            1,
-            SegmentFixtures.schema(/* stringKeys= */ false).fields().stream()
-                .map(f -> f.withTypeParams(dimParamOnly(f)))
-                .toList());
-    SegmentWriter writer = new SegmentWriter(store, "segments/old", plain);
-    writer.add(SegmentFixtures.batch(rows(10), /* stringKeys= */ false), new HybridTs(77));
-    writer.finish();
+    ColumnBatch expected = writeWithDistinctTimestamps(store);
+    convertToVersion2(store);
 
-    assertThat(store.get(PATH + "/manifest")[VERSION_OFFSET]).isEqualTo((byte) 2);
-    assertThat(store.get("segments/old/manifest")[VERSION_OFFSET]).isEqualTo((byte) 1);
-    SealedSegment.open(store, "segments/old").verifyAll();
+    SealedSegment segment = SealedSegment.open(store, PATH);
+    segment.verifyAll();
+    assertThat(segment.rowTsAt(299)).isEqualTo(300);
+    for (FieldId id : expected.columns().keySet()) {
+      assertThat(TestColumns.valueAt(segment.column(id), 299))
+          .isEqualTo(TestColumns.valueAt(expected.column(id), 299));
+    }
+
+    // An earlier build may have been killed between rewriting this column and the manifest.
+    store.put(PATH + "/f1.col", new byte[1]);
+    SegmentWriter.rewriteTimestamps(store, PATH, new HybridTs(999));
+    SealedSegment stamped = SealedSegment.open(store, PATH);
+    stamped.verifyAll();
+    assertThat(stamped.rowTsAt(0)).isEqualTo(999);
   }
 
-  private static Map<String, String> dimParamOnly(FieldSchema field) {
-    return field.dim() == 0 ? Map.of() : Map.of("dim", Integer.toString(field.dim()));
+  @Test
+  void tasksCopyObjectsOnceMappingsRunOut(@TempDir Path directory) {
+    LocalObjectStore store = new LocalObjectStore(directory);
+    write(store, /* stringKeys= */ false, 100);
+    MemoryBudget budget = new MemoryBudget(1 << 20, 1 << 20, /* maxMappings= */ 2);
+    try (Workspace task = Workspace.open(budget, "the test", Cancellation.NONE)) {
+      List<SealedSegment> segments = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        segments.add(SealedSegment.open(store, PATH, SegmentMemory.mapped(store, task)));
+        segments.getLast().verifyAll();
+      }
+
+      assertThat(segments)
+          .map(open -> Objects.requireNonNull(open.column(SegmentFixtures.TEXT)).data().isMapped())
+          .containsExactly(true, true, false);
+      segments.forEach(SealedSegment::release);
+      assertThat(budget.mappings().used()).isZero();
+      assertThat(budget.reservedBytes()).isZero();
+    }
   }
 
   @Test
   void rejectsNewerFileVersion() {
     for (String name : List.of("f102.col", "f1.col", "keys.idx")) {
       MemoryObjectStore store = new MemoryObjectStore();
-      write(store, /* stringKeys= */ false, 10);
-      String key = PATH + "/" + name;
-      byte[] bytes = store.get(key);
-      bytes[VERSION_OFFSET] = 2;
-      store.put(key, bytes);
+      writeWithDistinctTimestamps(store);
+      byte[] bytes = store.get(COMPOUND);
+      int offset = offsetOf(store, name);
+      bytes[offset + VERSION_OFFSET] = 2;
+      store.put(COMPOUND, bytes);
       // With a stale checksum the new version is corruption; with a valid one it is a newer format.
       assertThatThrownBy(() -> SealedSegment.open(store, PATH).verifyAll())
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
-          .hasMessageContaining(key);
-      SegmentManifest manifest =
-          SegmentManifest.decode(PATH + "/manifest", store.get(PATH + "/manifest"));
-      CRC32C crc = new CRC32C();
-      crc.update(bytes);
+          .hasMessageContainingAll(COMPOUND, name);
+      SegmentManifest manifest = SegmentManifest.read(store, PATH);
       for (SegmentManifest.FileEntry entry : manifest.files()) {
         if (entry.name().equals(name)) {
+          CRC32C crc = new CRC32C();
+          crc.update(bytes, offset, (int) entry.sizeBytes());
           entry.blockChecksums()[0] = (int) crc.getValue();
         }
       }
       store.put(PATH + "/manifest", manifest.encode());
 
-      assertVersionTooNew(() -> SealedSegment.open(store, PATH).verifyAll(), key, 2, 1);
+      assertVersionTooNew(() -> SealedSegment.open(store, PATH).verifyAll(), COMPOUND, 2, 1);
     }
   }
 

@@ -35,6 +35,21 @@ class SegmentIndexesTest {
   }
 
   @Test
+  void freesDetachedScalarIndexAfterItsLastUser() {
+    List<String> freed = new ArrayList<>();
+    indexes.detachScalar("idle", () -> freed.add("idle"));
+
+    List<String> freedDuringUse =
+        indexes.withScalarIndexes(() -> {
+          indexes.detachScalar("used", () -> freed.add("used"));
+          return List.copyOf(freed);
+        });
+
+    assertThat(freedDuringUse).containsExactly("idle");
+    assertThat(freed).containsExactly("idle", "used");
+  }
+
+  @Test
   void reportsCorruptIndexOnceAndFallsBack() {
     DbException corrupt = DbException.of(ErrorCode.DATA_INTEGRITY);
     List<DbException> failures = new ArrayList<>();

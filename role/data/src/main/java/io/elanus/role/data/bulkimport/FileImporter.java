@@ -160,11 +160,8 @@ public final class FileImporter {
   public List<SegmentMeta> stamp(StampSegments request, Workspace workspace) {
     List<SegmentMeta> stamped = new ArrayList<>();
     for (SegmentMeta segment : request.segments()) {
-      long timestampBytes = (long) Long.BYTES * segment.stats().rows();
-      workspace.reserveHeap(timestampBytes);
-      new SegmentWriter(store, segment.path(), request.collection().schema())
-          .rewriteTimestamps(request.ts());
-      workspace.releaseHeap(timestampBytes);
+      workspace.checkCancelled();
+      SegmentWriter.rewriteTimestamps(store, segment.path(), request.ts());
       stamped.add(segment.withStats(segment.stats().withTimestamp(request.ts())));
     }
     return stamped;

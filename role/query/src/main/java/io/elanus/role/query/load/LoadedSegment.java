@@ -1,12 +1,14 @@
 package io.elanus.role.query.load;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// A sealed segment loaded on a QueryNode, with the indexes and delta logs applied to it so far.
@@ -23,8 +25,8 @@ public final class LoadedSegment {
   /// The ids of the delta logs that have been applied.
   final TreeSet<Long> deltas = new TreeSet<>();
 
-  /// The object keys of the attached indexes.
-  final TreeSet<String> indexPaths = new TreeSet<>();
+  /// The attached indexes by object key, with their fields.
+  final TreeMap<String, FieldId> indexes = new TreeMap<>();
 
   /// Asynchronous warm-up tasks that have not been scheduled yet.
   private List<Runnable> warmups = new ArrayList<>();

@@ -64,15 +64,17 @@ public final class SegmentLoader {
   /// Loads a segment. The caller owns its only reference.
   ///
   /// @throws DbException `SEGMENT_LOAD_FAILED` naming a missing or corrupt object,
-  ///   `MEMORY_LIMIT_EXCEEDED` if resident data exceeds the budget, or `IO_FAILED`
+  ///   `MEMORY_LIMIT_EXCEEDED` if it exceeds the memory or mapping budget, or `IO_FAILED`
   LoadedSegment load(LoadSegment request) {
     try {
+      memory.checkHeapForSegment();
       Function<StoredFile, FileMode> modes = file -> modeOf(file, request.modes());
       LoadedFiles files = new LoadedFiles(store, memory, modes);
       SealedSegment segment = SealedSegment.open(store, request.segment().path(), files);
       try {
         LoadedSegment loaded = new LoadedSegment(request.segment(), segment, files);
         segment.files().forEach(file -> warmUp(loaded, file, modes.apply(file).warmup()));
+        segment.openKeyIndex();
         update(loaded, request);
         return loaded;
       } catch (RuntimeException e) {
@@ -128,18 +130,26 @@ public final class SegmentLoader {
     Set<String> requestedPaths = new TreeSet<>();
     for (SegmentIndexMeta index : request.segment().indexes()) {
       requestedPaths.add(index.path());
-      if (!index.path().isEmpty() && !loaded.indexPaths.contains(index.path())) {
+      if (!index.path().isEmpty() && !loaded.indexes.containsKey(index.path())) {
+        // Searches may still use the file of a vector index that an earlier request attached.
+        boolean isShared = loaded.files.hasIndex(index.path());
         try {
           attach(loaded, index, request.modes().of(index.indexId()));
         } catch (RuntimeException e) {
-          loaded.files.discard(index.path());
+          if (!isShared) {
+            loaded.files.removeIndex(index.path()).run();
+          }
           throw e;
         }
-        loaded.indexPaths.add(index.path());
+        loaded.indexes.put(index.path(), index.fieldId());
       }
     }
-    loaded.indexPaths.retainAll(requestedPaths);
-    loaded.segment().retainScalarIndexes(requestedPaths);
+    loaded.indexes.forEach((path, field) -> {
+      if (!requestedPaths.contains(path) && !loaded.segment().isVector(field)) {
+        loaded.segment().detachScalarIndex(path, loaded.files.removeIndex(path));
+      }
+    });
+    loaded.indexes.keySet().retainAll(requestedPaths);
     for (DeltaLogMeta delta : request.deltas()) {
       if (!loaded.deltas.contains(delta.id())) {
         apply(loaded, read(delta));
@@ -154,41 +164,43 @@ public final class SegmentLoader {
     SealedSegment segment = loaded.segment();
     if (segment.isVector(field)) {
       FileMode mode = defaults.resolve(DataKind.VECTOR_INDEX, requested);
-      MemorySegment file = withPathInErrors(path, () -> loaded.files.openVectorIndex(path, mode));
+      MemorySegment file = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
       Supplier<VectorIndex> opener =
           () ->
               segment.openIndex(
                   field,
                   vectors ->
                       withPathInErrors(path, () -> VectorIndexFormat.open(path, file, vectors)));
-      segment.attachIndex(field, openIndex(loaded, mode.warmup(), opener));
+      LazyIndex<VectorIndex> lazy = openIndex(loaded, mode.warmup(), opener);
+      segment.attachIndex(field, lazy);
+      if (mode.warmup() == WarmupPolicy.ASYNC) {
+        loaded.warmUpLater(lazy::get);
+      }
     } else {
       FileMode mode = defaults.resolve(DataKind.SCALAR_INDEX, requested);
-      MemorySegment file = withPathInErrors(path, () -> loaded.files.openScalarIndex(path, mode));
+      MemorySegment file = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
       Supplier<ScalarIndex> opener =
           () -> withPathInErrors(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
       segment.attachScalarIndex(path, field, openIndex(loaded, mode.warmup(), opener));
+      if (mode.warmup() == WarmupPolicy.ASYNC) {
+        loaded.warmUpLater(() -> segment.openScalarIndex(path));
+      }
     }
   }
 
-  /// Opens an index now, in the background or on first use. Opening reads the whole file.
+  /// Opens an index now if the policy is synchronous. Opening reads the whole file.
   private static <T> LazyIndex<T> openIndex(
       LoadedSegment loaded, WarmupPolicy warmup, Supplier<T> opener) {
     if (warmup == WarmupPolicy.SYNC) {
       return LazyIndex.of(opener.get());
     }
-    LazyIndex<T> index =
-        new LazyIndex<>(
-            opener,
-            error ->
-                LOG.atWarn()
-                    .addKeyValue("segment", loaded.id())
-                    .addKeyValue("reason", error.getMessage())
-                    .log("failed to open index, falling back to scans"));
-    if (warmup == WarmupPolicy.ASYNC) {
-      loaded.warmUpLater(index::get);
-    }
-    return index;
+    return new LazyIndex<>(
+        opener,
+        error ->
+            LOG.atWarn()
+                .addKeyValue("segment", loaded.id())
+                .addKeyValue("reason", error.getMessage())
+                .log("failed to open index, falling back to scans"));
   }
 
   /// Ensures that errors contain `path`, from which the coordinator identifies the index to

@@ -12,6 +12,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.engine.segment.format.SegmentManifest;
 import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.wire.meta.LoadMode;
@@ -153,12 +156,81 @@ class LoadedDataTest {
     assertThat(residentBytes(fixture)).isEqualTo(before);
   }
 
-  /// Flips one bit in the column file of `ASCENDING`.
+  /// Flips one bit in the column of field A, which follows the key column.
   private static void corruptVectors(QueryNodeFixture fixture) {
-    String key = PATH + "/f" + VECTOR_FIELD_A.value() + ".col";
+    String key = PATH + "/compound";
     byte[] bytes = fixture.store.get(key);
-    bytes[bytes.length / 2] ^= 1;
+    long keyBytes = SegmentManifest.read(fixture.store, PATH).files().getFirst().sizeBytes();
+    bytes[(int) keyBytes + 6000] ^= 1;
     fixture.store.put(key, bytes);
+  }
+
+  @Test
+  void takesOneMappingPerObjectAndCopiesSmallOnesWhenMappingsAreScarce() {
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES, /* maxMappings= */ 4);
+    SegmentMeta segment = fixture.writeSegment();
+    fixture.load(segment, INDEX_A);
+    assertThat(fixture.budget.mappings().used()).isEqualTo(2);
+    release(fixture);
+    assertThat(fixture.budget.mappings().used()).isZero();
+
+    assertThat(fixture.budget.mappings().tryAcquire()).isTrue();
+    assertThat(fixture.budget.mappings().tryAcquire()).isTrue();
+    fixture.load(segment);
+
+    assertThat(mappedBytes(fixture)).isZero();
+    fixture.assertBothFieldsSearchable();
+  }
+
+  @Test
+  void copiesEverythingWithoutMappings() {
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES, /* maxMappings= */ 0);
+
+    fixture.load(fixture.writeSegment(), INDEX_A, INDEX_B);
+
+    assertThat(residentBytes(fixture)).isEqualTo(storedBytes(fixture));
+    fixture.assertBothFieldsSearchable();
+  }
+
+  /// Loads may take three of the four mappings, and another user holds one of them.
+  @Test
+  void rejectsLoadBeyondMappingsAndMemoryWithRemedy() {
+    QueryNodeFixture fixture =
+        new QueryNodeFixture(/* memoryLimitBytes= */ 0, /* maxMappings= */ 4);
+    SegmentMeta segment = fixture.writeSegment();
+    assertThat(fixture.budget.mappings().tryAcquire()).isTrue();
+
+    assertThatThrownBy(() -> fixture.load(segment, INDEX_A, INDEX_B))
+        .isInstanceOfSatisfying(
+            DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED))
+        .hasMessageContainingAll("vm.max_map_count", "compact");
+
+    assertThat(fixture.budget.mappings().used()).isOne();
+    fixture.load(segment, INDEX_A);
+    fixture.assertBothFieldsSearchable();
+  }
+
+  @Test
+  void rejectsLoadThatCouldExhaustHeap() {
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
+    SegmentMeta segment = fixture.writeSegment();
+    MemoryPool heap = fixture.budget.pool(MemoryUse.METADATA);
+    heap.open("other segments").force(2 * heap.limitBytes());
+
+    assertThatThrownBy(() -> fixture.load(segment))
+        .hasMessageContainingAll("memory limit exceeded", "too many segments");
+  }
+
+  @Test
+  void returnsMappingOfDroppedScalarIndex() {
+    QueryNodeFixture fixture = new QueryNodeFixture(LARGE_LIMIT_BYTES);
+    SegmentMeta segment = fixture.writeSegment();
+    fixture.load(segment, fixture.buildKeyIndex());
+    assertThat(fixture.budget.mappings().used()).isEqualTo(2);
+
+    fixture.load(segment);
+
+    assertThat(fixture.budget.mappings().used()).isOne();
   }
 
   @Test

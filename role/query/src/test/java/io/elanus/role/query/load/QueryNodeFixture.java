@@ -23,6 +23,9 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.FairPool;
+import io.elanus.engine.expr.eval.ScalarIndexBuilder;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
@@ -73,17 +76,21 @@ final class QueryNodeFixture {
   final TestThreads threads = new TestThreads();
   final MemoryObjectStore store = new MemoryObjectStore();
   final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  final MemoryBudget budget;
   final QueryNode node;
 
   /// Creates a node that has `memoryLimitBytes` for data that is not memory-mapped.
   QueryNodeFixture(long memoryLimitBytes) {
+    this(memoryLimitBytes, Integer.MAX_VALUE);
+  }
+
+  QueryNodeFixture(long memoryLimitBytes, int maxMappings) {
+    budget = budgetWithRoomFor(memoryLimitBytes, maxMappings);
     QueryMetrics metrics = new QueryMetrics(meters);
     node =
         new QueryNode(
             new SegmentLoader(
-                store,
-                LoadDefaults.bind(Settings.EMPTY),
-                new LoadedDataMemory(budgetWithRoomFor(memoryLimitBytes), metrics)),
+                store, LoadDefaults.bind(Settings.EMPTY), new LoadedDataMemory(budget, metrics)),
             threads,
             new FairPool(threads, "query/read", /* size= */ 2, /* queueBound= */ 100),
             new FilterCache(10),
@@ -143,6 +150,20 @@ final class QueryNodeFixture {
     store.put(meta.path(), out -> VectorIndexFormat.write(index, out));
   }
 
+  /// Writes a scalar index on the primary key.
+  SegmentIndexMeta buildKeyIndex() {
+    SegmentIndexMeta meta = indexMeta(3, KEY, "indexes/7/3/3-9");
+    SealedSegment segment = SealedSegment.open(store, PATH);
+    ScalarIndex index =
+        ScalarIndexBuilder.build(
+            schema().primaryKey(),
+            Objects.requireNonNull(segment.column(KEY)),
+            Map.of("index_type", "STL_SORT"));
+    store.put(meta.path(), out -> ScalarIndexFormat.write(index, out));
+    segment.release();
+    return meta;
+  }
+
   void load(SegmentMeta segment, SegmentIndexMeta... indexes) {
     threads.await(
         node.load(CONTEXT, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of())));
@@ -189,8 +210,8 @@ final class QueryNodeFixture {
   }
 
   /// Returns a budget whose segment pool is filled up except for `bytes`.
-  private static MemoryBudget budgetWithRoomFor(long bytes) {
-    MemoryBudget budget = MemoryBudget.unlimited();
+  private static MemoryBudget budgetWithRoomFor(long bytes, int maxMappings) {
+    MemoryBudget budget = new MemoryBudget(1L << 50, 1L << 50, maxMappings);
     MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
     if (bytes < pool.limitBytes()) {
       Reservation others = pool.open("other data");

@@ -1,0 +1,92 @@
+package io.elanus.role.query.load;
+
+import io.elanus.base.memory.MappingBudget;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.function.LongSupplier;
+
+/// Loaded objects that are freed together, with their share of the memory and mapping budgets. An
+/// object is *mapped*, or *resident*: copied into memory.
+///
+/// Filled by one thread; any thread may close it afterwards.
+final class FileArena implements AutoCloseable {
+  private static final int ALIGNMENT = 64;
+
+  /// The largest object that is made resident only to save a mapping. The allocator may serve
+  /// larger copies from mappings of its own.
+  private static final long SMALL_OBJECT_BYTES = 120 << 10;
+
+  private final ObjectStore store;
+  private final LoadedDataMemory memory;
+  private final Arena arena = Arena.ofShared();
+  private long residentBytes;
+  private long mappedBytes;
+  private int mappings;
+
+  FileArena(ObjectStore store, LoadedDataMemory memory) {
+    this.store = store;
+    this.memory = memory;
+  }
+
+  /// Returns the read-only contents of an object. One that should be mapped becomes resident if it
+  /// is small and mappings are scarce, or if none is left.
+  ///
+  /// @param size returns the size of the object in bytes; called only if it may become resident
+  /// @throws io.elanus.base.error.DbException `MEMORY_LIMIT_EXCEEDED` if there is no room for it
+  MemorySegment load(String key, LongSupplier size, boolean shouldMap) {
+    MappingBudget budget = memory.budget().mappings();
+    if (shouldMap && !budget.isScarce() && budget.tryAcquireForLoad()) {
+      return map(key);
+    }
+    long sizeBytes = size.getAsLong();
+    if (!shouldMap) {
+      memory.reserve(sizeBytes);
+      return read(key, sizeBytes);
+    }
+    boolean prefersCopy = sizeBytes <= SMALL_OBJECT_BYTES && memory.isPlentiful();
+    if (prefersCopy && memory.tryReserve(sizeBytes)) {
+      return read(key, sizeBytes);
+    }
+    if (budget.tryAcquireForLoad()) {
+      return map(key);
+    }
+    if (memory.tryReserve(sizeBytes)) {
+      return read(key, sizeBytes);
+    }
+    throw budget.exhausted("object " + key);
+  }
+
+  /// Returns a resident copy of `bytes`, or throws `MEMORY_LIMIT_EXCEEDED`.
+  MemorySegment copyOf(MemorySegment bytes) {
+    memory.reserve(bytes.byteSize());
+    return allocateReserved(bytes.byteSize()).copyFrom(bytes).asReadOnly();
+  }
+
+  private MemorySegment map(String key) {
+    mappings++;
+    MemorySegment bytes = store.map(key, arena);
+    memory.addMapped(bytes.byteSize());
+    mappedBytes += bytes.byteSize();
+    return bytes;
+  }
+
+  private MemorySegment read(String key, long sizeBytes) {
+    MemorySegment bytes = allocateReserved(sizeBytes);
+    store.readInto(key, 0, bytes);
+    return bytes.asReadOnly();
+  }
+
+  private MemorySegment allocateReserved(long sizeBytes) {
+    residentBytes += sizeBytes;
+    return arena.allocate(sizeBytes, ALIGNMENT);
+  }
+
+  @Override
+  public void close() {
+    arena.close();
+    memory.release(residentBytes);
+    memory.addMapped(-mappedBytes);
+    memory.budget().mappings().release(mappings);
+  }
+}
