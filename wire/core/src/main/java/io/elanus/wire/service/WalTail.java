@@ -49,5 +49,11 @@ public interface WalTail {
   interface Subscription {
     /// Ends the subscription. If called on its event loop, no batch arrives afterwards. Idempotent.
     void cancel();
+
+    /// Holds back further batches until [#resume]. Must be called from [Listener#onBatch].
+    void pause();
+
+    /// Continues the delivery of batches. Must be called on the subscription's event loop.
+    void resume();
   }
 }

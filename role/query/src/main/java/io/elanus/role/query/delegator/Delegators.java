@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.WorkPool;
 import io.elanus.base.trace.Span;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
@@ -25,13 +26,21 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// Thread-safe.
 public final class Delegators implements DelegatorService, AutoCloseable {
+  private static final int DELETE_THREADS = 2;
+
+  /// A shard has at most two tasks queued: one for a WAL batch and one for a view update.
+  private static final int MAX_QUEUED_DELETE_TASKS = 65_536;
+
   private final DelegatorDeps deps;
+  private final WorkPool deleteWorkers;
   private final GrowingIndexer indexer;
   private final Map<VChannel, ShardDelegator> shards = new ConcurrentHashMap<>();
   private final Map<PChannel, Meter> lagGauges = new ConcurrentHashMap<>();
 
   public Delegators(DelegatorDeps deps) {
     this.deps = deps;
+    this.deleteWorkers =
+        deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
     this.indexer = new GrowingIndexer(deps.threads());
     deps.metrics().gauge("read_task_ready_len", deps.pool(), pool -> pool.queued());
     deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
@@ -86,7 +95,8 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     VChannel vchannel = request.recovery().checkpoint().vchannel();
     ShardDelegator existing = shards.get(vchannel);
     if (existing == null) {
-      ShardDelegator created = new ShardDelegator(request, deps, indexer, this::remove);
+      ShardDelegator created =
+          new ShardDelegator(request, deps, indexer, deleteWorkers, this::remove);
       existing = shards.putIfAbsent(vchannel, created);
       if (existing == null) {
         deps.metrics().addShards(1);
@@ -173,5 +183,6 @@ public final class Delegators implements DelegatorService, AutoCloseable {
       shard.stop();
     }
     indexer.close();
+    deleteWorkers.close();
   }
 }

@@ -16,9 +16,9 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Consumer;
 
 /// Buffers, in time tick order, the deletes that the view's delta logs do not cover yet. They are
 /// replayed on each segment that joins the view.
@@ -70,6 +70,30 @@ final class DeleteBuffer {
     }
   }
 
+  /// The entries that a block held when [#chunks] was called.
+  record Chunk(MemorySegment encoded, HybridTs after) {
+    /// Returns a copy that does not depend on the buffer.
+    Chunk copy() {
+      return new Chunk(MemorySegment.ofArray(encoded.toArray(ValueLayout.JAVA_BYTE)), after);
+    }
+
+    /// Returns the entries in order.
+    List<Entry> decode() {
+      List<Entry> entries = new ArrayList<>();
+      ByteReader in = new ByteReader(encoded.toArray(ValueLayout.JAVA_BYTE));
+      while (in.remaining() > 0) {
+        PartitionId partition = new PartitionId(in.i64());
+        HybridTs tick = new HybridTs(in.i64());
+        PrimaryKeys keys = ColumnCodec.readKeys(in);
+        // Trimming frees whole blocks only, so discarded entries may remain.
+        if (tick.isAfter(after)) {
+          entries.add(new Entry(partition, keys, tick));
+        }
+      }
+      return entries;
+    }
+  }
+
   private final MemoryBudget budget;
   private final ArrayDeque<Block> blocks = new ArrayDeque<>();
   private HybridTs trimmedTo = HybridTs.ZERO;
@@ -116,21 +140,11 @@ final class DeleteBuffer {
     return trimmedTo;
   }
 
-  /// Decodes the entries one at a time, in order.
-  void forEach(Consumer<Entry> action) {
-    for (Block block : blocks) {
-      ByteReader in =
-          new ByteReader(block.bytes.asSlice(0, block.used).toArray(ValueLayout.JAVA_BYTE));
-      while (in.remaining() > 0) {
-        PartitionId partition = new PartitionId(in.i64());
-        HybridTs tick = new HybridTs(in.i64());
-        PrimaryKeys keys = ColumnCodec.readKeys(in);
-        // Trimming frees whole blocks only, so discarded entries may remain.
-        if (tick.isAfter(trimmedTo)) {
-          action.accept(new Entry(partition, keys, tick));
-        }
-      }
-    }
+  /// Returns the current entries in order, without decoding them. Valid until the next [#trim].
+  List<Chunk> chunks() {
+    return blocks.stream()
+        .map(block -> new Chunk(block.bytes.asSlice(0, block.used), trimmedTo))
+        .toList();
   }
 
   long sizeBytes() {

@@ -37,8 +37,7 @@ final class RemoteSegments {
   }
 
   boolean contains(NodeId node, SegmentId segment) {
-    List<SegmentId> onNode = copies.get(node);
-    return onNode != null && onNode.contains(segment);
+    return nodesBySegment.getOrDefault(segment, List.of()).contains(node);
   }
 
   /// Assigns each non-local segment to a node for one read, round-robin over its copies. A node

@@ -10,6 +10,7 @@ import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,13 @@ final class SealedSegmentSet {
 
   private final SortedMap<SegmentId, LoadedSegment> local = new TreeMap<>();
   private final RemoteSegments remote = new RemoteSegments(local.keySet());
+
+  /// Some copies of a set: the local ones, and the others by node.
+  record Copies(List<LoadedSegment> local, SortedMap<NodeId, List<SegmentId>> remote) {
+    boolean isEmpty() {
+      return local.isEmpty() && remote.isEmpty();
+    }
+  }
 
   private SealedSegmentSet() {}
 
@@ -73,6 +81,23 @@ final class SealedSegmentSet {
 
   RemoteSegments remote() {
     return remote;
+  }
+
+  /// Returns the copies of this set that `other` does not have.
+  Copies without(SealedSegmentSet other) {
+    SortedMap<NodeId, List<SegmentId>> onNodes = new TreeMap<>();
+    remote
+        .copies()
+        .forEach((node, segments) -> {
+          List<SegmentId> added =
+              segments.stream().filter(id -> !other.remote.contains(node, id)).toList();
+          if (!added.isEmpty()) {
+            onNodes.put(node, added);
+          }
+        });
+    return new Copies(
+        local.values().stream().filter(copy -> !copy.equals(other.local.get(copy.id()))).toList(),
+        onNodes);
   }
 
   void release() {

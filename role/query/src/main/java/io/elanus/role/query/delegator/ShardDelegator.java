@@ -25,7 +25,9 @@ import io.elanus.wire.service.WalTail;
 import io.elanus.wire.service.WalTail.TailBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -39,10 +41,10 @@ import org.slf4j.LoggerFactory;
 /// [QueryView] is the coordinator's assignment of sealed segments to nodes; its delta tick is the
 /// time tick up to which their deletes are in delta logs.
 ///
-/// Segments that join a view first receive the buffered deletes. A single step of the loop then
-/// publishes a [ShardReadView] that contains them instead of their growing copies. Every change to
-/// the segment set or schema publishes a new view, so a read that has pinned one is unaffected by
-/// concurrent changes.
+/// Segments that join a view first receive the buffered deletes, off the loop. A single step of the
+/// loop then publishes a [ShardReadView] that contains them instead of their growing copies. Every
+/// change to the segment set or schema publishes a new view, so a read that has pinned one is
+/// unaffected by concurrent changes.
 ///
 /// Mutable state is confined to the delegator's event loop. [#read] and [#status] may be called
 /// from any thread.
@@ -57,10 +59,14 @@ final class ShardDelegator implements WalTail.Listener {
   private final GuaranteeWaitQueue waiters;
   private final ActiveReads activeReads = new ActiveReads();
   private final DeleteForwarder forwarder;
+  private final DeleteApplier applier;
   private final Consumer<ShardDelegator> onClose;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
   private final GrowingSegmentSet growing;
   private final DeleteBuffer deletes;
+
+  /// The deletes of the current WAL batch that the local sealed segments have yet to receive.
+  private final List<DeleteBuffer.Entry> batchDeletes = new ArrayList<>();
 
   /// The query view updates in arrival order. Only the first can be in progress.
   private final List<PendingUpdate> updates = new ArrayList<>();
@@ -94,6 +100,7 @@ final class ShardDelegator implements WalTail.Listener {
       WatchShard request,
       DelegatorDeps deps,
       GrowingIndexer indexer,
+      Executor deleteWorkers,
       Consumer<ShardDelegator> onClose) {
     this.indexer = indexer;
     this.vchannel = request.recovery().checkpoint().vchannel();
@@ -111,6 +118,7 @@ final class ShardDelegator implements WalTail.Listener {
             loop,
             deps.metrics());
     this.forwarder = new DeleteForwarder(loop, deps, this::isNeeded, this::advanceServiceTime);
+    this.applier = new DeleteApplier(loop, deps.threads().timers(), deleteWorkers, forwarder);
     this.schema =
         ShardSchema.of(
                 request.recovery().collection(), request.load(), request.indexes(), List.of())
@@ -220,12 +228,20 @@ final class ShardDelegator implements WalTail.Listener {
       if (changed) {
         publishView();
       }
+      applyBatchDeletes();
       deps.metrics().recordConsumed(batch.messages().size());
       forwarder.advanceWhenAcked(batch.tick());
     } catch (RuntimeException e) {
-      log.atError().addKeyValue("vchannel", vchannel).setCause(e).log("failed to apply WAL batch");
-      close(e);
+      onBatchFailed(e);
     }
+  }
+
+  private void onBatchFailed(Throwable cause) {
+    log.atError()
+        .addKeyValue("vchannel", vchannel)
+        .setCause(cause)
+        .log("failed to apply WAL batch");
+    close(cause);
   }
 
   /// Applies a message and returns whether a new view must be published.
@@ -270,27 +286,41 @@ final class ShardDelegator implements WalTail.Listener {
   }
 
   private void delete(DeleteBuffer.Entry delete) {
-    long[] ticks = delete.ticks();
-    growing.delete(delete, ticks);
+    growing.delete(delete, delete.ticks());
     if (queryView.deltaTick().isAtLeast(delete.tick())) {
       return; // Replayed delete: every sealed segment already has it from the delta logs.
     }
     deletes.add(delete);
-    applyTo(sealed, delete, ticks);
+    batchDeletes.add(delete);
+    forward(sealed, delete);
     if (incoming != null) {
-      applyTo(incoming, delete, ticks);
+      forward(incoming, delete);
     }
   }
 
-  private void applyTo(SealedSegmentSet set, DeleteBuffer.Entry delete, long[] ticks) {
-    for (LoadedSegment segment : set.local().values()) {
-      if (delete.appliesTo(segment.partition())) {
-        segment.segment().applyDeletes(delete.keys(), ticks);
-      }
-    }
+  private void forward(SealedSegmentSet set, DeleteBuffer.Entry delete) {
     set.remote()
         .copies()
         .forEach((node, segments) -> forwarder.send(node, delete.toRequest(segments)));
+  }
+
+  /// Applies the batch's deletes to the local copies of the current and the next view. While that
+  /// takes place in the background, no further batch is read.
+  private void applyBatchDeletes() {
+    if (batchDeletes.isEmpty()) {
+      return;
+    }
+    List<DeleteBuffer.Entry> batch = List.copyOf(batchDeletes);
+    batchDeletes.clear();
+    List<LoadedSegment> segments = new ArrayList<>(sealed.local().values());
+    if (incoming != null) {
+      segments.addAll(incoming.without(sealed).local());
+    }
+    if (!applier.tryApplyNow(batch, segments)) {
+      WalTail.Subscription tail = Objects.requireNonNull(subscription);
+      tail.pause();
+      applier.applyInBackground(batch, segments, tail::resume, this::onBatchFailed);
+    }
   }
 
   private boolean isNeeded(NodeId node, SegmentId segment) {
@@ -338,7 +368,7 @@ final class ShardDelegator implements WalTail.Listener {
     return result;
   }
 
-  /// Runs queued updates in order until one has to wait for remote acknowledgements.
+  /// Runs queued updates in order until one has to wait for buffered deletes.
   private void processUpdates() {
     while (!updates.isEmpty()) {
       PendingUpdate next = updates.get(0);
@@ -358,8 +388,8 @@ final class ShardDelegator implements WalTail.Listener {
     }
   }
 
-  /// Starts a view update. Returns true if it is complete, or false if it continues after remote
-  /// nodes acknowledge their deletes.
+  /// Starts a view update. Returns true if it is complete, or false if it continues after the
+  /// joining copies have received the buffered deletes.
   private boolean startUpdate(PendingUpdate update) {
     QueryView next = update.request.view();
     if (next.version() <= queryView.version()) {
@@ -376,59 +406,28 @@ final class ShardDelegator implements WalTail.Listener {
               + deletes.trimmedTo());
     }
     SealedSegmentSet set = SealedSegmentSet.acquire(next, deps.nodes());
-    incoming = set;
-    List<CompletableFuture<Done>> acks;
-    try {
-      acks = replayDeletes(set);
-    } catch (DbException e) {
-      incoming = null;
-      set.release();
-      throw e;
-    }
-    if (acks.isEmpty()) {
+    SealedSegmentSet.Copies joining = set.without(sealed);
+    List<DeleteBuffer.Chunk> buffered = deletes.chunks();
+    if (joining.isEmpty() || buffered.isEmpty()) {
       switchTo(update, set);
       return true;
     }
-    CompletableFuture.allOf(acks.toArray(new CompletableFuture<?>[0]))
-        .thenRun(() ->
-            loop.runOrExecute(() -> {
-              if (!closed) {
-                switchTo(update, set);
-              }
-              processUpdates();
-            }));
-    return false;
-  }
-
-  /// Applies the buffered deletes to the copies that are new in `set` and returns the pending
-  /// remote acknowledgements.
-  private List<CompletableFuture<Done>> replayDeletes(SealedSegmentSet set) {
-    List<CompletableFuture<Done>> acks = new ArrayList<>();
-
-    for (LoadedSegment segment : set.local().values()) {
-      if (segment.equals(sealed.local().get(segment.id()))) { // The current view has the same copy.
-        continue;
-      }
-      deletes.forEach(delete -> {
-        if (delete.appliesTo(segment.partition())) {
-          segment.segment().applyDeletes(delete.keys(), delete.ticks());
-        }
-      });
-    }
-    set.remote()
-        .copies()
-        .forEach((node, segments) -> {
-          List<SegmentId> added = new ArrayList<>();
-          for (SegmentId id : segments) {
-            if (!sealed.remote().contains(node, id)) {
-              added.add(id);
-            }
-          }
-          if (!added.isEmpty()) {
-            deletes.forEach(delete -> acks.add(forwarder.send(node, delete.toRequest(added))));
-          }
+    // From here on, new deletes reach the joining copies directly.
+    incoming = set;
+    applier.replay(
+        buffered.iterator(),
+        joining,
+        () -> {
+          switchTo(update, set);
+          processUpdates();
+        },
+        failure -> {
+          incoming = null;
+          set.release();
+          updates.remove(0).result.completeExceptionally(failure);
+          processUpdates();
         });
-    return acks;
+    return false;
   }
 
   /// Completes the first queued update by publishing `set`, which has received all buffered
@@ -587,6 +586,7 @@ final class ShardDelegator implements WalTail.Listener {
       subscription.cancel();
     }
     forwarder.close();
+    applier.close();
     waiters.close(reason);
     ShardReadView last = view;
     view = null;

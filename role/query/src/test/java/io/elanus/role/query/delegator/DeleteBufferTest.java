@@ -27,7 +27,7 @@ class DeleteBufferTest {
 
     buffer.trim(new HybridTs(500));
     List<DeleteBuffer.Entry> kept = new ArrayList<>();
-    buffer.forEach(kept::add);
+    buffer.chunks().forEach(chunk -> kept.addAll(chunk.copy().decode()));
     assertThat(kept).isEqualTo(added.subList(500, 10_000));
 
     buffer.trim(new HybridTs(10_000));

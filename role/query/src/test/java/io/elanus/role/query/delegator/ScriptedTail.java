@@ -8,8 +8,10 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.WalTail;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 
 /// An in-memory WAL of one VChannel with one position per batch. A requested time tick is published
@@ -24,14 +26,40 @@ final class ScriptedTail implements WalTail {
   private HybridTs lastTick;
   private boolean holdsTicks;
 
-  private static final class Reader {
+  private static final class Reader implements Subscription {
     final Loop loop;
     final Listener listener;
     volatile boolean cancelled;
 
+    // Confined to the loop.
+    final Queue<TailBatch> undelivered = new ArrayDeque<>();
+    boolean paused;
+
     Reader(Loop loop, Listener listener) {
       this.loop = loop;
       this.listener = listener;
+    }
+
+    @Override
+    public void cancel() {
+      cancelled = true;
+    }
+
+    @Override
+    public void pause() {
+      paused = true;
+    }
+
+    @Override
+    public void resume() {
+      paused = false;
+      loop.execute(this::drain);
+    }
+
+    void drain() {
+      while (!cancelled && !paused && !undelivered.isEmpty()) {
+        listener.onBatch(undelivered.remove());
+      }
     }
   }
 
@@ -49,15 +77,14 @@ final class ScriptedTail implements WalTail {
     }
     deliver(reader, new TailBatch(List.of(), lastTick, new MessageId(log.size())));
     readers.add(reader);
-    return () -> reader.cancelled = true;
+    return reader;
   }
 
   private void deliver(Reader reader, TailBatch batch) {
     try {
       reader.loop.execute(() -> {
-        if (!reader.cancelled) {
-          reader.listener.onBatch(batch);
-        }
+        reader.undelivered.add(batch);
+        reader.drain();
       });
     } catch (RejectedExecutionException e) {
       reader.cancelled = true; // The shard was stopped.

@@ -133,11 +133,13 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   /// Suspends delivery until [#resume]. Must be called on the loop.
+  @Override
   public void pause() {
     paused = true;
   }
 
   /// Resumes delivery. Must be called on the loop.
+  @Override
   public void resume() {
     paused = false;
     wake();

@@ -1,0 +1,161 @@
+package io.elanus.role.query.delegator;
+
+import io.elanus.base.error.Invariant;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.time.Timers;
+import io.elanus.role.query.delegator.DeleteBuffer.Chunk;
+import io.elanus.role.query.delegator.DeleteBuffer.Entry;
+import io.elanus.role.query.load.LoadedSegment;
+import io.elanus.wire.service.Done;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Applies a shard's deletes to its sealed segments. Event loops share a few threads, so all but
+/// small amounts of that work run on a worker pool.
+///
+/// Confined to the delegator's event loop, on which the callbacks run. None runs after [#close].
+final class DeleteApplier {
+  /// The largest number of key lookups, keys times segments, that a batch may take on the loop.
+  private static final long MAX_LOOKUPS_ON_LOOP = 4096;
+
+  private static final Duration MAILBOX_RETRY_DELAY = Duration.ofMillis(20);
+
+  private final Loop loop;
+  private final Timers timers;
+  private final Executor workers;
+  private final DeleteForwarder forwarder;
+  private volatile boolean closed;
+
+  DeleteApplier(Loop loop, Timers timers, Executor workers, DeleteForwarder forwarder) {
+    this.loop = loop;
+    this.timers = timers;
+    this.workers = workers;
+    this.forwarder = forwarder;
+  }
+
+  /// Applies deletes to local segments at once if they are few, and returns whether it did.
+  boolean tryApplyNow(List<Entry> deletes, List<LoadedSegment> segments) {
+    long keys = deletes.stream().mapToLong(delete -> delete.keys().size()).sum();
+    if (keys * segments.size() > MAX_LOOKUPS_ON_LOOP) {
+      return false;
+    }
+    apply(deletes, segments);
+    return true;
+  }
+
+  /// Applies deletes to local segments on a worker. ServiceTime waits for them, and stops for good
+  /// if they fail.
+  void applyInBackground(
+      List<Entry> deletes,
+      List<LoadedSegment> segments,
+      Runnable onApplied,
+      Consumer<Throwable> onFailure) {
+    CompletableFuture<Done> ack = new CompletableFuture<>();
+    forwarder.alsoAwait(ack);
+    submit(
+        () -> deletes,
+        segments,
+        _ -> {
+          ack.complete(Done.INSTANCE);
+          onApplied.run();
+        },
+        onFailure);
+  }
+
+  /// Applies buffered deletes to the copies that join a view, one chunk at a time. The buffer must
+  /// not be trimmed until a callback has run.
+  void replay(
+      Iterator<Chunk> chunks,
+      SealedSegmentSet.Copies joining,
+      Runnable onApplied,
+      Consumer<Throwable> onFailure) {
+    if (!chunks.hasNext()) {
+      onApplied.run();
+      return;
+    }
+    // The worker gets a copy, because closing the shard frees the buffer.
+    submit(
+        chunks.next().copy()::decode,
+        joining.local(),
+        deletes -> {
+          List<CompletableFuture<Done>> acks = new ArrayList<>();
+          joining
+              .remote()
+              .forEach((node, segments) ->
+                  deletes.forEach(
+                      delete -> acks.add(forwarder.send(node, delete.toRequest(segments)))));
+          CompletableFuture.allOf(acks.toArray(new CompletableFuture<?>[0]))
+              .thenRun(() -> onLoop(() -> replay(chunks, joining, onApplied, onFailure)));
+        },
+        onFailure);
+  }
+
+  private void submit(
+      Supplier<List<Entry>> source,
+      List<LoadedSegment> segments,
+      Consumer<List<Entry>> onApplied,
+      Consumer<Throwable> onFailure) {
+    // The segments may leave the view while the worker uses them.
+    for (LoadedSegment segment : segments) {
+      Invariant.check(segment.segment().retain(), "segment %s is freed", segment.id());
+    }
+    Runnable release = () -> segments.forEach(segment -> segment.segment().release());
+    try {
+      workers.execute(() -> {
+        try {
+          List<Entry> deletes = source.get();
+          apply(deletes, segments);
+          onLoop(() -> onApplied.accept(deletes));
+        } catch (RuntimeException e) {
+          onLoop(() -> onFailure.accept(e));
+        } finally {
+          release.run();
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      release.run();
+      onLoop(() -> onFailure.accept(e));
+    }
+  }
+
+  private void apply(List<Entry> deletes, List<LoadedSegment> segments) {
+    for (Entry delete : deletes) {
+      long[] ticks = delete.ticks();
+      for (LoadedSegment segment : segments) {
+        if (closed) {
+          return;
+        }
+        if (delete.appliesTo(segment.partition())) {
+          segment.segment().applyDeletes(delete.keys(), ticks);
+        }
+      }
+    }
+  }
+
+  private void onLoop(Runnable callback) {
+    try {
+      loop.execute(() -> {
+        if (!closed) {
+          callback.run();
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      if (!closed) {
+        // Dropping the callback would stall the shard, so wait for room in the mailbox.
+        timers.after(MAILBOX_RETRY_DELAY, Runnable::run, () -> onLoop(callback));
+      }
+    }
+  }
+
+  /// Stops the work in progress.
+  void close() {
+    closed = true;
+  }
+}
