@@ -9,6 +9,7 @@ import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /// The dependencies, load slots and view version counter that all shards share.
@@ -29,6 +30,10 @@ final class LoadContext {
   final LoadConfig config;
   final ExponentialBackoff backoff;
   final LoadSlots slots;
+
+  /// The loads that have taken a step since a node check last found them settled.
+  final TreeSet<CollectionId> unsettled = new TreeSet<>();
+
   private long lastVersion;
 
   LoadContext(

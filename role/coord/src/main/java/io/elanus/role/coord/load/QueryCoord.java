@@ -52,10 +52,15 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// Once in this many node checks, the segments on all QueryNodes are listed to find stray copies.
   private static final int CHECKS_PER_INVENTORY = 10;
 
+  /// Each this many listed segments delay the next inventory by a check, which bounds its CPU
+  /// share.
+  private static final int SEGMENTS_PER_CHECK = 20;
+
   private final DataLoop loop;
   private final CatalogView catalog;
   private final TsoService tso;
   private final LoadContext loadContext;
+  private final NodeTopology topology;
   private final LoadConfig config;
   private final Leadership leadership;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
@@ -64,7 +69,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// A timestamp allocated when this coordinator started.
   private HybridTs startedTs = HybridTs.MAX;
 
-  private int checks;
+  private int checksUntilInventory;
   private boolean started;
   private boolean closed;
 
@@ -93,6 +98,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
             replicaNodes,
             isBeingAltered,
             config);
+    this.topology = new NodeTopology(loadContext);
     SegmentListener listener = this::onSegmentsChanged;
     SegmentUsage usage = this::isUsed;
     dataCoord.attach(listener, usage);
@@ -127,21 +133,38 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   /// Runs periodically. Steps the shards that are being released or are affected by a change of
-  /// nodes, and occasionally looks for stray segments.
+  /// nodes, and occasionally looks for stray segments. Settled loads are visited only after such a
+  /// change.
   private void checkNodes() {
+    if (topology.pollChange()) {
+      loadContext.unsettled.addAll(loads.keySet());
+    }
     List<NodeId> nodes = loadContext.queryNodes.nodes();
-    for (CollectionLoad load : List.copyOf(loads.values())) {
-      boolean changed = load.refreshAssignments();
-      for (ShardLoad shard : load.shards()) {
-        if (changed || load.isReleasing() || shard.isAffectedByNodeChange(nodes)) {
-          shard.step();
-        }
+    for (CollectionId id : List.copyOf(loadContext.unsettled)) {
+      CollectionLoad load = loads.get(id);
+      if (load == null || check(load, nodes)) {
+        loadContext.unsettled.remove(id);
       }
     }
-    if (checks++ % CHECKS_PER_INVENTORY == 0) {
+    if (--checksUntilInventory <= 0) {
+      checksUntilInventory = CHECKS_PER_INVENTORY;
       nodes.forEach(this::findStrays);
     }
     scheduleCheck();
+  }
+
+  /// Steps the shards of `load` that need it, and returns whether the load is settled.
+  private boolean check(CollectionLoad load, List<NodeId> nodes) {
+    topology.track(load);
+    boolean changed = load.refreshAssignments();
+    boolean settled = !load.isReleasing();
+    for (ShardLoad shard : load.shards()) {
+      if (changed || load.isReleasing() || shard.isAffectedByNodeChange(nodes)) {
+        shard.step();
+      }
+      settled &= shard.isSettled(nodes);
+    }
+    return settled;
   }
 
   /// Looks for strays: copies left by a previous coordinator, or by a load that completed after it
@@ -156,6 +179,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
           if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)
               && !closed
               && leadership.isHeld()) {
+            checksUntilInventory += held.segments().size() / SEGMENTS_PER_CHECK;
             held.segments().stream()
                 .collect(groupingBy(copy -> copy.location().vchannel(), TreeMap::new, toList()))
                 .forEach((vchannel, copies) -> releaseStrays(node, vchannel, copies));

@@ -159,6 +159,11 @@ final class ShardLoad {
         || view().segments().values().stream().anyMatch(nodes -> !queryNodes.containsAll(nodes));
   }
 
+  /// Returns whether the shard needs no step until an event or a change of nodes occurs.
+  boolean isSettled(List<NodeId> queryNodes) {
+    return !session.isCallInFlight() && !isAffectedByNodeChange(queryNodes);
+  }
+
   void replicasChanged() {
     replicas.reset();
   }
@@ -203,6 +208,7 @@ final class ShardLoad {
     if (closed) {
       return;
     }
+    context.unsettled.add(load.id());
     if (load.isReleasing()) {
       stepRelease();
       return;

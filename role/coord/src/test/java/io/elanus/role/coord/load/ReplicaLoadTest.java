@@ -90,6 +90,22 @@ class ReplicaLoadTest {
   }
 
   @Test
+  void settledLoadFollowsAChangeOfItsResourceGroup() {
+    NodeId other = new NodeId(7);
+    fixture.addQueryNode(other.value());
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(QUERY_NODE)));
+    fixture.flush(1, /* rows= */ 10);
+    fixture.load();
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    fixture.replicaNodes = List.of(new GroupAssignment("g", /* replicas= */ 1, List.of(other)));
+    fixture.threads.advance(Duration.ofSeconds(2));
+
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(other.value())));
+  }
+
+  @Test
   void loadCompletesWithoutCopyOnLostNode() {
     NodeId other = new NodeId(7);
     fixture.addQueryNode(other.value()).autoComplete = false;

@@ -1,22 +1,30 @@
 package io.elanus.role.proxy.cache;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.FindCollection;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
 
 /// Caches collections by name, alias and id, loading them from the coordinator on a miss. Failures
 /// are not cached.
 ///
-/// The maps hold futures rather than results. An invalidation removes every entry of the collection
-/// and every load in flight. Such a load serves only the requests already waiting for it, which
-/// began before the invalidation, so a late response cannot restore stale metadata (rule R-11).
+/// The cache holds futures rather than results. An invalidation removes every entry of the
+/// collection and every load in flight. Such a load serves only the requests already waiting for
+/// it, which began before the invalidation, so a late response cannot restore stale metadata (rule
+///
 ///
 /// Thread-safe.
 public final class CollectionCache {
@@ -25,12 +33,17 @@ public final class CollectionCache {
   private final CatalogService catalog;
   private final Clock clock;
   private final Stats stats;
-  private final ConcurrentMap<Name, CompletableFuture<CachedCollection>> byName =
-      new ConcurrentHashMap<>();
-  private final ConcurrentMap<CollectionId, CompletableFuture<CachedCollection>> byId =
+
+  /// Read without the lock and modified under it.
+  private final ConcurrentMap<FindCollection, CompletableFuture<CachedCollection>> entries =
       new ConcurrentHashMap<>();
 
-  private record Name(String database, String name) {}
+  // These two let an invalidation find its entries without visiting those of other collections.
+  @GuardedBy("this")
+  private final Set<FindCollection> loading = new HashSet<>();
+
+  @GuardedBy("this")
+  private final Map<CollectionId, Set<FindCollection>> keysByCollection = new HashMap<>();
 
   /// Receives cache hits and misses.
   public interface Stats {
@@ -51,83 +64,92 @@ public final class CollectionCache {
   /// COLLECTION_NOT_FOUND if the database or the collection does not exist.
   public CompletableFuture<CachedCollection> byName(
       CallContext context, String database, String name) {
-    return find(
-        byName,
-        new Name(database, name),
-        context,
-        CatalogService.FindCollection.byName(database, name));
+    return find(context, FindCollection.byName(database, name));
   }
 
   /// Returns the collection with an id. Fails with COLLECTION_NOT_FOUND if it does not exist.
   public CompletableFuture<CachedCollection> byId(CallContext context, CollectionId id) {
-    return find(byId, id, context, CatalogService.FindCollection.byId(id));
+    return find(context, FindCollection.byId(id));
   }
 
   /// Returns the entry of `key`, starting a load if there is none. A failed load removes its entry.
-  private <K> CompletableFuture<CachedCollection> find(
-      ConcurrentMap<K, CompletableFuture<CachedCollection>> entries,
-      K key,
-      CallContext context,
-      CatalogService.FindCollection request) {
+  private CompletableFuture<CachedCollection> find(CallContext context, FindCollection key) {
     CompletableFuture<CachedCollection> cached = entries.get(key);
     stats.recordLookup(cached != null);
     if (cached != null) {
       return cached;
     }
     CompletableFuture<CachedCollection> pending = new CompletableFuture<>();
-    CompletableFuture<CachedCollection> raced = entries.putIfAbsent(key, pending);
-    if (raced != null) {
-      return raced;
+    synchronized (this) {
+      CompletableFuture<CachedCollection> raced = entries.putIfAbsent(key, pending);
+      if (raced != null) {
+        return raced;
+      }
+      loading.add(key);
     }
     // The load is shared, so it must not inherit one caller's deadline.
     CallContext loadContext =
         new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
     CompletableFuture<CatalogService.CollectionView> response;
     try {
-      response = catalog.collection(loadContext, request);
+      response = catalog.collection(loadContext, key);
     } catch (RuntimeException e) {
       response = CompletableFuture.failedFuture(e);
     }
     response.whenComplete((view, failure) -> {
       if (failure != null) {
-        entries.remove(key, pending);
+        finishLoad(key, pending, /* found= */ null);
         pending.completeExceptionally(failure);
         return;
       }
       try {
-        pending.complete(new CachedCollection(view));
+        CachedCollection loaded = new CachedCollection(view);
+        finishLoad(key, pending, loaded.id());
+        pending.complete(loaded);
       } catch (RuntimeException e) {
-        entries.remove(key, pending);
+        finishLoad(key, pending, /* found= */ null);
         pending.completeExceptionally(e);
       }
     });
     return pending;
   }
 
-  /// Evicts `names`, every other entry that resolves to `id`, and all loads in flight.
-  public void invalidate(String database, List<String> names, CollectionId id) {
-    for (String name : names) {
-      byName.remove(new Name(database, name));
+  /// Indexes or removes the entry of a finished load, unless it has been invalidated.
+  ///
+  /// @param found the loaded collection, or null if the load failed
+  private synchronized void finishLoad(
+      FindCollection key, CompletableFuture<CachedCollection> load, @Nullable CollectionId found) {
+    boolean isCurrent =
+        found == null ? entries.remove(key, load) : entries.replace(key, load, load);
+    if (isCurrent) {
+      loading.remove(key);
     }
-    byId.remove(id);
-    byName.entrySet().removeIf(entry -> mayReferTo(entry.getValue(), id));
-    byId.entrySet().removeIf(entry -> mayReferTo(entry.getValue(), id));
+    if (isCurrent && found != null) {
+      keysByCollection.computeIfAbsent(found, _ -> new HashSet<>(2)).add(key);
+    }
+  }
+
+  /// Evicts `names`, every other entry that resolves to `id`, and all loads in flight, which may
+  /// yield any id.
+  public synchronized void invalidate(String database, List<String> names, CollectionId id) {
+    for (String name : names) {
+      entries.remove(FindCollection.byName(database, name));
+    }
+    keysByCollection.getOrDefault(id, Set.of()).forEach(entries::remove);
+    keysByCollection.remove(id);
+    loading.forEach(entries::remove);
+    loading.clear();
   }
 
   /// Evicts all entries, including loads in flight.
-  public void clear() {
-    byName.clear();
-    byId.clear();
-  }
-
-  /// Returns false only for a loaded entry of another collection. A load in flight may yield any
-  /// id.
-  private static boolean mayReferTo(CompletableFuture<CachedCollection> entry, CollectionId id) {
-    return !entry.isDone() || entry.isCompletedExceptionally() || entry.join().id().equals(id);
+  public synchronized void clear() {
+    entries.clear();
+    keysByCollection.clear();
+    loading.clear();
   }
 
   /// Returns the number of entries. Visible for testing.
   int size() {
-    return byName.size() + byId.size();
+    return entries.size();
   }
 }

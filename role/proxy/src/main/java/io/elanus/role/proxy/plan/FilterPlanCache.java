@@ -27,12 +27,9 @@ public final class FilterPlanCache {
 
   private final CollectionSchema schema;
   private final ZoneId zone;
-  private final Cache<String, FilterPlan> plans =
-      Caffeine.newBuilder()
-          .maximumWeight(CAPACITY_CHARS)
-          .weigher((String filter, FilterPlan _) -> ENTRY_OVERHEAD_CHARS + filter.length())
-          .executor(Runnable::run)
-          .build();
+
+  /// Created on first use, because most idle collections never need one. A race loses a few plans.
+  private volatile @Nullable Cache<String, FilterPlan> plans;
 
   /// Creates a cache that interprets timestamp literals without an offset in `zone`.
   public FilterPlanCache(CollectionSchema schema, ZoneId zone) {
@@ -58,13 +55,27 @@ public final class FilterPlanCache {
     if (filter.length() > MAX_FILTER_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
       return plan(parse(filter, Map.of()), filter);
     }
-    @Nullable FilterPlan cached = plans.getIfPresent(filter);
+    @Nullable FilterPlan cached = plans().getIfPresent(filter);
     if (cached != null) {
       return cached;
     }
     FilterPlan plan = plan(parse(filter, Map.of()), filter);
-    plans.put(filter, plan);
+    plans().put(filter, plan);
     return plan;
+  }
+
+  private Cache<String, FilterPlan> plans() {
+    Cache<String, FilterPlan> cache = plans;
+    if (cache == null) {
+      cache =
+          Caffeine.newBuilder()
+              .maximumWeight(CAPACITY_CHARS)
+              .weigher((String filter, FilterPlan _) -> ENTRY_OVERHEAD_CHARS + filter.length())
+              .executor(Runnable::run)
+              .build();
+      plans = cache;
+    }
+    return cache;
   }
 
   private Expr parse(String filter, Map<String, Value> values) {
