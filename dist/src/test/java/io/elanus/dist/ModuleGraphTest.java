@@ -96,6 +96,7 @@ class ModuleGraphTest {
                   "engine/text",
                   "engine/storage",
                   "engine/log",
+                  "engine/segment",
                   "common/inference",
                   "role/coord",
                   "role/streaming",

@@ -10,6 +10,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
@@ -232,6 +233,7 @@ public final class ClusterProcess implements AutoCloseable {
     if (!roles.contains(Role.STREAMING_NODE)) {
       return;
     }
+    GrowingRowStore growingRows = new GrowingRowStore(host.memory());
     StreamingNode streaming =
         register(
             new StreamingNode(
@@ -242,7 +244,7 @@ public final class ClusterProcess implements AutoCloseable {
                         leader.client(DataCoordService.class),
                         leader.client(BroadcastService.class)),
                     new StreamingDeps.Process(
-                        threads, host.rng(), host.faults(), host.metrics(), host.memory()),
+                        threads, host.rng(), host.faults(), host.metrics(), growingRows),
                     settings.workers().streaming())));
     serve(StreamingService.class, streaming);
     Delegators delegators =
@@ -256,7 +258,7 @@ public final class ClusterProcess implements AutoCloseable {
                     filters,
                     settings.workers().query(),
                     metrics,
-                    host.memory())));
+                    growingRows)));
     serve(DelegatorService.class, delegators);
   }
 

@@ -8,6 +8,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
@@ -93,7 +94,8 @@ public final class StandaloneRoles implements AutoCloseable {
             settings.coord().options().withMemoryBudget(host.memory()));
     // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
-    streaming = streamingNode(host, storage, coordinator, settings);
+    GrowingRowStore growingRows = new GrowingRowStore(host.memory());
+    streaming = streamingNode(host, storage, coordinator, growingRows, settings);
     walFailures = new WalFailureDetector(streaming);
     wal.forwardTo(streaming);
     streamingRegistry.add(NODE, walFailures);
@@ -117,29 +119,38 @@ public final class StandaloneRoles implements AutoCloseable {
                 filters,
                 settings.workers().query(),
                 queryMetrics,
-                host.memory()));
+                growingRows));
     delegatorRegistry.add(NODE, delegators);
 
     models = InferenceRuntime.create(settings.frontend().proxy().models(), threads);
     dataNode = dataNode(threads, storage.objects(), settings, models, host.memory());
     dataRegistry.add(NODE, dataNode);
 
-    proxy =
-        new ProxyNode(
-            new ProxyServices(
-                coordinator.tso(),
-                coordinator.catalog(),
-                coordinator.dataCoord(),
-                coordinator.queryCoord(),
-                streaming,
-                delegatorRegistry),
-            new ProxyNode.Environment(threads, host.rng(), host.metrics(), models, host.memory()),
-            settings.frontend().proxy());
+    proxy = proxyNode(host, delegatorRegistry, settings);
     proxyRegistry.add(NODE, proxy);
   }
 
+  private ProxyNode proxyNode(
+      Host host, LocalServiceRegistry<DelegatorService> delegatorRegistry, NodeSettings settings) {
+    return new ProxyNode(
+        new ProxyServices(
+            coordinator.tso(),
+            coordinator.catalog(),
+            coordinator.dataCoord(),
+            coordinator.queryCoord(),
+            streaming,
+            delegatorRegistry),
+        new ProxyNode.Environment(
+            host.threads(), host.rng(), host.metrics(), models, host.memory()),
+        settings.frontend().proxy());
+  }
+
   private static StreamingNode streamingNode(
-      Host host, OpenStorageBackends storage, Coordinator coordinator, NodeSettings settings) {
+      Host host,
+      OpenStorageBackends storage,
+      Coordinator coordinator,
+      GrowingRowStore growingRows,
+      NodeSettings settings) {
     Threads threads = host.threads();
     return new StreamingNode(
         new StreamingDeps(
@@ -147,7 +158,7 @@ public final class StandaloneRoles implements AutoCloseable {
             new StreamingDeps.Coordinator(
                 coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
             new StreamingDeps.Process(
-                threads, host.rng(), host.faults(), host.metrics(), host.memory()),
+                threads, host.rng(), host.faults(), host.metrics(), growingRows),
             settings.workers().streaming()));
   }
 

@@ -21,7 +21,7 @@ record ChannelDeps(
 
   static ChannelDeps of(StreamingDeps deps) {
     StreamingDeps.Process process = deps.process();
-    WalMemory memory = new WalMemory(process.memory());
+    WalMemory memory = new WalMemory(process.rows());
     return new ChannelDeps(
         deps,
         new SequencerDeps.Services(

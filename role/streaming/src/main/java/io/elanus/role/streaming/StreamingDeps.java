@@ -2,9 +2,9 @@ package io.elanus.role.streaming;
 
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.service.BroadcastService;
@@ -24,8 +24,9 @@ public record StreamingDeps(
   public record Coordinator(
       TsoService tso, DataCoordService dataCoord, BroadcastService broadcasts) {}
 
-  /// The runtime facilities of the hosting process.
+  /// The runtime facilities of the hosting process. The node shares `rows` with the delegators, and
+  /// reserves all its memory from that store's budget.
   @SuppressWarnings("AvoidCommonTypeNames") // Always qualified with the outer class name.
   public record Process(
-      Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics, MemoryBudget memory) {}
+      Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics, GrowingRowStore rows) {}
 }

@@ -20,6 +20,7 @@ import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.role.streaming.recovery.LogReplay;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.testkit.Seeds;
@@ -266,7 +267,7 @@ final class ChannelRecoveryTest {
                     new Rng(1),
                     (_, _) -> {},
                     new SimpleMeterRegistry(),
-                    MemoryBudget.unlimited()),
+                    new GrowingRowStore(MemoryBudget.unlimited())),
                 StreamingConfig.defaults()));
 
     assertThatThrownBy(() ->

@@ -14,11 +14,13 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.segment.format.DeltaLog;
+import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStat;
@@ -247,6 +249,40 @@ final class FlusherTest {
   }
 
   @Test
+  void idleCollectionsTakeTurnsAtCheckpoints() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      for (long id = 1; id <= 40; id++) {
+        harness.createCollection(id);
+      }
+      harness.threads.advance(Duration.ofSeconds(61));
+      assertThat(harness.coord.checkpoints).hasSize(8);
+
+      harness.threads.advance(Duration.ofSeconds(4 * 60 + 20));
+
+      assertThat(harness.coord.checkpoints).hasSize(40);
+      var log = harness.wal.open(PCHANNEL, /* term= */ 99, WalOpenOptions.DEFAULT).join();
+      assertThat(log.firstId().isNone() || log.firstId().isAfter(log.lastId())).isTrue();
+    }
+  }
+
+  @Test
+  void idleCollectionsDoNotRetainTheLogOfABusyOne() {
+    try (StreamingHarness harness =
+        new StreamingHarness().with("elanus.streaming.maxReplayMb", "8").open()) {
+      for (long id = 1; id <= 40; id++) {
+        harness.createCollection(id);
+        harness.readAll(id);
+      }
+      harness.appendOne(insert(2, 1, 1));
+      AppendResult large = harness.appendOne(insert(1, 0, 400_000));
+      harness.threads.advance(Duration.ofSeconds(90));
+
+      var log = harness.wal.open(PCHANNEL, /* term= */ 99, WalOpenOptions.DEFAULT).join();
+      assertThat(log.firstId().isNone() || log.firstId().isAfter(large.id())).isTrue();
+    }
+  }
+
+  @Test
   void doesNotFlushTwiceAfterCrash() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
@@ -384,6 +420,30 @@ final class FlusherTest {
       harness.threads.pump();
 
       assertThat(harness.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(60);
+    }
+  }
+
+  @Test
+  void sharesRowsWithADelegatorThatOutlastsTheFlush() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      CollectionMeta collection = harness.createCollection(1);
+      harness.appendOne(insert(1, 0, 50_000));
+      WalMessage message = harness.readAll(1).messages.getLast();
+      Message.Insert insert = (Message.Insert) message.body();
+      MemoryPool pool = harness.memory.pool(MemoryUse.SEGMENTS);
+      long oneCopy = pool.reservedBytes();
+
+      try (GrowingRows rows =
+          harness.rows.open(insert.segmentId(), message.timeTick(), collection.schema())) {
+        rows.append(insert.rows(), message.timeTick());
+        assertThat(pool.reservedBytes()).isEqualTo(oneCopy);
+        harness.appendOne(manualFlush(1));
+        harness.threads.pump();
+        assertThat(harness.coord.segment(insert.segmentId()).stats().rows()).isEqualTo(50_000);
+        assertThat(pool.reservedBytes()).isEqualTo(oneCopy);
+      }
+
+      assertThat(pool.reservedBytes()).isZero();
     }
   }
 

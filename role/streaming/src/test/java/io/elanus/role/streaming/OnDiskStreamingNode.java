@@ -7,6 +7,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.embedded.EmbeddedWal;
 import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -56,7 +57,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
                     new Rng(1),
                     (_, fault) -> faults.add(fault),
                     new SimpleMeterRegistry(),
-                    MemoryBudget.unlimited()),
+                    new GrowingRowStore(MemoryBudget.unlimited())),
                 StreamingConfig.bind(Settings.of(settings))));
   }
 

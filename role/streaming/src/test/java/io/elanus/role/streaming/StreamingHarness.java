@@ -11,6 +11,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.FaultyWal;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
@@ -44,6 +45,7 @@ final class StreamingHarness implements AutoCloseable {
   final FakeDataCoord coord;
   ObjectStore objects;
   MemoryBudget memory = MemoryBudget.unlimited();
+  GrowingRowStore rows = new GrowingRowStore(memory);
   ControllableTso tso;
   TestThreads threads;
   StreamingNode node;
@@ -93,12 +95,13 @@ final class StreamingHarness implements AutoCloseable {
   }
 
   private StreamingNode build() {
+    rows = new GrowingRowStore(memory);
     FaultHandler handler = (_, fault) -> faults.add(fault);
     return new StreamingNode(
         new StreamingDeps(
             new StreamingDeps.Storage(log, meta, objects),
             new StreamingDeps.Coordinator(tso, coord, coord),
-            new StreamingDeps.Process(threads, new Rng(7), handler, meters, memory),
+            new StreamingDeps.Process(threads, new Rng(7), handler, meters, rows),
             StreamingConfig.bind(Settings.of(settings))));
   }
 

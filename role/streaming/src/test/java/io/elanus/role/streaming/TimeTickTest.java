@@ -19,6 +19,7 @@ import io.elanus.testkit.Seeds;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.StreamingService.AppendResponse;
+import io.elanus.wire.service.WalTail;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,12 +144,16 @@ final class TimeTickTest {
       harness.threads.advance(Duration.ofSeconds(2));
       assertThat(harness.tso.timestampCalls()).isEqualTo(idle);
 
-      RecordingReader reader = harness.read(1, MessageId.NONE);
+      RecordingReader reader = new RecordingReader();
+      WalTail.Subscription subscription =
+          harness.node.subscribe(
+              vchannel(1), MessageId.NONE, harness.threads.loop("reader", 100), reader);
       harness.threads.pump();
-      HybridTs before = reader.tick;
+      int batches = reader.batches;
       harness.threads.advance(Duration.ofMillis(450));
 
-      assertThat(reader.tick).isGreaterThan(before);
+      assertThat(subscription.idleUntil(reader.tick)).isGreaterThan(reader.tick);
+      assertThat(reader.batches).as("deliveries to an idle reader").isEqualTo(batches);
       assertThat(harness.tso.timestampCalls() - idle).isBetween(1, 4);
     }
   }
@@ -166,7 +171,7 @@ final class TimeTickTest {
       assertThat(harness.tso.timestampCalls() - calls).isLessThanOrEqualTo(2);
       harness.threads.advance(Duration.ofMillis(1500));
 
-      assertThat(reader.tick).isGreaterThan(future);
+      assertThat(reader.tick).isGreaterThanOrEqualTo(future);
     }
   }
 

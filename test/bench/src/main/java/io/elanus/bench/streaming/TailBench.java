@@ -12,6 +12,7 @@ import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.role.streaming.StreamingConfig;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
@@ -97,7 +98,7 @@ public final class TailBench {
                 new Rng(1),
                 BenchCluster::logError,
                 new SimpleMeterRegistry(),
-                MemoryBudget.unlimited()),
+                new GrowingRowStore(MemoryBudget.unlimited())),
             StreamingConfig.bind(Settings.EMPTY)));
   }
 

@@ -47,6 +47,14 @@ public interface WalTail {
 
   /// A handle to an active subscription.
   interface Subscription {
+    /// Returns the latest published time tick if the channel has no message after `applied`, and
+    /// otherwise `applied`. Time ticks without messages are delivered only on
+    /// [demand][WalTail#demandTick], so this is how an idle reader learns that time has advanced.
+    /// Thread-safe.
+    ///
+    /// @param applied zero, the tick of a batch, or an earlier result
+    HybridTs idleUntil(HybridTs applied);
+
     /// Ends the subscription. If called on its event loop, no batch arrives afterwards. Idempotent.
     void cancel();
   }

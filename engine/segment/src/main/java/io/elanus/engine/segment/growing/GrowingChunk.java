@@ -8,9 +8,11 @@ import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.GrowingColumn;
+import io.elanus.engine.segment.memory.GrowingColumn.Capacity;
+import io.elanus.engine.segment.memory.ReadEpochs;
+import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.text.terms.TermIndex;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.List;
@@ -22,56 +24,118 @@ import org.jspecify.annotations.Nullable;
 /// The rows `[firstRow, firstRow + capacity)` of a growing segment. `firstRow` is a multiple of 64,
 /// so chunks align with the words of a row bit set.
 ///
-/// Thread-safe under the same conditions as [GrowingColumn].
+/// All columns lie in one block that is sized for the rows so far. Until the chunk is full, an
+/// append may move them to a larger block and retire the old one.
+///
+/// Thread-safe: there is one writer at a time, and readers access published rows under a pin of the
+/// [ReadEpochs].
 final class GrowingChunk {
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG_UNALIGNED;
 
   final int firstRow;
   final int capacity;
-  private final SegmentAllocator arena;
+  private final SegmentArena arena;
+  private final ReadEpochs epochs;
 
   /// The field ids in ascending order, parallel to `columns`.
   private final FieldId[] ids;
 
   private final GrowingColumn[] columns;
-  private final MemorySegment timestamps;
+
+  /// An int64 timestamp per row, followed by the regions of the columns.
+  private volatile SegmentArena.Block block = SegmentArena.Block.EMPTY;
+
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
   private final Map<FieldId, InterimIndexSlot> indexSlots = new ConcurrentHashMap<>();
 
-  GrowingChunk(List<FieldSchema> fields, int firstRow, int capacity, SegmentAllocator arena) {
+  GrowingChunk(
+      List<FieldSchema> fields, int firstRow, int capacity, SegmentArena arena, ReadEpochs epochs) {
     this.arena = arena;
+    this.epochs = epochs;
     this.firstRow = firstRow;
     this.capacity = capacity;
     this.ids = new FieldId[fields.size()];
     this.columns = new GrowingColumn[fields.size()];
     for (int i = 0; i < ids.length; i++) {
       ids[i] = fields.get(i).id();
-      // Only the first chunk allocates vectors on demand, which keeps tiny segments small.
-      columns[i] = new GrowingColumn(fields.get(i), capacity, firstRow > 0, arena);
+      columns[i] = new GrowingColumn(fields.get(i));
     }
-    this.timestamps = arena.allocate(8L * capacity, 64);
   }
 
-  void append(ColumnBatch batch, List<FieldSchema> fields, Slice slice, long ts) {
+  /// Appends a slice of `batch`. Nothing is appended if there is no memory for it.
+  ///
+  /// @param previous the chunk before this one, if any, from which the size of values is estimated
+  void append(
+      ColumnBatch batch,
+      List<FieldSchema> fields,
+      Slice slice,
+      long ts,
+      @Nullable GrowingChunk previous) {
+    Column[] sources = new Column[columns.length];
+    int[] from = new int[columns.length];
+    Capacity[] required = new Capacity[columns.length];
+    boolean fits = true;
     for (int i = 0; i < columns.length; i++) {
       Column source = batch.column(ids[i]);
-      if (source == null) {
-        Column filler = DefaultColumns.column(fields.get(i), slice.count);
-        columns[i].append(filler, 0, slice.count, slice.offset);
-      } else {
-        columns[i].append(source, slice.from, slice.count, slice.offset);
-      }
+      sources[i] = source == null ? DefaultColumns.column(fields.get(i), slice.count) : source;
+      from[i] = source == null ? 0 : slice.from;
+      required[i] = columns[i].required(sources[i], from[i], slice.count, slice.offset);
+      fits &= columns[i].hasRoomFor(required[i]);
     }
+    if (!fits) {
+      grow(required, slice, previous);
+    }
+    for (int i = 0; i < columns.length; i++) {
+      columns[i].append(sources[i], from[i], slice.count, slice.offset);
+    }
+    MemorySegment timestamps = block.memory();
     for (int i = 0; i < slice.count; i++) {
       timestamps.set(LONG, 8L * (slice.offset + i), ts);
     }
+  }
+
+  /// Moves the columns to a block with room for the slice. Room for further rows is limited to half
+  /// of those that the segment had before the batch, so a segment of one insert has none.
+  private void grow(Capacity[] required, Slice slice, @Nullable GrowingChunk previous) {
+    int needed = slice.offset + slice.count;
+    int rowsBeforeBatch = firstRow + slice.offset - slice.from;
+    int rows = Math.min(capacity, needed + rowsBeforeBatch / 2);
+    int sampledRows = needed + (previous == null ? 0 : previous.capacity);
+    Capacity[] planned = new Capacity[columns.length];
+    long bytes = 8L * rows;
+    for (int i = 0; i < columns.length; i++) {
+      long sampledBytes =
+          required[i].dataBytes() + (previous == null ? 0 : previous.columns[i].dataBytes());
+      planned[i] = columns[i].extend(required[i], rows, Math.ceilDiv(sampledBytes, sampledRows));
+      bytes += columns[i].sizeBytes(planned[i]);
+    }
+    SegmentArena.Block outgrown = block;
+    SegmentArena.Block larger = arena.allocateBlock(bytes);
+    MemorySegment.copy(outgrown.memory(), 0, larger.memory(), 0, 8L * slice.offset);
+    long offset = 8L * rows;
+    for (int i = 0; i < columns.length; i++) {
+      columns[i].moveTo(larger.memory(), offset, planned[i], slice.offset);
+      offset += columns[i].sizeBytes(planned[i]);
+    }
+    block = larger;
+    outgrown.retire(epochs);
   }
 
   /// The rows `[from, from + count)` of a batch, to be written at `offset` within the chunk.
   record Slice(int from, int count, int offset) {}
 
   long tsAt(int index) {
-    return timestamps.get(LONG, 8L * index);
+    return block.memory().get(LONG, 8L * index);
+  }
+
+  /// Returns a copy of the timestamps of the first `rows` rows.
+  long[] timestamps(int rows) {
+    return block.memory().asSlice(0, 8L * rows).toArray(LONG);
+  }
+
+  /// Returns the size of the rows' memory, without indexes.
+  long blockBytes() {
+    return block.memory().byteSize();
   }
 
   /// Returns the index for [#column], or a negative value if the chunk lacks the field.
@@ -99,13 +163,10 @@ final class GrowingChunk {
   }
 
   long sizeBytes() {
-    long total = timestamps.byteSize();
+    long total = blockBytes();
     for (InterimIndexSlot indexSlot : indexSlots.values()) {
       VectorIndex index = indexSlot.index();
       total += index == null ? 0 : index.sizeBytes();
-    }
-    for (GrowingColumn column : columns) {
-      total += column.sizeBytes();
     }
     for (TermIndex index : terms.values()) {
       total += index.sizeBytes();

@@ -3,9 +3,12 @@ package io.elanus.engine.segment.growing;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.Columns;
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,29 +16,40 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Stores the rows of a growing segment in off-heap chunks. Chunk capacity doubles from 256 to
-/// 65,536 rows, and rows never move between chunks.
+/// Stores the rows of a growing segment in off-heap chunks. Chunk capacity doubles from 256 rows
+/// until a chunk has 65,536 rows or about 4 MB, and rows never move between chunks.
 ///
-/// Thread-safe: there is one writer at a time, and readers access published rows only.
+/// Thread-safe: writers take turns, and readers access written rows under a pin of the
+/// [ReadEpochs].
 final class GrowingChunks {
   private static final int FIRST_CHUNK_ROWS = 256;
   private static final int MAX_CHUNK_ROWS = 1 << 16;
 
+  /// Bounds the memory that is allocated ahead of the rows, and the cost of moving a chunk.
+  private static final long TARGET_CHUNK_BYTES = 4 << 20;
+
+  // The approximate heap overhead of a chunk with its block, and of each of its columns.
+  private static final int CHUNK_HEAP_BYTES = 512;
+  private static final int COLUMN_HEAP_BYTES = 96;
+
   private final List<FieldSchema> fields;
   private final SegmentArena arena;
+  private final ReadEpochs epochs;
   private volatile GrowingChunk[] chunks = {};
   private volatile int rows;
 
-  GrowingChunks(List<FieldSchema> fields, SegmentArena arena) {
+  GrowingChunks(List<FieldSchema> fields, SegmentArena arena, ReadEpochs epochs) {
     List<FieldSchema> sorted = new ArrayList<>(fields);
     sorted.sort(Comparator.comparing(FieldSchema::id));
     this.fields = List.copyOf(sorted);
     this.arena = arena;
+    this.epochs = epochs;
   }
 
-  /// Returns the number of published rows.
-  int rows() {
-    return rows;
+  /// Returns the arena that lives as long as the chunks. Anything that a chunk refers to must
+  /// belong to it, because chunks can outlive a [GrowingSegment].
+  SegmentArena arena() {
+    return arena;
   }
 
   /// Returns the chunks in row order. The array must not be modified.
@@ -43,22 +57,27 @@ final class GrowingChunks {
     return chunks;
   }
 
-  /// Copies `batch` after the published rows. Readers do not see it until [#publish] is called.
-  void write(ColumnBatch batch, long ts) {
-    int first = rows;
-    int done = 0;
+  /// Stores `batch` as the rows from `firstRow` on, skipping those that are already written.
+  synchronized void write(ColumnBatch batch, long ts, int firstRow) {
+    int done = Math.min(batch.rows(), rows - firstRow);
+    Invariant.check(
+        done == 0 || (done > 0 && rowTsAt(firstRow) == ts),
+        "consumers disagree about row %s of a growing segment",
+        firstRow);
     while (done < batch.rows()) {
-      GrowingChunk chunk = chunkForAppend(first + done);
-      int offset = first + done - chunk.firstRow;
+      GrowingChunk[] target = chunksForAppend(batch);
+      GrowingChunk chunk = target[target.length - 1];
+      int offset = firstRow + done - chunk.firstRow;
       int count = Math.min(batch.rows() - done, chunk.capacity - offset);
-      chunk.append(batch, fields, new GrowingChunk.Slice(done, count, offset), ts);
+      GrowingChunk previous = target.length > 1 ? target[target.length - 2] : null;
+      chunk.append(batch, fields, new GrowingChunk.Slice(done, count, offset), ts, previous);
+      if (offset == 0) {
+        arena.addHeapBytes(CHUNK_HEAP_BYTES + (long) COLUMN_HEAP_BYTES * fields.size());
+      }
       done += count;
+      chunks = target;
+      rows = firstRow + done;
     }
-  }
-
-  /// Makes the first `rowCount` rows visible to readers.
-  void publish(int rowCount) {
-    rows = rowCount;
   }
 
   long rowTsAt(int row) {
@@ -78,32 +97,39 @@ final class GrowingChunks {
     return new ChunkCursor(field);
   }
 
-  /// Returns views of the published rows, one batch per chunk.
-  List<ColumnBatch> batches() {
+  /// Returns views of the first `count` rows, one batch per chunk.
+  List<ColumnBatch> batches(int count) {
     List<ColumnBatch> batches = new ArrayList<>();
-    int published = rows;
     for (GrowingChunk chunk : chunks) {
-      batches.add(chunk.batch(Math.min(chunk.capacity, published - chunk.firstRow)));
+      if (chunk.firstRow < count) {
+        batches.add(chunk.batch(Math.min(chunk.capacity, count - chunk.firstRow)));
+      }
     }
     return batches;
   }
 
-  private GrowingChunk chunkForAppend(int row) {
+  /// Returns the chunks, followed by a new one for rows like those of `batch` if all are full.
+  private GrowingChunk[] chunksForAppend(ColumnBatch batch) {
     GrowingChunk[] current = chunks;
+    long rowBytes = 0;
     if (current.length > 0) {
       GrowingChunk last = current[current.length - 1];
-      if (row < last.firstRow + last.capacity) {
-        return last;
+      if (rows < last.firstRow + last.capacity) {
+        return current;
       }
+      rowBytes = last.blockBytes() / last.capacity;
     }
+    long batchBytes = 0;
+    for (Column column : batch.columns().values()) {
+      batchBytes += Columns.dataBytes(column, 0, column.rows());
+    }
+    rowBytes = Math.max(rowBytes, Long.BYTES + batchBytes / batch.rows());
     // A new chunk is as large as all earlier ones together, within the limits.
-    int capacity = Math.clamp(row, FIRST_CHUNK_ROWS, MAX_CHUNK_ROWS);
-    GrowingChunk next = new GrowingChunk(fields, row, capacity, arena);
-    arena.addColumns(fields.size());
+    long limit = Math.min(Math.max(rows, FIRST_CHUNK_ROWS), TARGET_CHUNK_BYTES / rowBytes);
+    int capacity = Integer.highestOneBit(Math.clamp(limit, Long.SIZE, MAX_CHUNK_ROWS));
     GrowingChunk[] extended = Arrays.copyOf(current, current.length + 1);
-    extended[current.length] = next;
-    chunks = extended;
-    return next;
+    extended[current.length] = new GrowingChunk(fields, rows, capacity, arena, epochs);
+    return extended;
   }
 
   GrowingChunk chunkOf(int row) {

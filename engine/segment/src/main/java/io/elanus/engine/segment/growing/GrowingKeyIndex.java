@@ -7,8 +7,9 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.DataType;
+import io.elanus.engine.segment.memory.ReadEpochs;
+import io.elanus.engine.segment.memory.SegmentArena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -22,15 +23,16 @@ final class GrowingKeyIndex {
   private final GrowingChunks chunks;
   private final FieldId keyField;
 
-  GrowingKeyIndex(FieldId keyField, GrowingChunks chunks, SegmentAllocator arena) {
+  GrowingKeyIndex(FieldId keyField, GrowingChunks chunks, SegmentArena arena, ReadEpochs epochs) {
     this.keyField = keyField;
     this.chunks = chunks;
-    this.table = new KeyHashTable(arena);
+    this.table = new KeyHashTable(arena, epochs);
   }
 
   /// Adds the keys of consecutive rows that are already written to the chunks.
   void add(Column keys, int firstRow) {
     boolean isString = keys.type() != DataType.INT64;
+    table.reserve(firstRow, keys.rows());
     for (int i = 0; i < keys.rows(); i++) {
       table.add(isString ? StringHash.of(keys, i) : keys.longAt(i), firstRow + i);
     }

@@ -8,6 +8,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
@@ -37,8 +38,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /// An appendable in-memory segment.
@@ -48,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// readers synchronize with the writer only through the published row count.
 ///
 /// Thread-safe: there is one writer at a time, and readers see the rows published before their
-/// call.
+/// call. Readers must hold a [pin][GrowingRowStore#pin] of the store that has the rows.
 public final class GrowingSegment implements Segment {
 
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
@@ -61,14 +60,17 @@ public final class GrowingSegment implements Segment {
   /// Cancelled by [#retire] to stop interim index builds.
   private final Cancellation retired = new Cancellation();
 
-  private final Queue<Workspace> indexMemory = new ConcurrentLinkedQueue<>();
   private final MemoryBudget budget;
   private final SegmentRefCount refCount = new SegmentRefCount(this::free);
+  private final GrowingRows content;
   private final GrowingChunks chunks;
   private final GrowingKeyIndex keys;
   private final GrowingSearcher searcher;
   private final DeletedRows deletes;
   private final FunctionBackfill backfill;
+
+  /// The number of published rows. `chunks` has more while another consumer is ahead.
+  private volatile int rows;
 
   private long lastTs;
   private long lastDeleteTs;
@@ -78,31 +80,39 @@ public final class GrowingSegment implements Segment {
     this(schema, MemoryBudget.unlimited());
   }
 
-  /// Creates an empty segment that reserves from `budget`, and spills to disk beyond it.
+  /// Creates an empty segment that reserves from `budget`, and spills to disk beyond it. It shares
+  /// no rows and frees no memory before its last release, so its readers need no pin.
   public GrowingSegment(CollectionSchema schema, MemoryBudget budget) {
-    this.budget = budget;
+    this(new GrowingRowStore(budget).open(new SegmentId(0), HybridTs.ZERO, schema));
+    chunks.arena().attach(content.store().pin()::close);
+  }
+
+  /// Creates a segment that appends to `content`, which must be empty, and closes it when freed.
+  public GrowingSegment(GrowingRows content) {
+    this.content = content;
+    this.schema = content.schema();
+    this.budget = content.store().budget();
     this.arena = new SegmentArena(budget);
-    this.chunks = new GrowingChunks(schema.fields(), arena);
-    this.keys = new GrowingKeyIndex(schema.primaryKey().id(), chunks, arena);
+    this.chunks = content.chunks();
+    this.keys =
+        new GrowingKeyIndex(schema.primaryKey().id(), chunks, arena, content.store().epochs());
     this.deletes = new DeletedRows(arena);
-    this.backfill = new FunctionBackfill(_ -> chunks.batches(), arena, Cancellation.NONE);
-    this.schema = schema;
+    this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
     this.searcher = new GrowingSearcher(schema, chunks, backfill);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;
   }
 
   private void free() {
-
-    indexMemory.forEach(Workspace::close);
     arena.close();
+    content.close();
   }
 
   /// Opens the workspace for an interim index (see [InterimIndexSlot]). It is closed with the
-  /// segment at the latest. The caller must have retained the segment.
+  /// segment's rows at the latest. The caller must have retained the segment.
   public Workspace openIndexWorkspace() {
     Workspace workspace = Workspace.open(budget, "an interim index", retired);
-    indexMemory.add(workspace);
+    chunks.arena().attach(workspace::close);
     return workspace;
   }
 
@@ -121,7 +131,7 @@ public final class GrowingSegment implements Segment {
 
   @Override
   public int rows() {
-    return chunks.rows();
+    return rows;
   }
 
   @Override
@@ -141,10 +151,9 @@ public final class GrowingSegment implements Segment {
 
   /// Copies a batch into the segment and publishes it atomically. Only the writer may call this.
   ///
-  /// @param input the rows; missing fields get their function output, their default or null
+  /// @param batch the rows; missing fields get their function output, their default or null
   /// @param ts the rows' timestamp, which must not be below that of any earlier insert or delete
-  public void append(ColumnBatch input, HybridTs ts) {
-    ColumnBatch batch = FunctionBackfill.complete(input, schema);
+  public void append(ColumnBatch batch, HybridTs ts) {
     boolean inOrder =
         Long.compareUnsigned(ts.value(), lastTs) >= 0
             && Long.compareUnsigned(ts.value(), lastDeleteTs) >= 0;
@@ -154,20 +163,26 @@ public final class GrowingSegment implements Segment {
         ts,
         new HybridTs(lastTs));
     lastTs = ts.value();
-    int first = chunks.rows();
-    chunks.write(batch, ts.value());
     Column keyColumn = batch.column(keyField.id());
     if (keyColumn == null) {
       throw DbException.withMessageSuffix(
           ErrorCode.SERVICE_INTERNAL, "batch has no primary key column");
     }
-    keys.add(keyColumn, first);
-    chunks.publish(first + batch.rows());
+    content.append(batch, ts);
+    keys.add(keyColumn, rows);
+    rows = content.rows();
   }
 
   /// Applies deletes. Only the writer may call this.
   @Override
   public void applyDeletes(PrimaryKeys deleted, long[] ticks) {
+    // Another consumer of the rows may move them meanwhile.
+    try (var _ = content.store().pin()) {
+      markDeleted(deleted, ticks);
+    }
+  }
+
+  private void markDeleted(PrimaryKeys deleted, long[] ticks) {
     for (int i = 0; i < ticks.length; i++) {
       long tick = ticks[i];
       if (Long.compareUnsigned(tick, lastDeleteTs) > 0) {

@@ -1,7 +1,8 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.engine.segment.memory.ReadEpochs;
+import io.elanus.engine.segment.memory.SegmentArena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
 
@@ -9,12 +10,11 @@ import java.lang.invoke.VarHandle;
 /// rows are chained to it. String keys can collide, so the caller must compare the keys.
 ///
 /// Thread-safe: there is one writer, and concurrent readers see every row that was published before
-/// their call.
+/// their call. They must hold a pin of the [ReadEpochs].
 final class KeyHashTable {
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
   private static final VarHandle INTS = INT.varHandle();
-  private static final int INITIAL_SLOTS = 64;
 
   /// The table's arrays. `heads` holds row + 1, or 0 for an empty slot.
   private record Slots(MemorySegment hashes, MemorySegment heads, int size) {
@@ -38,7 +38,10 @@ final class KeyHashTable {
     }
   }
 
-  private final SegmentAllocator arena;
+  private final SegmentArena arena;
+  private final ReadEpochs epochs;
+  private SegmentArena.Block slotBlock = SegmentArena.Block.EMPTY;
+  private SegmentArena.Block olderBlock = SegmentArena.Block.EMPTY;
   private volatile Slots slots = new Slots(MemorySegment.NULL, MemorySegment.NULL, 0);
 
   /// For each row, the next older row with the same hash plus 1, or 0 if there is none.
@@ -46,7 +49,8 @@ final class KeyHashTable {
 
   private int used;
 
-  KeyHashTable(SegmentAllocator arena) {
+  KeyHashTable(SegmentArena arena, ReadEpochs epochs) {
+    this.epochs = epochs;
     this.arena = arena;
   }
 
@@ -61,18 +65,30 @@ final class KeyHashTable {
     return older.getAtIndex(INT, row) - 1;
   }
 
-  /// Adds a row. Rows must be added consecutively, starting at 0.
+  /// Makes room for `count` rows from `firstRow` on.
+  void reserve(int firstRow, int count) {
+    long rows = (long) firstRow + count;
+    if (4 * rows > older.byteSize()) {
+      SegmentArena.Block outgrown = olderBlock;
+      olderBlock = arena.allocateBlock(4 * Math.max(rows, 2L * firstRow));
+      older = olderBlock.memory().copyFrom(outgrown.memory());
+      outgrown.retire(epochs);
+    }
+    // At most half of the slots are used.
+    int needed = 2 * (used + count);
+    if (needed > slots.size) {
+      int size = Integer.highestOneBit(needed - 1) << 1;
+      SegmentArena.Block outgrown = slotBlock;
+      slotBlock = arena.allocateBlock(12L * size);
+      slots = rehash(slots, slotBlock.memory(), size);
+      outgrown.retire(epochs);
+    }
+  }
+
+  /// Adds a row for which room is reserved. Rows must be added consecutively, starting at 0.
   void add(long hash, int row) {
     MemorySegment chain = older;
-    if (4L * row >= chain.byteSize()) {
-      chain = arena.allocate(INT, Math.max(INITIAL_SLOTS, 2L * row)).copyFrom(chain);
-      older = chain;
-    }
     Slots table = slots;
-    if (2 * (used + 1) > table.size) {
-      table = rehash(table);
-      slots = table;
-    }
     int slot = table.slotOf(hash);
     int head = table.head(slot);
     chain.setAtIndex(INT, row, head);
@@ -80,9 +96,8 @@ final class KeyHashTable {
     table.set(slot, hash, row + 1);
   }
 
-  private Slots rehash(Slots table) {
-    int size = Math.max(INITIAL_SLOTS, 2 * table.size);
-    Slots larger = new Slots(arena.allocate(LONG, size), arena.allocate(INT, size), size);
+  private static Slots rehash(Slots table, MemorySegment memory, int size) {
+    Slots larger = new Slots(memory.asSlice(0, 8L * size), memory.asSlice(8L * size), size);
     for (int i = 0; i < table.size; i++) {
       if (table.head(i) != 0) {
         long hash = table.hashes.getAtIndex(LONG, i);

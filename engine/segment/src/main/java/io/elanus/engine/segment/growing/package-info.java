@@ -2,6 +2,9 @@
 /// and applies MVCC. It stores rows in [GrowingChunks], finds keys with [GrowingKeyIndex], and
 /// searches with [GrowingSearcher]. An [InterimIndexSlot] holds the index of a full chunk.
 ///
+/// The [GrowingRowStore] lets a segment share its chunks with the flusher. Each of them appends
+/// through its own [GrowingRows].
+///
 /// Invariants: there is one writer, row timestamps never decrease, and a batch becomes visible
 /// atomically when the row count is published.
 @NullMarked

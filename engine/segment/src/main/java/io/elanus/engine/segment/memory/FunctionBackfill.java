@@ -119,23 +119,31 @@ public final class FunctionBackfill {
   private GrowingColumn compute(TextFunction function) {
     List<ColumnBatch> batches = rows.apply(function);
     int count = batches.stream().mapToInt(ColumnBatch::rows).sum();
-    GrowingColumn column =
-        new GrowingColumn(function.output(), count, /* expectFull= */ true, arena);
+    GrowingColumn column = new GrowingColumn(function.output());
+    resize(column, new GrowingColumn.Capacity(/* rows= */ 0, /* dataBytes= */ 0), 0);
     int position = 0;
     for (ColumnBatch batch : batches) {
 
       for (int from = 0; from < batch.rows(); from += BATCH_ROWS) {
         cancellation.check();
         int to = Math.min(batch.rows(), from + BATCH_ROWS);
-        column.append(
-            function.apply(inputs(function, batch.slice(from, to)), 0, to - from),
-            0,
-            to - from,
-            position);
+        Column output = function.apply(inputs(function, batch.slice(from, to)), 0, to - from);
+        GrowingColumn.Capacity required = column.required(output, 0, to - from, position);
+        if (!column.hasRoomFor(required)) {
+          // Extrapolating from few rows could reserve far too much.
+          int planned = (int) Math.min(count, 8L * required.rows());
+          long bytesPerRow = Math.ceilDiv(required.dataBytes(), required.rows());
+          resize(column, column.extend(required, planned, bytesPerRow), position);
+        }
+        column.append(output, 0, to - from, position);
         position += to - from;
       }
     }
     return column;
+  }
+
+  private void resize(GrowingColumn column, GrowingColumn.Capacity capacity, int rowCount) {
+    column.moveTo(arena.allocate(column.sizeBytes(capacity), Long.BYTES), 0, capacity, rowCount);
   }
 
   public long sizeBytes() {

@@ -10,6 +10,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.segment.SegmentFixtures;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.engine.segment.memory.SegmentArena;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -30,12 +31,11 @@ class GrowingKeyIndexTest {
     }
     Column keys = builder.build();
     try (SegmentArena arena = new SegmentArena(MemoryBudget.unlimited())) {
-      GrowingChunks chunks = new GrowingChunks(List.of(field), arena);
-      GrowingKeyIndex index = new GrowingKeyIndex(field.id(), chunks, arena);
-      chunks.write(new ColumnBatch(ROWS, Map.of(field.id(), keys)), 1);
+      ReadEpochs epochs = new ReadEpochs();
+      GrowingChunks chunks = new GrowingChunks(List.of(field), arena, epochs);
+      GrowingKeyIndex index = new GrowingKeyIndex(field.id(), chunks, arena, epochs);
+      chunks.write(new ColumnBatch(ROWS, Map.of(field.id(), keys)), /* ts= */ 1, /* firstRow= */ 0);
       index.add(keys, 0);
-      assertThat(chunks.rows()).as("rows before publishing").isZero();
-      chunks.publish(ROWS);
 
       for (int row = 0; row < DISTINCT_KEYS; row++) {
         GrowingKeyIndex.Lookup lookup = index.lookup(PrimaryKeys.of(key(row)), 0);

@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.work.FairPool;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
@@ -12,7 +13,8 @@ import io.elanus.wire.service.WalTail;
 
 /// The dependencies shared by all delegators of a node.
 ///
-/// `tail` delivers the WAL, `nodes` resolves QueryNodes, and `pool` runs the reads.
+/// `tail` delivers the WAL, `nodes` resolves QueryNodes, and `pool` runs the reads. `rows` stores
+/// growing rows, which the StreamingNode's flushers share.
 ///
 /// Immutable.
 public record DelegatorDeps(
@@ -23,4 +25,8 @@ public record DelegatorDeps(
     FilterCache filters,
     QueryConfig config,
     QueryMetrics metrics,
-    MemoryBudget memory) {}
+    GrowingRowStore rows) {
+  MemoryBudget memory() {
+    return rows.budget();
+  }
+}

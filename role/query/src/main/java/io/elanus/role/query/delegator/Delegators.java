@@ -28,7 +28,10 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
   private final GrowingIndexer indexer;
   private final Map<VChannel, ShardDelegator> shards = new ConcurrentHashMap<>();
-  private final Map<PChannel, Meter> lagGauges = new ConcurrentHashMap<>();
+  private final Map<PChannel, Served> pchannels = new ConcurrentHashMap<>();
+
+  /// The shards of one PChannel, and the gauge of their largest lag.
+  private record Served(Set<ShardDelegator> shards, Meter lagGauge) {}
 
   public Delegators(DelegatorDeps deps) {
     this.deps = deps;
@@ -37,32 +40,39 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
   }
 
-  /// Registers or removes the PChannel's lag gauge after a shard was added or removed.
-  private void updateLagGauge(PChannel pchannel) {
-    lagGauges.compute(
-        pchannel,
-        (_, meter) -> {
-          boolean served =
-              shards.keySet().stream().anyMatch(vchannel -> vchannel.pchannel().equals(pchannel));
-          if (served) {
-            return meter == null
-                ? deps.metrics().registerLag(pchannel, () -> lagMs(pchannel))
-                : meter;
+  private void addToLagGauge(ShardDelegator shard) {
+    pchannels.compute(
+        shard.vchannel().pchannel(),
+        (pchannel, known) -> {
+          Served served = known == null ? registerLagGauge(pchannel) : known;
+          served.shards.add(shard);
+          return served;
+        });
+  }
+
+  private Served registerLagGauge(PChannel pchannel) {
+    Set<ShardDelegator> members = ConcurrentHashMap.newKeySet();
+    return new Served(members, deps.metrics().registerLag(pchannel, () -> lagMs(members)));
+  }
+
+  private void removeFromLagGauge(ShardDelegator shard) {
+    pchannels.computeIfPresent(
+        shard.vchannel().pchannel(),
+        (_, served) -> {
+          served.shards.remove(shard);
+          if (!served.shards.isEmpty()) {
+            return served;
           }
-          if (meter != null) {
-            deps.metrics().remove(meter);
-          }
+          deps.metrics().remove(served.lagGauge);
           return null;
         });
   }
 
-  private long lagMs(PChannel pchannel) {
+  private long lagMs(Set<ShardDelegator> members) {
     long now = deps.threads().clock().wallMs();
     long lag = 0;
-    for (ShardDelegator shard : shards.values()) {
-      if (shard.vchannel().pchannel().equals(pchannel)) {
-        lag = Math.max(lag, now - shard.serviceTime().physicalMs());
-      }
+    for (ShardDelegator shard : members) {
+      lag = Math.max(lag, now - shard.serviceTime().physicalMs());
     }
     return lag;
   }
@@ -90,7 +100,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
       existing = shards.putIfAbsent(vchannel, created);
       if (existing == null) {
         deps.metrics().addShards(1);
-        updateLagGauge(vchannel.pchannel());
+        addToLagGauge(created);
         created.start(request);
         return created.caughtUp().copy();
       }
@@ -105,7 +115,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private void remove(ShardDelegator closed) {
     if (shards.remove(closed.vchannel(), closed)) {
       deps.metrics().addShards(-1);
-      updateLagGauge(closed.vchannel().pchannel());
+      removeFromLagGauge(closed);
     }
   }
 

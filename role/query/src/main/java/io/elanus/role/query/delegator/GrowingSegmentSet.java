@@ -2,10 +2,11 @@ package io.elanus.role.query.delegator;
 
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.growing.GrowingRowStore;
+import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
@@ -29,10 +30,10 @@ final class GrowingSegmentSet {
   /// The segments that existed at each truncation, by its time tick.
   private final TreeMap<HybridTs, List<SegmentId>> truncated = new TreeMap<>();
 
-  private final MemoryBudget budget;
+  private final GrowingRowStore store;
 
-  GrowingSegmentSet(MemoryBudget budget) {
-    this.budget = budget;
+  GrowingSegmentSet(GrowingRowStore store) {
+    this.store = store;
   }
 
   /// Appends rows and returns whether this created a segment.
@@ -49,8 +50,8 @@ final class GrowingSegmentSet {
           schema.fields().stream()
               .filter(field -> insert.rows().column(field.id()) != null)
               .toList();
-      existing =
-          new Growing(insert.partitionId(), new GrowingSegment(schema.withFields(present), budget));
+      GrowingRows rows = store.open(id, tick, schema.withFields(present));
+      existing = new Growing(insert.partitionId(), new GrowingSegment(rows));
       growing.put(id, existing);
     }
     existing.segment.append(insert.rows(), tick);

@@ -56,6 +56,7 @@ final class ShardDelegator implements WalTail.Listener {
   private final Loop loop;
   private final GuaranteeWaitQueue waiters;
   private final ActiveReads activeReads = new ActiveReads();
+  private final ServiceTime serviceTime = new ServiceTime();
   private final DeleteForwarder forwarder;
   private final Consumer<ShardDelegator> onClose;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
@@ -80,7 +81,6 @@ final class ShardDelegator implements WalTail.Listener {
   private ShardSchema schema;
   private WalTail.@Nullable Subscription subscription;
   private boolean closed;
-  private volatile HybridTs serviceTime = HybridTs.ZERO;
   private volatile @Nullable ShardReadView view;
 
   /// Snapshots before this tick may have included a partition that is no longer served. Written
@@ -98,7 +98,7 @@ final class ShardDelegator implements WalTail.Listener {
     this.indexer = indexer;
     this.vchannel = request.recovery().checkpoint().vchannel();
     this.deps = deps;
-    this.growing = new GrowingSegmentSet(deps.memory());
+    this.growing = new GrowingSegmentSet(deps.rows());
     this.deletes = new DeleteBuffer(deps.memory());
     this.onClose = onClose;
     this.loop = deps.threads().loop("query/delegator/" + vchannel, MAILBOX_CAPACITY);
@@ -128,7 +128,7 @@ final class ShardDelegator implements WalTail.Listener {
   }
 
   HybridTs serviceTime() {
-    return serviceTime;
+    return serviceTime.get();
   }
 
   HybridTs partitionRemovedAt() {
@@ -168,6 +168,7 @@ final class ShardDelegator implements WalTail.Listener {
     publishView();
     subscription =
         deps.tail().subscribe(vchannel, request.recovery().checkpoint().position(), loop, this);
+    serviceTime.follow(subscription);
     deps.tail().demandTick(vchannel, catchUpTo);
   }
 
@@ -299,10 +300,10 @@ final class ShardDelegator implements WalTail.Listener {
   }
 
   private void advanceServiceTime(HybridTs tick) {
-    if (closed || !tick.isAfter(serviceTime)) {
+    if (closed) {
       return;
     }
-    serviceTime = tick;
+    serviceTime.advance(tick);
     waiters.advance(tick);
     if (!caughtUp.isDone() && tick.isAtLeast(catchUpTo)) {
       log.atInfo()
@@ -443,15 +444,17 @@ final class ShardDelegator implements WalTail.Listener {
     schema = schema.withLoad(update.request.load(), update.request.indexes());
     activeReads.cancelForPartitions(
         partition -> previous.isLoaded(partition) && !schema.isLoaded(partition));
-    if (schema.releasesPartitionOf(previous)) {
-      // A snapshot at the current ServiceTime may still include the partition, hence the +1.
-      partitionRemovedAt = HybridTs.max(partitionRemovedAt, serviceTime.plus(1));
-    }
     deletes.trim(queryView.deltaTick());
     ShardReadView previousView = view;
     // Retire before publishing so that no row appears twice. Older views keep their references.
     retireGrowing(queryView);
-    publishView();
+    serviceTime.hold(now -> {
+      if (schema.releasesPartitionOf(previous)) {
+        // A snapshot at the current ServiceTime may still include the partition, hence the +1.
+        partitionRemovedAt = HybridTs.max(partitionRemovedAt, now.plus(1));
+      }
+      publishView();
+    });
     old.release();
     log.atInfo()
         .addKeyValue("vchannel", vchannel)
@@ -471,7 +474,7 @@ final class ShardDelegator implements WalTail.Listener {
   CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
     ShardRead read = ShardRead.of(this, context, request, catchUpTo);
     HybridTs requiredTs = read.requiredTs();
-    HybridTs now = serviceTime;
+    HybridTs now = serviceTime.get();
     if (now.isAtLeast(requiredTs)) {
       read.register();
       read.onReady();
@@ -545,7 +548,7 @@ final class ShardDelegator implements WalTail.Listener {
         }
       }
       return new ShardStatus(
-          vchannel, serviceTime, current.version(), status, isUnderMemoryPressure(status));
+          vchannel, serviceTime.get(), current.version(), status, isUnderMemoryPressure(status));
     } finally {
       current.unpin();
     }

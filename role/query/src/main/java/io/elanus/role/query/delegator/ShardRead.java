@@ -14,6 +14,7 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.work.Execution;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.memory.ReadEpochs;
 import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
@@ -73,6 +74,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
 
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private @Nullable ShardReadView view;
+  private ReadEpochs.Pin growingRowsPin = () -> {};
   private Cancellation.Registration callerRegistration = () -> {};
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
@@ -220,6 +222,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       ShardReadView current = shard.pin();
       if (readTs.isAtLeast(current.readableFrom())) {
         view = current;
+        growingRowsPin = shard.deps().rows().pin();
         return;
       }
       current.unpin();
@@ -362,6 +365,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Unpins the view and completes the result.
   private void complete(@Nullable ReadResponse response, @Nullable Throwable error) {
     dropIntermediates();
+    growingRowsPin.close();
     view().unpin();
     mergeSpan.end();
     unregister(response != null);

@@ -12,6 +12,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.Deadline;
@@ -98,6 +99,38 @@ class DelegatorsTest {
     shard.tail.holdTicks(false);
     shard.tail.demandTick(TestShard.VCHANNEL, future);
     assertThat(TestShard.rowsOf(threads.await(read))).containsExactly("1:1");
+  }
+
+  @Test
+  void serviceTimeOfIdleShardAdvancesWithoutDeliveries() {
+    watch();
+    shard.insert(1, new Row(1, 1, 0));
+    threads.pump();
+    shard.tail.holdTicks(true);
+
+    HybridTs idle = shard.tail.passIdleTime();
+
+    assertThat(TestShard.rowsOf(threads.await(shard.query(idle)))).containsExactly("1:1");
+    assertThat(shard.tail.demanded()).doesNotContain(idle);
+  }
+
+  @Test
+  void finishedReadsDoNotKeepOutgrownMemory() {
+    TestShard unread = new TestShard(threads);
+    threads.await(unread.watch(new MessageId(0)));
+    watch();
+    for (int key = 0; key < 3000; key += 100) {
+      Row[] batch = new Row[100];
+      for (int i = 0; i < batch.length; i++) {
+        batch[i] = new Row(key + i, 1, 0);
+      }
+      unread.insert(1, batch);
+      shard.insert(1, batch);
+      assertThat(rows()).isNotEmpty();
+    }
+
+    assertThat(shard.memory.pool(MemoryUse.SEGMENTS).reservedBytes())
+        .isEqualTo(unread.memory.pool(MemoryUse.SEGMENTS).reservedBytes());
   }
 
   @Test

@@ -22,6 +22,7 @@ final class ScriptedTail implements WalTail {
   private final List<Reader> readers = new ArrayList<>();
   private final List<HybridTs> demanded = new ArrayList<>();
   private HybridTs lastTick;
+  private HybridTs idleTick = HybridTs.ZERO;
   private boolean holdsTicks;
 
   private static final class Reader {
@@ -49,7 +50,28 @@ final class ScriptedTail implements WalTail {
     }
     deliver(reader, new TailBatch(List.of(), lastTick, new MessageId(log.size())));
     readers.add(reader);
-    return () -> reader.cancelled = true;
+    return new Subscription() {
+      @Override
+      public HybridTs idleUntil(HybridTs applied) {
+        return HybridTs.max(applied, idleTickAfter(applied));
+      }
+
+      @Override
+      public void cancel() {
+        reader.cancelled = true;
+      }
+    };
+  }
+
+  private synchronized HybridTs idleTickAfter(HybridTs applied) {
+    return log.isEmpty() || applied.isAtLeast(log.getLast().tick()) ? idleTick : applied;
+  }
+
+  /// Advances time without delivering a batch, as a periodic tick does, and returns the new tick.
+  synchronized HybridTs passIdleTime() {
+    lastTick = nextTick();
+    idleTick = lastTick;
+    return idleTick;
   }
 
   private void deliver(Reader reader, TailBatch batch) {

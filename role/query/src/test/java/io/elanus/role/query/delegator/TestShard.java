@@ -29,6 +29,7 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.work.FairPool;
 import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
@@ -150,7 +151,8 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
     nodes.put(NODE, node);
     this.delegators =
         new Delegators(
-            new DelegatorDeps(tail, this, threads, pool, filters, config, metrics, memory));
+            new DelegatorDeps(
+                tail, this, threads, pool, filters, config, metrics, new GrowingRowStore(memory)));
   }
 
   /// Creates a QueryNode that loads its own copies of segments.

@@ -10,6 +10,7 @@ import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +27,13 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the flusher's event loop, on which all futures complete; [#retentionPosition()] and
 /// [#consumedTick()] are thread-safe.
 final class FlushCheckpointer {
+  /// The number of idle shards whose flush points advance in each round, even without any writes.
+  private static final int MIN_IDLE_SAVES = 8;
+
+  /// A round advances one more idle shard for each this many bytes consumed since the previous one.
+  /// Idle shards therefore retain at most about this much of the log each.
+  private static final long BYTES_PER_IDLE_SAVE = 256 << 10;
+
   private final DataCoordService dataCoord;
   private final RecoveryStore store;
   private final FlushRetrier retry;
@@ -38,6 +46,7 @@ final class FlushCheckpointer {
   private final List<VChannel> dropped = new ArrayList<>();
 
   private MessageId nextPosition;
+  private long bytesSinceRound;
   private @Nullable MessageId pinned;
   private volatile HybridTs consumedTick;
   private volatile MessageId retentionPosition;
@@ -79,6 +88,7 @@ final class FlushCheckpointer {
   void markConsumed(WalUnit unit) {
     nextPosition = unit.last().next();
     consumedTick = unit.tick();
+    bytesSinceRound += unit.heapBytes();
   }
 
   /// Advances to the position and tick of a fully processed delivery.
@@ -87,7 +97,6 @@ final class FlushCheckpointer {
       nextPosition = position;
     }
     consumedTick = HybridTs.max(consumedTick, tick);
-    updateRetentionPosition();
   }
 
   /// Retains the message at `position` until [#unpin], even if all flush points pass it.
@@ -120,9 +129,34 @@ final class FlushCheckpointer {
     return save(selected);
   }
 
-  CompletableFuture<?> saveAll() {
+  /// Runs a periodic round. It saves the flush points that are due or awaited, and a share of the
+  /// others, oldest first. Those move only because the log or time advances, and saving them all
+  /// would cost a write per idle collection and round.
+  CompletableFuture<?> saveRound() {
+    List<ShardFlushState> selected = new ArrayList<>();
+    List<ShardFlushState> idle = new ArrayList<>();
+    for (ShardFlushState shard : shards.values()) {
+      (due.contains(shard.vchannel()) || shard.isCheckpointAwaited() ? selected : idle).add(shard);
+    }
+    idle.sort(
+        Comparator.comparing(ShardFlushState::savedPosition)
+            .thenComparing(ShardFlushState::savedTick));
+    idle.stream()
+        .filter(shard -> unsavedPoint(shard) != null)
+        .limit(MIN_IDLE_SAVES + bytesSinceRound / BYTES_PER_IDLE_SAVE)
+        .forEach(selected::add);
     due.clear();
-    return save(List.copyOf(shards.values()));
+    bytesSinceRound = 0;
+    return save(selected);
+  }
+
+  /// Returns the shard's current flush point, or null if it is saved or replay has not reached it.
+  private @Nullable FlushPoint unsavedPoint(ShardFlushState shard) {
+    if (shard.start().isAfter(nextPosition)) {
+      return null;
+    }
+    FlushPoint point = shard.flushPoint(nextPosition, consumedTick);
+    return shard.isSaved(point) ? null : point;
   }
 
   /// Saves the flush points of `selected` that have changed. Fails with CHANNEL_NOT_AVAILABLE if
@@ -130,11 +164,8 @@ final class FlushCheckpointer {
   CompletableFuture<?> save(List<ShardFlushState> selected) {
     List<CompletableFuture<Optional<FlushPoint>>> reports = new ArrayList<>();
     for (ShardFlushState shard : selected) {
-      if (shard.start().isAfter(nextPosition)) {
-        continue; // Replay has not reached this shard's flush point yet.
-      }
-      FlushPoint point = shard.flushPoint(nextPosition, consumedTick);
-      if (!shard.isSaved(point)) {
+      FlushPoint point = unsavedPoint(shard);
+      if (point != null) {
         reports.add(report(point, shard.truncationTick()));
       }
     }
@@ -160,6 +191,7 @@ final class FlushCheckpointer {
 
   private CompletableFuture<Void> persist(List<FlushPoint> points, List<VChannel> obsolete) {
     if (points.isEmpty() && obsolete.isEmpty()) {
+      updateRetentionPosition();
       return CompletableFuture.completedFuture(null);
     }
     return retry

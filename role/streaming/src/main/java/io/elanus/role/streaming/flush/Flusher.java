@@ -403,7 +403,7 @@ public final class Flusher {
         chain = chain.thenCompose(_ -> uploader.flushDeltas(shard));
       }
     }
-    return chain.thenCompose(_ -> checkpointer.saveAll());
+    return chain.thenCompose(_ -> checkpointer.saveRound());
   }
 
   /// Applies a message and acknowledges it if required. Returns the work to wait for, or null if

@@ -5,6 +5,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
 
@@ -18,17 +19,16 @@ final class SegmentBuffer implements AutoCloseable {
   private final SegmentId id;
   private final PartitionId partition;
   private final WalMemory memory;
-  private final OffHeapRows content;
+  private final GrowingRows content;
   private MessageId firstPosition = MessageId.NONE;
   private HybridTs firstTick = HybridTs.ZERO;
   private long bytes;
-  private int rows;
 
-  SegmentBuffer(SegmentId id, PartitionId partition, WalMemory memory) {
+  SegmentBuffer(SegmentId id, PartitionId partition, GrowingRows content, WalMemory memory) {
     this.id = id;
     this.partition = partition;
     this.memory = memory;
-    this.content = new OffHeapRows(memory.budget());
+    this.content = content;
   }
 
   SegmentId id() {
@@ -46,8 +46,7 @@ final class SegmentBuffer implements AutoCloseable {
       firstPosition = from;
       firstTick = tick;
     }
-    content.add(insert.rows(), tick);
-    rows += insert.rows().rows();
+    content.append(insert.rows(), tick);
     bytes += insert.rows().sizeBytes();
     memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }
@@ -62,21 +61,21 @@ final class SegmentBuffer implements AutoCloseable {
   }
 
   int rows() {
-    return rows;
+    return content.rows();
   }
 
   /// Estimates the heap needed to write the segment's files: 1 to 4 MB for the writer, depending on
   /// the segment's size, plus a fixed amount per row.
   long heapBytesToWrite() {
     return Math.min(WRITER_BYTES, WRITER_BYTES / 4 + bytes)
-        + (long) WalMemory.WRITE_BYTES_PER_ROW * rows;
+        + (long) WalMemory.WRITE_BYTES_PER_ROW * rows();
   }
 
   void addTo(SegmentWriter writer) {
-    content.addTo(writer);
+    content.forEachChunk(writer::add);
   }
 
-  /// Frees the rows. Idempotent.
+  /// Frees the rows unless the delegator still serves them. Idempotent.
   @Override
   public void close() {
     content.close();

@@ -6,6 +6,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.wire.message.Message;
@@ -44,6 +45,9 @@ final class ShardFlushState {
   /// Whether `saved` and `savedTick` come from a saved [FlushPoint] rather than the shard's
   /// creation.
   private boolean reported;
+
+  /// Whether a delta log was flushed after `saved`.
+  private boolean hasUnsavedDeltas;
 
   /// The collection metadata in effect after `position`.
   private record Version(MessageId position, CollectionMeta collection) {}
@@ -110,10 +114,15 @@ final class ShardFlushState {
   void insert(Message.Insert insert, HybridTs tick, MessageId from) {
     if (!flushedSegments.containsKey(insert.segmentId())) {
       buffers
-          .computeIfAbsent(
-              insert.segmentId(), id -> new SegmentBuffer(id, insert.partitionId(), memory))
+          .computeIfAbsent(insert.segmentId(), _ -> newBuffer(insert, tick))
           .add(insert, tick, from);
     }
+  }
+
+  /// A schema change seals all segments, so the current fields are those of all the segment's rows.
+  private SegmentBuffer newBuffer(Message.Insert first, HybridTs tick) {
+    GrowingRows rows = memory.growingRows().open(first.segmentId(), tick, collection().schema());
+    return new SegmentBuffer(first.segmentId(), first.partitionId(), rows, memory);
   }
 
   void delete(Message.Delete delete, HybridTs tick, MessageId from) {
@@ -172,6 +181,7 @@ final class ShardFlushState {
   /// Records that `written` has been flushed and starts a new delete buffer.
   void markDeltasFlushed(DeltaBuffer written) {
     deltaTick = HybridTs.max(deltaTick, written.lastTick());
+    hasUnsavedDeltas = true;
     clearDeltas();
   }
 
@@ -233,6 +243,7 @@ final class ShardFlushState {
     saved = point.position();
     savedTick = point.tick();
     reported = true;
+    hasUnsavedDeltas = false;
     flushedSegments.keySet().retainAll(new TreeSet<>(point.ahead().segments()));
     while (versions.size() > 1 && saved.isAfter(versions.get(1).position())) {
       versions.removeFirst();
@@ -242,6 +253,16 @@ final class ShardFlushState {
   /// Returns the position at which consumption would resume after a crash.
   MessageId savedPosition() {
     return saved;
+  }
+
+  HybridTs savedTick() {
+    return savedTick;
+  }
+
+  /// Returns whether compaction waits for this shard's checkpoint: to apply new delta logs, or to
+  /// remove rows as they expire.
+  boolean isCheckpointAwaited() {
+    return hasUnsavedDeltas || collection().ttlMs() > 0 || collection().expiryField() != null;
   }
 
   boolean isSaved(FlushPoint point) {

@@ -4,6 +4,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// The memory that all channels of a node share, and the limits derived from the budget.
@@ -21,6 +22,7 @@ public final class WalMemory {
   public static final int MAX_CONCURRENT_IO = 8;
 
   private final MemoryBudget budget;
+  private final GrowingRowStore growingRows;
   private final MemoryPool pool;
   private final MemoryGate appends;
   private final MemoryGate retries;
@@ -30,8 +32,9 @@ public final class WalMemory {
   private final Reservation deletes;
   private final AtomicLong bufferedRowBytes = new AtomicLong();
 
-  public WalMemory(MemoryBudget budget) {
-    this.budget = budget;
+  public WalMemory(GrowingRowStore growingRows) {
+    this.growingRows = growingRows;
+    this.budget = growingRows.budget();
     this.pool = budget.pool(MemoryUse.WAL);
     this.appends = new MemoryGate(pool.open("appends"), Integer.MAX_VALUE);
     this.retries = new MemoryGate(pool.open("retried appends"), Integer.MAX_VALUE);
@@ -46,6 +49,11 @@ public final class WalMemory {
 
   public MemoryBudget budget() {
     return budget;
+  }
+
+  /// Returns the store of unflushed rows, which the node shares with its delegators.
+  public GrowingRowStore growingRows() {
+    return growingRows;
   }
 
   /// Returns the gate that appends hold from before encoding until they are durable.
@@ -112,8 +120,8 @@ public final class WalMemory {
     return pool.limitBytes() / 2;
   }
 
-  /// Returns the size of all growing rows above which segments are sealed. The flusher and the
-  /// delegator each hold a copy.
+  /// Returns the size of all growing rows above which segments are sealed. The rest of the pool is
+  /// for their keys and indexes, and for sealed rows that await their handoff.
   public long maxGrowingBytes() {
     return budget.pool(MemoryUse.SEGMENTS).limitBytes() / 2;
   }

@@ -32,9 +32,6 @@ final class TickPublisher {
 
   private final TickDemand pending = new TickDemand();
 
-  /// Whether the next publication serves a periodic time tick and must wake every reader.
-  private boolean wakeAllDue;
-
   private boolean hadSubscribers;
   private long publishedAtNanos;
 
@@ -71,15 +68,14 @@ final class TickPublisher {
     return wasPending;
   }
 
-  /// Delivers a recent tick to all readers. Returns true if that requires a new tick, because none
-  /// was published within `interval`.
+  /// Keeps the synced tick recent and lagging readers moving. Returns true if that requires a new
+  /// tick, because none was published within `interval`.
   boolean refreshReaders(Duration interval) {
+    tail.wakeLagging();
     if (clock.nanoTime() - publishedAtNanos < interval.toNanos()) {
-      tail.wakeAll();
       return false;
     }
     pending.demand(ticks.allocated().plus(1));
-    wakeAllDue = true;
     return true;
   }
 
@@ -106,9 +102,5 @@ final class TickPublisher {
     hadSubscribers = hasSubscribers;
     publishedAtNanos = now;
     pending.markPublished(tick);
-    if (wakeAllDue) {
-      wakeAllDue = false;
-      tail.wakeAll();
-    }
   }
 }

@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
 /// publishes to it, and [TailCursor]s read at their own pace. A batch is evicted when all cursors
 /// have passed it or the cache is full; a lagging cursor then reads from the log.
 ///
-/// Publishing wakes only the cursors of the affected VChannels, so a busy VChannel does not burden
-/// the others. They receive the tick on demand or periodically ([#wakeAll]). Unfiltered cursors,
-/// such as the flusher's, are woken for seals and DDL, or once enough DML has accumulated.
+/// Publishing visits only the cursors of the affected VChannels, so idle VChannels cost nothing.
+/// Their readers receive the tick on [#demand], or look it up with [TailCursor#idleUntil].
+/// Unfiltered cursors, such as the flusher's, are woken for seals and DDL, once enough DML has
+/// accumulated, or periodically ([#wakeLagging]).
 ///
 /// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
 ///
@@ -47,6 +48,7 @@ public final class ChannelTail {
   private final Timers timers;
   private final TailMetrics metrics;
   private final WalMemory memory;
+  private final CatchUpReader catchUp = new CatchUpReader(this);
   private final Object lock = new Object();
 
   /// The cached batches, keyed by the position of their last record.
@@ -54,7 +56,7 @@ public final class ChannelTail {
   private final TreeMap<Long, Entry> entries = new TreeMap<>();
 
   @GuardedBy("lock")
-  private final List<TailCursor> cursors = new ArrayList<>();
+  private final CursorSet cursors = new CursorSet();
 
   /// The highest time tick that the readers of each VChannel are waiting for.
   @GuardedBy("lock")
@@ -93,8 +95,8 @@ public final class ChannelTail {
     record Units(List<WalUnit> units, HybridTs tick, MessageId next, boolean more)
         implements Slice {}
 
-    /// The cursor's position has been evicted, so it must read the log up to `end`.
-    record Behind(MessageId end) implements Slice {}
+    /// The cursor's position has been evicted, so it must read the log.
+    record Behind() implements Slice {}
 
     record Closed(Throwable reason) implements Slice {}
   }
@@ -149,8 +151,8 @@ public final class ChannelTail {
             unit.tick(),
             synced,
             tick);
+        cursors.onPublished(unit, end);
       }
-      cursors.forEach(cursor -> cursor.onPublished(units, vchannels));
       Entry entry = new Entry(end, List.copyOf(units), vchannels, tick, bytes);
       end = last;
       synced = tick;
@@ -183,7 +185,10 @@ public final class ChannelTail {
   public long backlogBytes(VChannel vchannel) {
     synchronized (lock) {
       long max = 0;
-      for (TailCursor cursor : cursors) {
+      for (TailCursor cursor : cursors.unfiltered()) {
+        max = Math.max(max, cursor.backlog().bytes(vchannel));
+      }
+      for (TailCursor cursor : cursors.filteredBy(vchannel)) {
         max = Math.max(max, cursor.backlog().bytes(vchannel));
       }
       return closed == null ? max : 0;
@@ -217,41 +222,29 @@ public final class ChannelTail {
     woken.forEach(TailCursor::wake);
   }
 
-  /// Adds to `woken` the cursors of `vchannels` and those whose demand is now met, removing such
-  /// demands.
+  /// Adds to `woken` the cursors of `vchannels` and those with a demand, and removes the demands
+  /// that are now met. An unmet demand also wakes its cursors, since it may hide a lower one.
   @GuardedBy("lock")
   private void collectCursorsToWake(
       SortedSet<VChannel> vchannels, boolean wakeUnfiltered, List<TailCursor> woken) {
-    SortedSet<VChannel> affected = vchannels;
-    if (!demands.isEmpty()) {
-      affected = new TreeSet<>(vchannels);
-      var iterator = demands.entrySet().iterator();
-      while (iterator.hasNext()) {
-        Map.Entry<VChannel, HybridTs> demand = iterator.next();
-        if (synced.isAtLeast(demand.getValue())) {
-          affected.add(demand.getKey());
-          iterator.remove();
-        }
-      }
+    if (wakeUnfiltered) {
+      woken.addAll(cursors.unfiltered());
     }
-    for (TailCursor cursor : cursors) {
-      VChannel filter = cursor.filter();
-      if (filter == null ? wakeUnfiltered : affected.contains(filter)) {
-        woken.add(cursor);
-      }
+    for (VChannel vchannel : vchannels) {
+      woken.addAll(cursors.filteredBy(vchannel));
     }
+    for (VChannel vchannel : demands.keySet()) {
+      woken.addAll(cursors.filteredBy(vchannel));
+    }
+    HybridTs reached = synced;
+    demands.values().removeIf(reached::isAtLeast);
   }
 
-  /// Wakes all filtered cursors to deliver the synced tick, and unfiltered ones if any data is
-  /// cached.
-  public void wakeAll() {
-    List<TailCursor> woken = new ArrayList<>();
+  /// Wakes the cursors that have undelivered units or have missed a wake-up.
+  public void wakeLagging() {
+    List<TailCursor> woken;
     synchronized (lock) {
-      for (TailCursor cursor : cursors) {
-        if (cursor.filter() != null || cachedBytes > 0) {
-          woken.add(cursor);
-        }
-      }
+      woken = List.copyOf(cursors.lagging());
     }
     woken.forEach(TailCursor::wake);
   }
@@ -260,17 +253,13 @@ public final class ChannelTail {
   ///
   /// @return true if it already has; false if the caller must obtain a newer tick
   public boolean demand(VChannel vchannel, HybridTs atLeast) {
-    List<TailCursor> woken = new ArrayList<>();
+    List<TailCursor> woken;
     synchronized (lock) {
       if (!synced.isAtLeast(atLeast)) {
         demands.merge(vchannel, atLeast, HybridTs::max);
         return false;
       }
-      for (TailCursor cursor : cursors) {
-        if (vchannel.equals(cursor.filter())) {
-          woken.add(cursor);
-        }
-      }
+      woken = List.copyOf(cursors.filteredBy(vchannel));
     }
     woken.forEach(TailCursor::wake);
     return true;
@@ -284,7 +273,7 @@ public final class ChannelTail {
   public TailCursor openCursor(
       @Nullable VChannel filter, MessageId from, Loop loop, UnitListener listener) {
     synchronized (lock) {
-      TailCursor cursor = new TailCursor(this, filter, from, loop, listener);
+      TailCursor cursor = new TailCursor(this, filter, from, synced, loop, listener);
       cursors.add(cursor);
       hasSubscribers |= filter != null;
       metrics.addScanners(1);
@@ -296,23 +285,45 @@ public final class ChannelTail {
     synchronized (lock) {
       if (cursors.remove(cursor)) {
         metrics.addScanners(-1);
-        hasSubscribers = cursors.stream().anyMatch(c -> c.filter() != null);
-        demands.keySet().retainAll(filters());
+        hasSubscribers = cursors.hasFiltered();
+        VChannel filter = cursor.filter();
+        if (filter != null && cursors.filteredBy(filter).isEmpty()) {
+          demands.remove(filter);
+        }
       }
     }
-    onCursorAdvanced();
+    trimTo(config.capacityBytes());
   }
 
-  @GuardedBy("lock")
-  private SortedSet<VChannel> filters() {
-    SortedSet<VChannel> filters = new TreeSet<>();
-    for (TailCursor cursor : cursors) {
-      VChannel filter = cursor.filter();
-      if (filter != null) {
-        filters.add(filter);
-      }
+  /// Moves a cursor forward to `position`, and evicts the entries that all cursors have read.
+  void advance(TailCursor cursor, MessageId position) {
+    synchronized (lock) {
+      cursors.advance(cursor, position);
     }
-    return filters;
+    trimTo(config.capacityBytes());
+  }
+
+  /// Moves a cursor back to `position`.
+  void rewind(TailCursor cursor, MessageId position) {
+    synchronized (lock) {
+      cursors.markLagging(cursor, end);
+      cursor.moveTo(position);
+    }
+  }
+
+  /// Includes a cursor in the next [#wakeLagging].
+  void wakeLater(TailCursor cursor) {
+    synchronized (lock) {
+      cursors.markLagging(cursor, end);
+    }
+  }
+
+  /// Implements [TailCursor#idleUntil].
+  HybridTs idleUntil(TailCursor cursor, HybridTs applied) {
+    synchronized (lock) {
+      boolean idle = !cursor.isCancelled() && applied.isAtLeast(cursor.lastUnitTick());
+      return idle ? HybridTs.max(applied, synced) : applied;
+    }
   }
 
   /// Returns whether any filtered cursor is open, that is, any reader other than the flusher.
@@ -336,13 +347,7 @@ public final class ChannelTail {
   /// Returns the lowest position that an open cursor has yet to read, at most the one after [#end].
   public MessageId retentionPosition() {
     synchronized (lock) {
-      MessageId slowest = end.next();
-      for (TailCursor cursor : cursors) {
-        if (slowest.isAfter(cursor.next())) {
-          slowest = cursor.next();
-        }
-      }
-      return slowest;
+      return cursors.slowest(end);
     }
   }
 
@@ -354,7 +359,7 @@ public final class ChannelTail {
         return;
       }
       closed = reason;
-      all = List.copyOf(cursors);
+      all = cursors.all();
     }
     trimTo(0);
     all.forEach(TailCursor::wake);
@@ -379,19 +384,22 @@ public final class ChannelTail {
 
   /// Returns the next slice at the position of `cursor`.
   Slice nextSlice(TailCursor cursor) {
-    MessageId next = cursor.next();
     VChannel filter = cursor.filter();
     synchronized (lock) {
+      MessageId next = cursor.next();
       if (closed != null) {
         return new Slice.Closed(closed);
       }
       if (next.isAfter(end)) {
         return new Slice.Units(List.of(), synced, next, /* more= */ false);
       }
+      if (!cursor.hasPendingUnits()) {
+        return new Slice.Units(List.of(), synced, end.next(), /* more= */ false);
+      }
       Map.Entry<Long, Entry> found = entries.ceilingEntry(next.value());
       boolean gap = found == null || !next.isAfter(found.getValue().after());
-      if (gap && cursor.hasMissedUnits()) {
-        return new Slice.Behind(end);
+      if (gap && cursor.hasMissedUnitsFrom(next)) {
+        return new Slice.Behind();
       }
       if (found == null) {
         return new Slice.Units(List.of(), synced, end.next(), /* more= */ false);
@@ -425,11 +433,6 @@ public final class ChannelTail {
     }
   }
 
-  /// Evicts the entries that all cursors have read.
-  void onCursorAdvanced() {
-    trimTo(config.capacityBytes());
-  }
-
   private void trimTo(long maxBytes) {
     long freed;
     synchronized (lock) {
@@ -440,20 +443,20 @@ public final class ChannelTail {
 
   @GuardedBy("lock")
   private void notifyEvicted(MessageId last, Entry entry) {
-    cursors.forEach(cursor -> cursor.onEvicted(last, entry.vchannels()));
+    for (VChannel vchannel : entry.vchannels()) {
+      cursors.forEachReader(vchannel, cursor -> cursor.onEvicted(last));
+    }
   }
 
   /// Evicts the entries that all cursors have read, then the oldest ones down to `maxBytes`.
   /// Returns the bytes freed.
   @GuardedBy("lock")
   private long evict(long maxBytes) {
-    long before = cachedBytes;
-    MessageId slowest = end.next();
-    for (TailCursor cursor : cursors) {
-      if (slowest.isAfter(cursor.next())) {
-        slowest = cursor.next();
-      }
+    if (entries.isEmpty()) {
+      return 0;
     }
+    long before = cachedBytes;
+    MessageId slowest = cursors.slowest(end);
     while (!entries.isEmpty()) {
       Map.Entry<Long, Entry> oldest = entries.firstEntry();
       boolean read = oldest.getKey() < slowest.value();
@@ -465,6 +468,10 @@ public final class ChannelTail {
       notifyEvicted(new MessageId(oldest.getKey()), oldest.getValue());
     }
     return before - cachedBytes;
+  }
+
+  CatchUpReader catchUp() {
+    return catchUp;
   }
 
   WalLog log() {

@@ -6,14 +6,11 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.streaming.memory.MemoryGate;
-import io.elanus.role.streaming.recovery.WalUnitReader;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.service.WalTail;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A reader's position in a [ChannelTail]. Delivery is pull-based: [#wake] schedules a task on the
-/// reader's loop, which delivers cached units or starts an asynchronous read of one log chunk. Each
-/// cursor has at most one read in flight, and a node-wide gate bounds concurrent reads.
+/// reader's loop, which delivers cached units or asks the [CatchUpReader] for one log chunk.
 ///
 /// A *unit* ([WalUnit]) is a single message or a whole committed transaction.
 ///
-/// Confined to the reader's event loop; [#wake] and [#cancel] are thread-safe.
+/// Confined to the reader's event loop; [#wake], [#idleUntil] and [#cancel] are thread-safe.
 public final class TailCursor implements WalTail.Subscription {
   private static final Logger log = LoggerFactory.getLogger(TailCursor.class);
 
@@ -49,7 +45,13 @@ public final class TailCursor implements WalTail.Subscription {
   /// The last uncached position that may match this cursor's filter.
   private volatile MessageId lastEvicted;
 
+  // No unit that matches the filter has been published after these. Guarded by the tail's lock.
+  private MessageId lastUnit;
+  private HybridTs lastUnitTick;
+
+  /// Written under the tail's lock.
   private volatile MessageId next;
+
   private volatile boolean cancelled;
 
   // Confined to the loop.
@@ -57,16 +59,11 @@ public final class TailCursor implements WalTail.Subscription {
   private boolean reading;
   private boolean paused;
 
-  /// Held during a log read, and permanently once the cursor is cancelled.
-  private final AtomicBoolean readerBusy = new AtomicBoolean();
-
-  // Guarded by `readerBusy`.
-  private @Nullable WalUnitReader reader;
-
   TailCursor(
       ChannelTail tail,
       @Nullable VChannel filter,
       MessageId from,
+      HybridTs synced,
       Loop loop,
       UnitListener listener) {
     this.tail = tail;
@@ -75,6 +72,8 @@ public final class TailCursor implements WalTail.Subscription {
     this.loop = loop;
     this.listener = listener;
     this.lastEvicted = tail.end();
+    this.lastUnit = lastEvicted;
+    this.lastUnitTick = synced;
     this.backlog = new CursorBacklog(lastEvicted);
   }
 
@@ -82,32 +81,56 @@ public final class TailCursor implements WalTail.Subscription {
     return backlog;
   }
 
-  void onPublished(List<WalUnit> units, Set<VChannel> vchannels) {
-    if (filter == null || vchannels.contains(filter)) {
-      for (WalUnit unit : units) {
-        if (filter == null || filter.equals(unit.vchannel())) {
-          backlog.onPublished(unit);
-        }
-      }
-    }
+  void onPublished(WalUnit unit) {
+    backlog.onPublished(unit);
+    lastUnit = unit.last();
+    lastUnitTick = unit.tick();
   }
 
-  void onEvicted(MessageId last, Set<VChannel> vchannels) {
-    if ((filter == null || vchannels.contains(filter)) && last.isAfter(lastEvicted)) {
+  void onEvicted(MessageId last) {
+    if (last.isAfter(lastEvicted)) {
       lastEvicted = last;
     }
   }
 
-  /// Returns whether units that this cursor has yet to deliver may have been evicted, so that it
+  /// Returns whether units for this cursor may have been published at or after its position.
+  boolean hasPendingUnits() {
+    return !next.isAfter(lastUnit);
+  }
+
+  /// Returns whether units for this cursor may have been evicted at or after `position`, so that it
   /// must read the log. Evictions of other VChannels' units do not count.
-  boolean hasMissedUnits() {
-    return !next.isAfter(lastEvicted);
+  boolean hasMissedUnitsFrom(MessageId position) {
+    return !position.isAfter(lastEvicted);
+  }
+
+  HybridTs lastUnitTick() {
+    return lastUnitTick;
+  }
+
+  void moveTo(MessageId position) {
+    next = position;
+  }
+
+  void skipTo(MessageId position) {
+    if (position.isAfter(next)) {
+      next = position;
+    }
+  }
+
+  @Override
+  public HybridTs idleUntil(HybridTs applied) {
+    return tail.idleUntil(this, applied);
   }
 
   /// Redelivers the units from `position` on. Must be called on the loop while paused.
   public void rewind(MessageId position) {
-    next = position;
+    tail.rewind(this, position);
     delivered = HybridTs.ZERO;
+  }
+
+  boolean isCancelled() {
+    return cancelled;
   }
 
   @Nullable VChannel filter() {
@@ -129,6 +152,7 @@ public final class TailCursor implements WalTail.Subscription {
     } catch (RejectedExecutionException e) {
       // The mailbox is full. The next publication or periodic tick wakes the cursor again.
       pumpQueued.set(false);
+      tail.wakeLater(this);
     }
   }
 
@@ -148,13 +172,6 @@ public final class TailCursor implements WalTail.Subscription {
     if (!cancelled) {
       cancelled = true;
       tail.remove(this);
-      tail.blocking().execute(this::closeIfIdle);
-    }
-  }
-
-  private void closeIfIdle() {
-    if (readerBusy.compareAndSet(false, true)) {
-      closeReader(); // Keep the flag set: a cancelled cursor never reads again.
     }
   }
 
@@ -166,13 +183,9 @@ public final class TailCursor implements WalTail.Subscription {
     }
     switch (tail.nextSlice(this)) {
       case ChannelTail.Slice.Closed closed -> fail(closed.reason());
-      case ChannelTail.Slice.Behind behind -> {
+      case ChannelTail.Slice.Behind _ -> {
         reading = true;
-        tail.memory()
-            .logReads()
-            .acquire(tail.config().readChunkBytes())
-            .thenAccept(
-                permit -> tail.blocking().execute(() -> readChunk(next, behind.end(), permit)));
+        tail.catchUp().request(this);
       }
       case ChannelTail.Slice.Units slice -> {
         deliver(slice.units(), slice.tick(), slice.next());
@@ -185,11 +198,7 @@ public final class TailCursor implements WalTail.Subscription {
 
   private void deliver(List<WalUnit> units, HybridTs tick, MessageId position) {
     units.forEach(backlog::onDelivered);
-    boolean moved = position.isAfter(next);
-    next = position;
-    if (moved) {
-      tail.onCursorAdvanced();
-    }
+    tail.advance(this, position);
     if (!units.isEmpty() || tick.isAfter(delivered)) {
       delivered = HybridTs.max(delivered, tick);
       listener.onUnits(units, delivered, position);
@@ -201,61 +210,27 @@ public final class TailCursor implements WalTail.Subscription {
     listener.onClosed(reason);
   }
 
-  private void readChunk(MessageId from, MessageId limit, MemoryGate.Permit permit) {
-    if (!readerBusy.compareAndSet(false, true)) {
-      permit.close();
-      return;
-    }
-    Runnable result = read(from, limit, permit);
-    readerBusy.set(false);
-    if (cancelled) {
-      permit.close();
-      closeIfIdle();
-    } else {
-      onLoop(result, permit, MAX_SUBMIT_ATTEMPTS);
-    }
+  /// Delivers the units of a log chunk that ends before `position`. Thread-safe.
+  ///
+  /// @return a future that completes when they are consumed and the cursor has asked for more
+  CompletableFuture<?> onChunk(List<WalUnit> units, HybridTs tick, MessageId position) {
+    return onLoop(() -> {
+      reading = false;
+      deliver(units, tick, position);
+      pump();
+    });
   }
 
-  /// Reads one chunk of the log on a blocking thread and returns the task that handles the outcome
-  /// on the loop.
-  private Runnable read(MessageId from, MessageId limit, MemoryGate.Permit permit) {
-    try {
-      WalUnitReader units = reader;
-      if (units != null && !units.resumePosition().equals(from)) {
-        closeReader(); // The cursor has moved since this reader was last used.
-        units = null;
-      }
-      if (units == null) {
-        units = WalUnitReader.open(tail.log(), from);
-        reader = units;
-      }
-      List<WalUnit> found = units.next(tail.config().readChunkBytes(), limit);
-      permit.growTo(found.stream().mapToLong(WalUnit::heapBytes).sum());
-      boolean done = units.isDone(limit);
-      MessageId position = done ? limit.next() : units.resumePosition();
-      if (done) {
-        closeReader();
-      }
-      tail.metrics().recordScan(found.size());
-      List<WalUnit> matching = selectMatching(found, from);
-      HybridTs tick = found.isEmpty() ? HybridTs.ZERO : found.getLast().tick();
-      return () -> onChunkRead(matching, tick, position);
-    } catch (RuntimeException e) {
-      closeReader();
-      if (e instanceof DbException db && db.isRetriable()) {
-        log.atWarn()
-            .addKeyValue("pchannel", tail.log().pchannel())
-            .addKeyValue("from", from)
-            .log("failed to read the log, retrying: {}", e.getMessage());
-        return () -> tail.timers().after(READ_RETRY_DELAY, loop, this::retryRead);
-      }
-      Throwable reason = isTruncated(e) ? truncated(from, e) : e;
-      return () -> {
-        if (!cancelled) {
-          fail(reason);
-        }
-      };
+  /// Retries a failed log read later, or fails the cursor. Thread-safe.
+  CompletableFuture<?> onReadFailed(RuntimeException e) {
+    if (!(e instanceof DbException db && db.isRetriable())) {
+      return onLoop(() -> fail(isTruncated(e) ? truncated(next, e) : e));
     }
+    log.atWarn()
+        .addKeyValue("pchannel", tail.log().pchannel())
+        .addKeyValue("from", next)
+        .log("failed to read the log, retrying: {}", e.getMessage());
+    return onLoop(() -> tail.timers().after(READ_RETRY_DELAY, loop, this::retryRead));
   }
 
   private void retryRead() {
@@ -263,51 +238,32 @@ public final class TailCursor implements WalTail.Subscription {
     wake();
   }
 
-  private List<WalUnit> selectMatching(List<WalUnit> found, MessageId from) {
-    List<WalUnit> matching = new ArrayList<>();
-    for (WalUnit unit : found) {
-      boolean matches = filter == null || filter.equals(unit.vchannel());
-      if (matches && !from.isAfter(unit.last())) {
-        matching.add(unit);
-      }
-    }
-    return matching;
+  /// Runs `task` on the loop unless the cursor is cancelled. The future completes in either case.
+  private CompletableFuture<?> onLoop(Runnable task) {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    submit(task, done, MAX_SUBMIT_ATTEMPTS);
+    return done;
   }
 
-  private void onChunkRead(List<WalUnit> units, HybridTs tick, MessageId position) {
-    reading = false;
-    if (cancelled) {
-      return;
-    }
-    deliver(units, HybridTs.max(tick, delivered), position);
-    wake();
-  }
-
-  /// Runs `task` on the loop and then releases `permit`, retrying a rejected submission up to
-  /// `attempts` times.
-  private void onLoop(Runnable task, MemoryGate.Permit permit, int attempts) {
+  private void submit(Runnable task, CompletableFuture<Boolean> done, int attempts) {
     try {
       loop.execute(() -> {
-        try (permit) {
-          task.run();
+        try {
+          if (!cancelled) {
+            task.run();
+          }
+        } finally {
+          done.complete(true);
         }
       });
     } catch (RejectedExecutionException e) {
-      if (attempts == 0 || cancelled) {
-        permit.close();
+      if (attempts == 0 || cancelled || loop.isClosed()) {
         cancel(); // A closed or overloaded reader must not block truncation.
+        done.complete(false);
         return;
       }
       tail.timers()
-          .after(SUBMIT_RETRY_DELAY, tail.blocking(), () -> onLoop(task, permit, attempts - 1));
-    }
-  }
-
-  private void closeReader() {
-    WalUnitReader open = reader;
-    if (open != null) {
-      reader = null;
-      open.close();
+          .after(SUBMIT_RETRY_DELAY, tail.blocking(), () -> submit(task, done, attempts - 1));
     }
   }
 

@@ -8,6 +8,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.streaming.FakeDataCoord;
 import io.elanus.role.streaming.StreamingConfig;
@@ -43,7 +44,7 @@ final class FlushCheckpointerTest {
   @BeforeEach
   void consumeLog() {
     threads.await(store.claim());
-    WalMemory memory = new WalMemory(MemoryBudget.unlimited());
+    WalMemory memory = new WalMemory(new GrowingRowStore(MemoryBudget.unlimited()));
     FlushRetrier retry =
         new FlushRetrier(
             "test",
@@ -59,7 +60,7 @@ final class FlushCheckpointerTest {
   }
 
   private void save() {
-    loop.execute(checkpointer::saveAll);
+    loop.execute(checkpointer::saveRound);
     threads.pump();
   }
 

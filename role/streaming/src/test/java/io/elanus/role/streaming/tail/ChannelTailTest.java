@@ -18,6 +18,7 @@ import io.elanus.engine.log.FaultyWal;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.testkit.TestThreads;
@@ -43,6 +44,7 @@ final class ChannelTailTest {
   private final TestThreads threads = new TestThreads();
   private final FaultyWal wal = new FaultyWal(new MemoryWal());
   private final WalLog log = wal.open(PCHANNEL, 1, WalOpenOptions.DEFAULT).join();
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private final ChannelTail tail =
       new ChannelTail(
           log,
@@ -50,8 +52,8 @@ final class ChannelTailTest {
           HybridTs.ZERO,
           threads,
           new TailConfig(Long.toString(CAPACITY_BYTES), 1),
-          new TailMetrics(new SimpleMeterRegistry()),
-          new WalMemory(MemoryBudget.unlimited()));
+          new TailMetrics(meters),
+          new WalMemory(new GrowingRowStore(MemoryBudget.unlimited())));
   private long lastTick;
 
   private static final class Listener implements UnitListener {
@@ -155,10 +157,90 @@ final class ChannelTailTest {
     threads.pump();
     assertThat(other.calls).isEqualTo(calls);
 
-    tail.wakeAll();
+    tail.wakeLagging();
+    threads.pump();
+    assertThat(other.calls).isEqualTo(calls);
+
+    tail.demand(B, new HybridTs(1));
     threads.pump();
     assertThat(other.tick).isEqualTo(new HybridTs(1));
     assertThat(other.units).isEmpty();
+  }
+
+  @Test
+  void idleReaderRetainsNeitherCacheNorLog() {
+    subscribe(A, threads.loop("a", 100));
+    Listener idle = subscribe(B, threads.loop("b", 100));
+    threads.pump();
+
+    publish(A);
+    publish(A);
+    threads.pump();
+    assertThat(tail.cachedBytes()).isZero();
+    assertThat(tail.retentionPosition()).isEqualTo(tail.end().next());
+
+    publish(B);
+    assertThat(tail.retentionPosition()).isEqualTo(tail.end());
+    threads.pump();
+    assertThat(idle.units).hasSize(1);
+  }
+
+  @Test
+  void idleTickNeverPassesAnUnappliedUnit() {
+    publish(B);
+    TailCursor cursor = tail.openCursor(B, MessageId.NONE, threads.loop("b", 100), new Listener());
+    publish(A);
+    assertThat(cursor.idleUntil(HybridTs.ZERO)).isEqualTo(HybridTs.ZERO);
+    assertThat(cursor.idleUntil(new HybridTs(1))).isEqualTo(new HybridTs(2));
+
+    publish(B);
+    publish(A);
+    assertThat(cursor.idleUntil(new HybridTs(2))).isEqualTo(new HybridTs(2));
+    assertThat(cursor.idleUntil(new HybridTs(3))).isEqualTo(new HybridTs(4));
+
+    cursor.cancel();
+    publish(B);
+    assertThat(cursor.idleUntil(new HybridTs(4))).isEqualTo(new HybridTs(4));
+  }
+
+  @Test
+  void demandForTheFutureDoesNotHideAnEarlierOne() {
+    Listener reader = subscribe(B, threads.loop("b", 100));
+    threads.pump();
+    tail.demand(B, new HybridTs(1000));
+    tail.demand(B, new HybridTs(5));
+
+    tail.publishTick(new HybridTs(6));
+    threads.pump();
+
+    assertThat(reader.tick).isEqualTo(new HybridTs(6));
+  }
+
+  @Test
+  void readersThatCatchUpShareTheirLogReads() {
+    List<VChannel> vchannels = new ArrayList<>();
+    List<MessageId> starts = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      vchannels.add(VChannel.of(PCHANNEL, new CollectionId(i), 0));
+      starts.add(tail.end().next());
+      vchannels.forEach(this::publish);
+    }
+    List<Listener> readers = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      readers.add(new Listener());
+      tail.openCursor(vchannels.get(i), starts.get(i), threads.loop("r" + i, 100), readers.get(i))
+          .wake();
+    }
+
+    threads.pump();
+
+    for (int i = 0; i < 100; i++) {
+      assertThat(readers.get(i).units).hasSize(100 - i);
+      assertThat(readers.get(i).units).extracting(WalUnit::tick).isSorted().doesNotHaveDuplicates();
+      assertThat(readers.get(i).tick).isEqualTo(new HybridTs(lastTick));
+    }
+    double scanned = meters.get("milvus_wal_scan_message").counter().count();
+    assertThat(scanned).isBetween(1.0 * lastTick, 2.1 * lastTick);
   }
 
   @Test
