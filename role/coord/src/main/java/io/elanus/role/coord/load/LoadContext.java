@@ -10,6 +10,7 @@ import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /// The dependencies, load slots and view version counter that all shards share.
@@ -31,6 +32,10 @@ final class LoadContext {
   final ExponentialBackoff backoff;
   final LoadSlots slots;
   final Coalescer<ShardLoad> steps;
+
+  /// The loads that have taken a step since a node check last found them settled.
+  final TreeSet<CollectionId> unsettled = new TreeSet<>();
+
   private long lastVersion;
 
   LoadContext(

@@ -24,9 +24,10 @@ final class ScriptedTail implements WalTail {
   private final List<Reader> readers = new ArrayList<>();
   private final List<HybridTs> demanded = new ArrayList<>();
   private HybridTs lastTick;
+  private HybridTs idleTick = HybridTs.ZERO;
   private boolean holdsTicks;
 
-  private static final class Reader implements Subscription {
+  private final class Reader implements Subscription {
     final Loop loop;
     final Listener listener;
     volatile boolean cancelled;
@@ -38,6 +39,11 @@ final class ScriptedTail implements WalTail {
     Reader(Loop loop, Listener listener) {
       this.loop = loop;
       this.listener = listener;
+    }
+
+    @Override
+    public HybridTs idleUntil(HybridTs applied) {
+      return HybridTs.max(applied, idleTickAfter(applied));
     }
 
     @Override
@@ -78,6 +84,17 @@ final class ScriptedTail implements WalTail {
     deliver(reader, new TailBatch(List.of(), lastTick, new MessageId(log.size())));
     readers.add(reader);
     return reader;
+  }
+
+  private synchronized HybridTs idleTickAfter(HybridTs applied) {
+    return log.isEmpty() || applied.isAtLeast(log.getLast().tick()) ? idleTick : applied;
+  }
+
+  /// Advances time without delivering a batch, as a periodic tick does, and returns the new tick.
+  synchronized HybridTs passIdleTime() {
+    lastTick = nextTick();
+    idleTick = lastTick;
+    return idleTick;
   }
 
   private void deliver(Reader reader, TailBatch batch) {
