@@ -245,7 +245,7 @@ final class ExplainPage {
     }
     String indexed = text(step, "rows.indexed");
     if (!indexed.isEmpty()) {
-      description.append("; ").append(indexed).append(" rows have a vector index");
+      description.append("; ").append(indexed).append(" vectors are quantized");
     }
     return description.toString();
   }

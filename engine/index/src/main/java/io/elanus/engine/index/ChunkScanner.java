@@ -1,5 +1,6 @@
 package io.elanus.engine.index;
 
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
@@ -15,8 +16,8 @@ import io.elanus.engine.index.vector.sparse.SparseRows;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Runs an exact search over the chunks of a growing segment and accumulates the hits across
-/// chunks. The scores equal those of [VectorIndexBuilder#exact].
+/// Searches the chunks of a growing segment and accumulates the hits across chunks. The scores equal
+/// those of [VectorIndexBuilder#exact], and so do the hits unless a chunk has [ScanCodes].
 ///
 /// Not thread-safe. A chunk's memory must stay open until [#scan] returns.
 public final class ChunkScanner {
@@ -58,13 +59,16 @@ public final class ChunkScanner {
       }
       return;
     }
-    MemorySegment norms = metric == MetricType.COSINE ? chunk.norms : null;
-    VectorRows vectors = VectorRows.of(chunk.vectors, metric, norms);
+    VectorRows vectors = chunk.toRows(metric);
     SearchScratch scratch = SearchScratch.POOL.acquire();
     try {
       for (int q = from; q < to; q += QUERY_BATCH_SIZE) {
         scratch.queries.set(vectors, queries, q, Math.min(QUERY_BATCH_SIZE, to - q), outs);
-        ExactScan.scan(vectors, chunk.firstRow, params, filter, scratch);
+        if (chunk.codes == null) {
+          ExactScan.scan(vectors, chunk.firstRow, params, filter, scratch);
+        } else {
+          chunk.codes.scan(vectors, chunk.encoded, chunk.firstRow, params, filter, scratch);
+        }
         scratch.queries.clear();
       }
     } finally {
@@ -88,7 +92,7 @@ public final class ChunkScanner {
       found[q].reset(outs[q].k(), metric);
     }
     new ChunkScanner(queries, metric, params, found)
-        .scan(new Chunk(chunk.vectors.vectors(), chunk.norms, 0), from, to, accepted);
+        .scan(new Chunk(chunk.vectors.vectors(), chunk.norms, 0, chunk.codes, chunk.encoded), from, to, accepted);
     for (int q = from; q < to; q++) {
       for (int i = 0; i < found[q].size(); i++) {
         int row = chunk.firstRow + ordinals.rowAt(found[q].rowAt(i));
@@ -107,5 +111,22 @@ public final class ChunkScanner {
   /// @param vectors the vectors, in native memory
   /// @param norms their inverse norms; null if the data type does not support COSINE
   /// @param firstRow the segment row number of the first row; a multiple of 64
-  public record Chunk(Column vectors, @Nullable MemorySegment norms, int firstRow) {}
+  /// @param codes the codes of the first `encoded` non-null vectors, if any
+  public record Chunk(
+      Column vectors, @Nullable MemorySegment norms, int firstRow, @Nullable ScanCodes codes, int encoded) {
+    /// Creates a chunk without codes.
+    public Chunk(Column vectors, @Nullable MemorySegment norms, int firstRow) {
+      this(vectors, norms, firstRow, null, /* encoded= */ 0);
+    }
+
+    /// Returns a copy whose first `count` non-null vectors have codes.
+    public Chunk withCodes(ScanCodes newCodes, int count) {
+      return new Chunk(vectors, norms, firstRow, newCodes, count);
+    }
+
+    /// Returns the non-null dense vectors for scoring with `metric`.
+    public VectorRows toRows(MetricType metric) {
+      return VectorRows.of(vectors.vectors(), metric, metric == MetricType.COSINE ? norms : null);
+    }
+  }
 }

@@ -46,7 +46,6 @@ final class GrowingChunk {
   private volatile SegmentArena.Block block = SegmentArena.Block.EMPTY;
 
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
-  private final Map<FieldId, InterimIndexSlot> indexSlots = new ConcurrentHashMap<>();
 
   GrowingChunk(
       List<FieldSchema> fields, int firstRow, int capacity, SegmentArena arena, ReadEpochs epochs) {
@@ -156,18 +155,8 @@ final class GrowingChunk {
     return new ColumnBatch(rows, all);
   }
 
-  /// Returns the interim index slot of a vector field. The chunk must be full.
-  InterimIndexSlot indexSlot(FieldId field) {
-    return indexSlots.computeIfAbsent(
-        field, id -> new InterimIndexSlot(firstRow, columns[columnIndexOf(id)].view(capacity)));
-  }
-
   long sizeBytes() {
     long total = blockBytes();
-    for (InterimIndexSlot indexSlot : indexSlots.values()) {
-      VectorIndex index = indexSlot.index();
-      total += index == null ? 0 : index.sizeBytes();
-    }
     for (TermIndex index : terms.values()) {
       total += index.sizeBytes();
     }

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment.growing;
 
+import java.util.Map;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -23,18 +24,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Runs vector searches on the chunks of a growing segment. A full chunk is searched through its
-/// interim index if it has one; all other rows are scanned.
-///
-/// An interim index is a temporary in-memory index ([InterimIndexSlot]).
+/// Runs vector searches on the chunks of a growing segment, with their [GrowingCodes] if they have
+/// any.
 ///
 /// Thread-safe.
 final class GrowingSearcher {
   private final CollectionSchema schema;
   private final GrowingChunks chunks;
   private final FunctionBackfill backfill;
+  private final Map<FieldId, GrowingCodes> codes;
 
-  GrowingSearcher(CollectionSchema schema, GrowingChunks chunks, FunctionBackfill backfill) {
+  GrowingSearcher(CollectionSchema schema, GrowingChunks chunks, FunctionBackfill backfill, Map<FieldId, GrowingCodes> codes) {
+    this.codes = codes;
     this.schema = schema;
     this.chunks = chunks;
     this.backfill = backfill;
@@ -68,41 +69,16 @@ final class GrowingSearcher {
       scan.scan(computed.forScan(selection.bound(), 0), fromQuery, toQuery, set);
       return;
     }
+    GrowingCodes encoded = spec.isExhaustive() ? null : codes.get(field.id());
     for (GrowingChunk chunk : chunks.all()) {
       int count = Math.min(chunk.capacity, selection.bound() - chunk.firstRow);
       if (count <= 0) {
         break;
       }
-      InterimIndexSlot slot =
-          count == chunk.capacity && !spec.isExhaustive() ? chunk.indexSlot(field.id()) : null;
-      VectorIndex index = slot == null ? null : slot.index();
-      if (slot != null && index != null && index.metric() == spec.metric()) {
-        searchIndex(index, chunk.firstRow, slot.sliceFilter(set), spec, fromQuery, toQuery, outs);
-        continue;
-      }
-      GrowingColumn column = chunk.column(chunk.columnIndexOf(field.id()));
-      scan.scan(column.forScan(count, chunk.firstRow), fromQuery, toQuery, set);
-      if (slot != null) {
-        slot.recordScans(toQuery - fromQuery);
-      }
-    }
-  }
-
-  private static void searchIndex(
-      VectorIndex index,
-      int firstRow,
-      @Nullable RowSet rows,
-      SearchSpec spec,
-      int fromQuery,
-      int toQuery,
-      TopK[] outs) {
-    SearchParams params = spec.paramsFor(index.type());
-    TopK found = new TopK();
-    for (int q = fromQuery; q < toQuery; q++) {
-      index.search(spec.queries(), q, spec.k(), params, rows, found);
-      for (int i = 0; i < found.size(); i++) {
-        outs[q].offer(firstRow + found.rowAt(i), found.scoreAt(i));
-      }
+      ChunkScanner.Chunk vectors =
+          chunk.column(chunk.columnIndexOf(field.id())).forScan(count, chunk.firstRow);
+      scan.scan(
+          encoded == null ? vectors : encoded.attachTo(vectors, spec.metric()), fromQuery, toQuery, set);
     }
   }
 

@@ -1,5 +1,9 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.base.schema.MetricType;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
@@ -49,6 +53,12 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: there is one writer at a time, and readers see the rows published before their
 /// call. Readers must hold a [pin][GrowingRowStore#pin] of the store that has the rows.
 public final class GrowingSegment implements Segment {
+  /// Fewer rows are scored about as fast as a query is prepared and their codes are read.
+  private static final int MIN_ROWS_TO_ENCODE = 1024;
+
+  /// The number of new rows that is worth a call to [#encode].
+  private static final int ENCODING_STEP_ROWS = 64;
+
 
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
   private final CollectionSchema schema;
@@ -57,10 +67,11 @@ public final class GrowingSegment implements Segment {
   private final boolean stringKeys;
   private final SegmentArena arena;
 
-  /// Cancelled by [#retire] to stop interim index builds.
+  /// Cancelled by [#retire] to stop [#encode].
   private final Cancellation retired = new Cancellation();
 
-  private final MemoryBudget budget;
+  private final Map<FieldId, GrowingCodes> codes = new ConcurrentHashMap<>();
+  private final AtomicBoolean isEncodingClaimed = new AtomicBoolean();
   private final SegmentRefCount refCount = new SegmentRefCount(this::free);
   private final GrowingRows content;
   private final GrowingChunks chunks;
@@ -71,6 +82,9 @@ public final class GrowingSegment implements Segment {
 
   /// The number of published rows. `chunks` has more while another consumer is ahead.
   private volatile int rows;
+
+  /// The number of rows at the last successful [#claimEncoding]. Only the writer uses it.
+  private int claimedRows;
 
   private long lastTs;
   private long lastDeleteTs;
@@ -91,14 +105,13 @@ public final class GrowingSegment implements Segment {
   public GrowingSegment(GrowingRows content) {
     this.content = content;
     this.schema = content.schema();
-    this.budget = content.store().budget();
-    this.arena = new SegmentArena(budget);
+    this.arena = new SegmentArena(content.store().budget());
     this.chunks = content.chunks();
     this.keys =
         new GrowingKeyIndex(schema.primaryKey().id(), chunks, arena, content.store().epochs());
     this.deletes = new DeletedRows(arena);
     this.backfill = new FunctionBackfill(_ -> chunks.batches(rows), arena, Cancellation.NONE);
-    this.searcher = new GrowingSearcher(schema, chunks, backfill);
+    this.searcher = new GrowingSearcher(schema, chunks, backfill, codes);
     this.keyField = schema.primaryKey();
     this.stringKeys = keyField.type() != DataType.INT64;
   }
@@ -108,15 +121,7 @@ public final class GrowingSegment implements Segment {
     content.close();
   }
 
-  /// Opens the workspace for an interim index (see [InterimIndexSlot]). It is closed with the
-  /// segment's rows at the latest. The caller must have retained the segment.
-  public Workspace openIndexWorkspace() {
-    Workspace workspace = Workspace.open(budget, "an interim index", retired);
-    chunks.arena().attach(workspace::close);
-    return workspace;
-  }
-
-  /// Releases the owner's reference, and cancels interim index builds so that they release theirs.
+  /// Releases the owner's reference, and cancels [#encode] so that its caller releases theirs.
   public void retire() {
     retired.cancel(
         DbException.withMessageSuffix(ErrorCode.CANCELED, "the growing segment was released"));
@@ -146,7 +151,8 @@ public final class GrowingSegment implements Segment {
 
   @Override
   public long memoryBytes() {
-    return chunks.sizeBytes() + keys.sizeBytes() + deletes.sizeBytes() + backfill.sizeBytes();
+    long codeBytes = codes.values().stream().mapToLong(GrowingCodes::sizeBytes).sum();
+    return codeBytes + chunks.sizeBytes() + keys.sizeBytes() + deletes.sizeBytes() + backfill.sizeBytes();
   }
 
   /// Copies a batch into the segment and publishes it atomically. Only the writer may call this.
@@ -323,35 +329,49 @@ public final class GrowingSegment implements Segment {
     }
   }
 
-  /// Returns the number of rows that are covered by an interim index on `field`.
+  /// Returns the number of vectors of `field` that have codes.
   public int indexedRows(FieldId field) {
-    if (schema.field(field) == null) {
-      return 0;
-    }
-    int indexed = 0;
-    int published = rows();
-    for (GrowingChunk chunk : chunks.all()) {
-      boolean isFull = chunk.firstRow + chunk.capacity <= published;
-      indexed += isFull && chunk.indexSlot(field).index() != null ? chunk.capacity : 0;
-    }
-    return indexed;
+    GrowingCodes encoded = codes.get(field);
+    return encoded == null ? 0 : encoded.encodedVectors();
   }
 
-  /// Claims the chunks that have been scanned often enough to justify an interim index on `field`.
-  /// Each slot is returned only once. The caller must retain the segment while it builds the
-  /// indexes.
-  public List<InterimIndexSlot> claimIndexBuilds(FieldId field) {
-    if (schema.field(field) == null) {
-      return List.of();
+  /// Returns whether enough rows have been appended for a call to [#encode], and no such call is
+  /// pending. If so, the caller must arrange for one. Only the writer may call this.
+  public boolean claimEncoding() {
+    boolean isDue = rows >= MIN_ROWS_TO_ENCODE && rows - claimedRows >= ENCODING_STEP_ROWS;
+    if (isDue && isEncodingClaimed.compareAndSet(false, true)) {
+      claimedRows = rows;
+      return true;
     }
-    List<InterimIndexSlot> slots = new ArrayList<>(0);
-    int published = rows();
+    return false;
+  }
+
+  /// Gives the vectors that are published by now their [ScanCodes], which make searches faster but
+  /// not quite exact. The caller must have retained the segment.
+  ///
+  /// @param metrics the fields to encode, which must [suit][ScanCodes#suits] codes, with the metric
+  ///   of their searches
+  /// @throws DbException CANCELED once the segment is retired, or if there is no room for codes
+  public void encode(Map<FieldId, MetricType> metrics) {
+    // Rows that arrive from now on need another call.
+    isEncodingClaimed.set(false);
+    int published = rows;
+    metrics.forEach((field, metric) -> {
+      if (schema.field(field) != null) {
+        encode(codes.computeIfAbsent(field, _ -> new GrowingCodes(field, metric, arena)), published);
+      }
+    });
+  }
+
+  private void encode(GrowingCodes target, int published) {
     for (GrowingChunk chunk : chunks.all()) {
-      if (chunk.firstRow + chunk.capacity <= published && chunk.indexSlot(field).tryClaimBuild()) {
-        slots.add(chunk.indexSlot(field));
+      int count = Math.min(chunk.capacity, published - chunk.firstRow);
+      if (count > 0) {
+        try (var _ = content.store().pin()) {
+          target.encode(chunk, count, retired);
+        }
       }
     }
-    return slots;
   }
 
   @Override

@@ -1,5 +1,15 @@
 package io.elanus.engine.segment.growing;
 
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,7 +42,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Tests write ordering, concurrent reads, interim indexes and memory release in [GrowingSegment].
+/// Tests write ordering, concurrent reads, quantized vectors and memory release in [GrowingSegment].
 ///
 /// Rows come from [SegmentFixtures]: `pk`, the 4-dimensional `vec`, and the scalars `num`, `text`,
 /// `real` and `arr` (field ids 100 to 105). The string form of key 1 is `k1`.
@@ -105,8 +115,8 @@ class GrowingSegmentTest {
             Map.of());
 
     assertThat(hits(segment, spec, segment.select(ts(20), null))).isEmpty();
+    segment.encode(Map.of(added, MetricType.L2));
     assertThat(segment.indexedRows(added)).isZero();
-    assertThat(segment.claimIndexBuilds(added)).isEmpty();
   }
 
   @Test
@@ -120,55 +130,56 @@ class GrowingSegmentTest {
     assertThat(segment.retain()).isFalse();
   }
 
-  @Test
-  void frequentlyScannedChunkGetsInterimIndex() {
-    GrowingSegment segment = new GrowingSegment(schema);
-    int count = 40_000; // The last full chunk holds the rows [16384, 32768).
-    for (int first = 0; first < count; first += 1000) {
-      List<SegmentFixtures.Row> rows = new ArrayList<>();
-      for (int i = 0; i < 1000; i++) {
-        rows.add(SegmentFixtures.row(rng, first + i));
+  @ParameterizedTest
+  @CsvSource({"L2, false", "COSINE, false", "IP, true"})
+  void encodedVectorsGiveTheHitsOfAnExactScan(MetricType metric, boolean hasNulls) {
+    FieldSchema key = FieldSchema.of(100, "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
+    FieldSchema plain = FieldSchema.of(101, "vec", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "40"));
+    FieldSchema vector = hasNulls ? plain.withFlags(FieldSchema.Flags.NULLABLE) : plain;
+    GrowingSegment segment = new GrowingSegment(schema.withFields(List.of(key, vector)));
+    SplittableRandom random = new SplittableRandom(1);
+    // The last batches stay without codes, and no batch ends with a group or a chunk.
+    for (int first = 0; first < 7000; first += 350) {
+      ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 350);
+      IntStream.range(first, first + 350).forEach(keys::addInteger);
+      segment.append(
+          new ColumnBatch(
+              350, Map.of(key.id(), keys.build(), vector.id(), randomVectors(random, 350, hasNulls))),
+          ts(10 + first));
+      assertThat(segment.claimEncoding()).isEqualTo(first >= 700 && first <= 6300);
+      if (first >= 700 && first < 6300) {
+        segment.encode(Map.of(vector.id(), metric));
       }
-      segment.append(SegmentFixtures.batch(rows, /* stringKeys= */ true), ts(10 + first));
     }
-    segment.applyDeletes(PrimaryKeys.of(SegmentFixtures.stringKey(20_000)), new long[] {100_000});
-    SegmentFilter filter =
-        SegmentFilter.compile("pk != \"" + SegmentFixtures.stringKey(20_001) + "\"", schema);
-    Selection selection = segment.select(ts(100_000), filter);
-    float[] query = {1, 2, 3, 4};
-    SearchSpec spec =
-        new SearchSpec(
-            SegmentFixtures.VECTOR,
-            MetricType.L2,
-            SegmentFixtures.queries(query),
-            /* k= */ 100,
-            Map.of("ef", "400"));
-    List<Integer> scanned = hits(segment, spec, selection);
-    assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
-    // A chunk qualifies for an index after 2,000 scans.
-    for (int i = 0; i < 2000; i++) {
-      hits(segment, spec, selection);
+    segment.applyDeletes(
+        PrimaryKeys.of(LongStream.range(0, 2000).map(i -> 3 * i).toArray()),
+        LongStream.range(0, 2000).map(_ -> 8000).toArray());
+
+    assertThat(segment.indexedRows(vector.id())).isBetween(hasNulls ? 4500 : 6200, 6300);
+    for (long readTs : new long[] {1500, 7500, 9000}) {
+      Selection selection = segment.select(ts(readTs), null);
+      for (int k : new int[] {1, 10, 100}) {
+        SearchSpec spec = new SearchSpec(vector.id(), metric, randomVectors(random, 1, false), k, Map.of());
+        assertThat(hits(segment, spec, selection))
+            .containsExactlyInAnyOrderElementsOf(hits(segment, spec.exhaustive(), selection));
+      }
     }
+  }
 
-    List<InterimIndexSlot> slots = segment.claimIndexBuilds(SegmentFixtures.VECTOR);
-    assertThat(slots).hasSize(1);
-    assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
-    BuildParams params = IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "16"));
-    slots.forEach(slot ->
-        slot.publish(
-            VectorIndexBuilder.build(
-                params,
-                MetricType.L2,
-                slot.vectors(),
-                BuildContext.singleThreaded(/* seed= */ 1))));
-
-    List<Integer> found = hits(segment, spec, selection);
-    assertThat(found).doesNotContain(20_000, 20_001);
-    found.retainAll(scanned);
-    assertThat(found).hasSizeGreaterThan(97);
-    // A read at an earlier timestamp sees only part of the indexed chunk.
-    assertThat(hits(segment, spec, segment.select(ts(10 + 20_000), null)))
-        .allMatch(row -> row < 21_000);
+  private static Column randomVectors(SplittableRandom random, int rows, boolean hasNulls) {
+    ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT_VECTOR, 40, rows);
+    float[] values = new float[40];
+    for (int row = 0; row < rows; row++) {
+      for (int i = 0; i < values.length; i++) {
+        values[i] = (float) random.nextGaussian();
+      }
+      if (hasNulls && row % 5 == 0) {
+        builder.addNull();
+      } else {
+        builder.addFloatVector(values, 0);
+      }
+    }
+    return builder.build();
   }
 
   private static List<Integer> hits(GrowingSegment segment, SearchSpec spec, Selection selection) {

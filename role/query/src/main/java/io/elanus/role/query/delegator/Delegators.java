@@ -33,7 +33,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   private final DelegatorDeps deps;
   private final WorkPool deleteWorkers;
-  private final GrowingIndexer indexer;
+  private final GrowingEncoder encoder;
   private final Map<VChannel, ShardDelegator> shards = new ConcurrentHashMap<>();
   private final Map<PChannel, Served> pchannels = new ConcurrentHashMap<>();
 
@@ -44,7 +44,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     this.deps = deps;
     this.deleteWorkers =
         deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
-    this.indexer = new GrowingIndexer(deps.threads());
+    this.encoder = new GrowingEncoder(deps.threads());
     deps.metrics().gauge("read_task_ready_len", deps.pool(), pool -> pool.queued());
     deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
   }
@@ -106,7 +106,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     ShardDelegator existing = shards.get(vchannel);
     if (existing == null) {
       ShardDelegator created =
-          new ShardDelegator(request, deps, indexer, deleteWorkers, this::remove);
+          new ShardDelegator(request, deps, encoder, deleteWorkers, this::remove);
       existing = shards.putIfAbsent(vchannel, created);
       if (existing == null) {
         deps.metrics().addShards(1);
@@ -192,7 +192,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     for (ShardDelegator shard : List.copyOf(shards.values())) {
       shard.stop();
     }
-    indexer.close();
+    encoder.close();
     deleteWorkers.close();
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import org.jspecify.annotations.Nullable;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.schema.CollectionSchema;
@@ -56,6 +57,11 @@ final class GrowingSegmentSet {
     }
     existing.segment.append(insert.rows(), tick);
     return isNew;
+  }
+
+  @Nullable GrowingSegment get(SegmentId id) {
+    Growing entry = growing.get(id);
+    return entry == null ? null : entry.segment;
   }
 
   void delete(DeleteBuffer.Entry delete, long[] ticks) {

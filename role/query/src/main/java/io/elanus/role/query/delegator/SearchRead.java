@@ -75,7 +75,6 @@ final class SearchRead extends ShardRead {
 
   @Override
   CompletableFuture<ReadResponse> merge() {
-    shard().indexer().onSearched(targets, spec.field(), view().schema());
     // Local segments come first, then remote nodes, which is how OutputFetcher numbers them.
     List<HitSource> sources = work().hits();
     long searched = work().searchedRows();

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -54,7 +55,7 @@ final class ShardDelegator implements WalTail.Listener {
 
   private final VChannel vchannel;
   private final DelegatorDeps deps;
-  private final GrowingIndexer indexer;
+  private final GrowingEncoder encoder;
   private final Loop loop;
   private final GuaranteeWaitQueue waiters;
   private final ActiveReads activeReads = new ActiveReads();
@@ -99,10 +100,10 @@ final class ShardDelegator implements WalTail.Listener {
   ShardDelegator(
       WatchShard request,
       DelegatorDeps deps,
-      GrowingIndexer indexer,
+      GrowingEncoder encoder,
       Executor deleteWorkers,
       Consumer<ShardDelegator> onClose) {
-    this.indexer = indexer;
+    this.encoder = encoder;
     this.vchannel = request.recovery().checkpoint().vchannel();
     this.deps = deps;
     this.growing = new GrowingSegmentSet(deps.rows());
@@ -149,10 +150,6 @@ final class ShardDelegator implements WalTail.Listener {
 
   ActiveReads activeReads() {
     return activeReads;
-  }
-
-  GrowingIndexer indexer() {
-    return indexer;
   }
 
   /// Returns a future that completes when WAL replay has caught up.
@@ -248,7 +245,14 @@ final class ShardDelegator implements WalTail.Listener {
   /// Applies a message and returns whether a new view must be published.
   private boolean apply(WalMessage message) {
     return switch (message.body()) {
-      case Message.Insert insert -> growing.insert(insert, schema.schema(), message.timeTick());
+      case Message.Insert insert -> {
+        boolean isNew = growing.insert(insert, schema.schema(), message.timeTick());
+        GrowingSegment segment = growing.get(insert.segmentId());
+        if (segment != null) {
+          encoder.onAppended(segment, schema);
+        }
+        yield isNew;
+      }
       case Message.Delete delete -> {
         delete(new DeleteBuffer.Entry(delete.partitionId(), delete.keys(), message.timeTick()));
         yield false;

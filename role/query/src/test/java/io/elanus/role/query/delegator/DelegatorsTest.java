@@ -1,5 +1,7 @@
 package io.elanus.role.query.delegator;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -487,7 +489,7 @@ class DelegatorsTest {
             Objects.requireNonNull(stored.column(TestShard.VECTOR)),
             BuildContext.singleThreaded(/* seed= */ 1));
     shard.store.put("indexes/1", out -> VectorIndexFormat.write(index, out));
-    shard.indexes = List.of(index());
+    shard.indexes = List.of(index("HNSW"));
     SegmentMeta indexed =
         shard.withIndex(
             meta,
@@ -515,26 +517,22 @@ class DelegatorsTest {
     stored.release();
   }
 
-  @Test
-  void buildsInterimIndexForHotGrowingSegment() {
-    shard.indexes = List.of(index());
+  @ParameterizedTest
+  @CsvSource({"HNSW, 4096", "FLAT, 0"})
+  void quantizesGrowingVectorsUnlessTheIndexIsExact(String indexType, int expectedRows) {
+    shard.indexes = List.of(index(indexType));
     watch();
-    Row[] batch = new Row[40_000];
+    Row[] batch = new Row[4100];
     for (int i = 0; i < batch.length; i++) {
       batch[i] = new Row(i, 1, i);
     }
     shard.insert(1, batch);
-    assertThat(indexedRows()).isZero();
-    // 2,000 queries trigger the build. Only the chunk [16384, 32768) is full and large enough.
-    for (int i = 0; i < 4; i++) {
-      threads.await(shard.search(shard.tail.lastTick(), 5, Map.of(), new float[500]));
-    }
 
-    assertThat(indexedRows()).isEqualTo(16_384);
     ReadResponse.Hits hits =
         (ReadResponse.Hits)
-            threads.await(shard.search(shard.tail.lastTick(), 5, Map.of("ef", "64"), 20_000.2f));
-    assertThat(hits.keys().keyAt(0)).isEqualTo(20_000L);
+            threads.await(shard.search(shard.tail.lastTick(), 5, Map.of(), 2000.2f));
+    assertThat(hits.keys().keyAt(0)).isEqualTo(2000L);
+    assertThat(indexedRows()).isEqualTo(expectedRows);
   }
 
   private long indexedRows() {
@@ -547,14 +545,14 @@ class DelegatorsTest {
         .sum();
   }
 
-  private static IndexMeta index() {
+  private static IndexMeta index(String type) {
     return new IndexMeta(
         new IndexId(1),
         TestShard.COLLECTION,
         TestShard.VECTOR,
         "i",
-        Map.of("index_type", "HNSW"),
-        Map.of("index_type", "HNSW", "metric_type", "L2"),
+        Map.of("index_type", type),
+        Map.of("index_type", type, "metric_type", "L2"),
         HybridTs.ZERO);
   }
 

@@ -83,6 +83,10 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   static final PartitionId PARTITION = new PartitionId(70);
   static final FieldId KEY = new FieldId(100);
   static final FieldId VECTOR = new FieldId(101);
+
+  /// The smallest dimension whose vectors are quantized.
+  private static final int DIM = 32;
+
   static final FieldId TAG = new FieldId(102);
 
   /// A sparse vector field whose only term is the row's tag.
@@ -90,7 +94,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   static final NodeId NODE = new NodeId(1);
 
-  /// A test row. `tag` distinguishes versions of a key, and the vector is `(x, 0)`.
+  /// A test row. `tag` distinguishes versions of a key, and the vector is `(x, 0, ..., 0)`.
   record Row(long key, long tag, float x) {}
 
   final Threads threads;
@@ -190,7 +194,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
             FieldSchema.of(KEY.value(), "pk", DataType.INT64)
                 .withFlags(FieldSchema.Flags.PRIMARY_KEY),
             FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
-                .withTypeParams(Map.of("dim", "2")),
+                .withTypeParams(Map.of("dim", Integer.toString(DIM))),
             FieldSchema.of(TAG.value(), "tag", DataType.INT64),
             FieldSchema.of(TERMS.value(), "terms", DataType.SPARSE_FLOAT_VECTOR)));
   }
@@ -243,14 +247,14 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   static ColumnBatch batch(List<Row> rows) {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, rows.size());
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows.size());
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, rows.size());
     ColumnBuilder tags = new ColumnBuilder(DataType.INT64, 0, rows.size());
     ColumnBuilder terms = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, rows.size());
     for (Row row : rows) {
       ByteBuffer term = ByteBuffer.allocate(8).order(ByteOrder.LITTLE_ENDIAN);
       terms.addBytes(term.putInt((int) row.tag).putFloat(1).array());
       keys.addInteger(row.key);
-      vectors.addFloatVector(new float[] {row.x, 0}, 0);
+      vectors.addFloatVector(Arrays.copyOf(new float[] {row.x}, DIM), 0);
       tags.addInteger(row.tag);
     }
     Map<FieldId, Column> columns = new TreeMap<>();
@@ -442,9 +446,9 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
 
   CompletableFuture<ReadResponse> search(
       Span span, HybridTs guarantee, int k, Map<String, String> params, float... queries) {
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, queries.length);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, queries.length);
     for (float query : queries) {
-      vectors.addFloatVector(new float[] {query, 0}, 0);
+      vectors.addFloatVector(Arrays.copyOf(new float[] {query}, DIM), 0);
     }
     return delegators.read(
         CallContext.background("search").withSpan(span),

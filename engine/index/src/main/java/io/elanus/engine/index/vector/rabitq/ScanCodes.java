@@ -106,9 +106,10 @@ public final class ScanCodes {
       @Nullable RowSet filter,
       SearchScratch scratch) {
     int accepted = filter == null ? rows.count() : filter.count(firstRow, rows.count());
+    TopK first = scratch.queries.out(0);
     if (params.reproducible()
         || accepted < rows.count() / MIN_SAVING
-        || scratch.queries.out(0).k() > accepted / MIN_SAVING) {
+        || (!first.isFull() && first.k() > accepted / MIN_SAVING)) {
       ExactScan.scan(rows, firstRow, params, filter, scratch);
       return;
     }

@@ -1,0 +1,81 @@
+package io.elanus.role.query.delegator;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.WorkPool;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.IndexFamilies;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
+import io.elanus.engine.segment.growing.GrowingSegment;
+import io.elanus.wire.meta.IndexMeta;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Quantizes the vectors of growing segments in the background as they arrive, so that searches
+/// score only a small part of them.
+///
+/// Thread-safe. Segments are encoded one at a time on a dedicated thread.
+final class GrowingEncoder implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(GrowingEncoder.class);
+  private static final int MAX_QUEUED_SEGMENTS = 4096;
+
+  private final WorkPool pool;
+
+  GrowingEncoder(Threads threads) {
+    this.pool = threads.pool("query/growing-encoder", 1, MAX_QUEUED_SEGMENTS);
+  }
+
+  /// Schedules the encoding of a segment's new rows, if it has enough. The caller must hold a
+  /// reference to the segment.
+  void onAppended(GrowingSegment segment, ShardSchema schema) {
+    if (!segment.claimEncoding() || !segment.retain()) {
+      return;
+    }
+    try {
+      pool.execute(() -> {
+        try {
+          segment.encode(approximateFields(schema));
+        } catch (DbException e) {
+          // The segment was released, or there is no room. Rows without codes are all scored.
+          log.debug("stopped encoding a growing segment", e);
+        } finally {
+          segment.release();
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      segment.encode(Map.of()); // Only gives up the claim, so that the next append retries.
+      segment.release();
+    }
+  }
+
+  /// Returns the metrics of the vector fields whose index is not required to be exact.
+  private static Map<FieldId, MetricType> approximateFields(ShardSchema schema) {
+    Map<FieldId, MetricType> metrics = new TreeMap<>();
+    for (FieldSchema field : schema.schema().fields()) {
+      IndexMeta index = schema.index(field.id());
+      IndexType type = schema.indexType(field.id());
+      String metric = index == null ? null : index.buildParams().get(IndexParamKeys.METRIC_TYPE);
+      if (ScanCodes.suits(field.type(), field.dim())
+          && metric != null
+          && type != null
+          && !IndexFamilies.of(type).isBruteForce()) {
+        metrics.put(field.id(), MetricType.ofName(metric));
+      }
+    }
+    return metrics;
+  }
+
+  /// Cancels the queued work and stops the thread. Idempotent.
+  @Override
+  public void close() {
+    pool.cancel();
+    pool.close();
+  }
+}
