@@ -128,8 +128,12 @@ final class FieldDataReader {
   private static Column readScalars(FieldData field, DataType type) {
     ScalarField scalars = field.getScalars();
     int size = sizeOf(scalars);
+    int rows = Math.max(size, field.getValidDataCount());
+    // The serialized size bounds the variable-width values, so their buffer never has to grow.
     ColumnBuilder out =
-        new ColumnBuilder(type, /* dim= */ 0, Math.max(size, field.getValidDataCount()));
+        type.isVariableWidth()
+            ? new ColumnBuilder(type, /* dim= */ 0, rows, scalars.getSerializedSize())
+            : new ColumnBuilder(type, /* dim= */ 0, rows);
     expand(field, size, out, adder(field, type, out));
     return out.build();
   }

@@ -32,6 +32,7 @@ final class ProxyMetrics {
   private final Clock clock;
   private final Duration slowThreshold;
   private final ConcurrentMap<String, Meters> operations = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, Counter> rowCounters = new ConcurrentHashMap<>();
   private final Counter cacheHits;
   private final Counter cacheMisses;
 
@@ -96,7 +97,9 @@ final class ProxyMetrics {
   /// Adds to a row counter such as `insert_vectors_count` or `search_vectors_count`.
   void recordRows(String meter, long rows) {
     if (rows > 0) {
-      registry.counter("milvus_proxy_" + meter).increment((double) rows);
+      rowCounters
+          .computeIfAbsent(meter, name -> registry.counter("milvus_proxy_" + name))
+          .increment((double) rows);
     }
   }
 

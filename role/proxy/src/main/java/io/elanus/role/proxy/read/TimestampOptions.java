@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /// The options of a request for parsing and formatting TIMESTAMPTZ values.
 ///
@@ -30,11 +31,13 @@ import java.util.Map;
 /// @param zone the zone of literals without an offset, and of output values
 /// @param timeFields the date-time components to return instead of a string; empty for a string
 public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
+  private static final Pattern SEPARATOR = Pattern.compile("[, ]+");
+
   /// Parses `timezone`, which defaults to that of the collection, and `time_fields`. Throws
   /// PARAMETER_INVALID for an unknown zone or component.
   public static TimestampOptions of(CachedCollection collection, Map<String, String> params) {
     List<ChronoField> timeFields = new ArrayList<>();
-    for (String name : RequestParams.getString(params, "time_fields").split("[, ]+", -1)) {
+    for (String name : SEPARATOR.split(RequestParams.getString(params, "time_fields"), -1)) {
       if (!name.isEmpty()) {
         timeFields.add(parseField(name));
       }
