@@ -119,11 +119,11 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
-                <delete file="${project.build.directory}/elanus/elanus.jsa"/>
+                <delete dir="${project.build.directory}/elanus/aot"/>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/elanus/lib" overwrite="true" preservelastmodified="true"/>
-                <!-- Records the CDS archive. A failure is not fatal: the server only starts more slowly. -->
+                <!-- Records the AOT cache. A failure is not fatal: the server only starts and warms up more slowly. -->
                 <exec executable="${project.basedir}/../bin/elanus" failonerror="false" output="${project.build.directory}/training.log" timeout="180000">
-                  <env key="ELANUS_CDS_OUTPUT" value="${project.build.directory}/elanus/elanus.jsa"/>
+                  <env key="ELANUS_BUILDING" value="1"/>
                   <arg value="train"/>
                 </exec>
                 <!-- The launcher compares this checksum with the sources to decide whether to rebuild. -->

@@ -39,6 +39,7 @@ final class RoleCommand {
               "lost the cluster session or leadership (" + cause.getMessage() + "): stopping");
           ended.completeExceptionally(cause);
         });
+    HeapTrimmer.forThisJvm().runUntil(ended);
     return ended.handle((_, lost) -> lost == null ? 0 : EXIT_SESSION_LOST).join();
   }
 

@@ -28,7 +28,7 @@ final class StandaloneCommand {
     }
     ShutdownSignal signal = ShutdownSignal.closing(node);
     System.out.println(readyLine(node));
-    signal.closed().join();
+    HeapTrimmer.forThisJvm().runUntil(signal.closed());
     return 0;
   }
 

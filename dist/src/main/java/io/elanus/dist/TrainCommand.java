@@ -9,11 +9,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Starts, exercises and restarts a temporary server. The build runs this once to record the class
-/// data sharing (CDS) archive that speeds up startup.
+/// Starts, exercises and restarts a temporary server. The build runs this once to record the AOT
+/// cache that speeds up startup and warm-up.
 ///
 /// Confined to the main thread.
 final class TrainCommand {
+  /// Enough for the JVM to compile a method that runs once per request, which takes 256 calls.
+  private static final int ROUNDS = 300;
+
   private TrainCommand() {}
 
   static void run() throws Exception {
@@ -21,11 +24,12 @@ final class TrainCommand {
     try {
       List<String> args =
           List.of("--data", directory.toString(), "--port", "0", "--management-port", "0");
-      for (int start = 0; start < 2; start++) {
-        ServerOptions options = ServerOptions.parse(ServerKind.STANDALONE, args).orElseThrow();
-        try (StandaloneNode node = StandaloneCommand.start(options)) {
-          TrainingRun.exercise(node);
-        }
+      ServerOptions options = ServerOptions.parse(ServerKind.STANDALONE, args).orElseThrow();
+      try (StandaloneNode node = StandaloneCommand.start(options)) {
+        TrainingRun.begin(node, ROUNDS);
+      }
+      try (StandaloneNode node = StandaloneCommand.start(options)) {
+        TrainingRun.resume(node);
       }
     } finally {
       delete(directory);

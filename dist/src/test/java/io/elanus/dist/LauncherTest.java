@@ -8,21 +8,34 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `bin/elanus` in a miniature checkout, with shell scripts in place of Maven and the JDK.
 @Timeout(120)
 class LauncherTest {
   private static final String SOURCE = "engine/index/src/main/java/Index.java";
+  private static final String LIBRARY = "dist/target/elanus/lib/library.jar";
+  private static final String COLLECTOR = "-XX:\\+Use\\w+GC";
+  private static final String REAL_JAVA =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
   @TempDir private Path home;
+  private final Map<String, String> environment = new HashMap<>();
 
   /// Creates the checkout. The fake `mvn` appends its arguments to the file `builds` and fails if a
-  /// source contains `broken`.
+  /// source contains `broken`. The fake `java` writes its arguments to the file `arguments`, and
+  /// passes questions about the machine and the JDK on to the real one.
   @BeforeEach
   void createCheckout() throws IOException {
     write("bin/elanus", Files.readString(Path.of("../bin/elanus")));
@@ -30,7 +43,21 @@ class LauncherTest {
     write(SOURCE, "original");
     write("dist/src/main/resources/io/elanus/dist/help.txt", "Usage");
     write("jdk/release", "JAVA_VERSION=\"25.0.1\"");
-    script("jdk/bin/java", "echo java started");
+    write(LIBRARY, "");
+    script(
+        "jdk/bin/java",
+        """
+        case "$*" in *PrintFlagsFinal* | --describe-module*) exec '%s' "$@" ;; esac
+        printf '%%s\\n' "$@" >'%s'
+        case "$*" in *AOTMode=create*) echo invalid >'%s' ;; esac
+        echo java started
+        """
+            .formatted(
+                REAL_JAVA,
+                home.resolve("arguments"),
+                home.resolve("dist/target/elanus/aot/elanus.aot")));
+    script("jdk/bin/jimage", "");
+    script("jdk/bin/jar", "for word; do case $word in *.jar) : >\"$word\" ;; esac; done");
     script(
         "tools/mvn",
         "echo \"$@\" >>builds; mkdir -p dist/target/elanus/lib; ! grep -rq broken engine");
@@ -92,6 +119,156 @@ class LauncherTest {
     assertThat(run("version")).contains("build failed").doesNotContain("java started");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16, '', G1",
+    "-XX:MaxRAM=8g -XX:ActiveProcessorCount=4, '', G1",
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=2, '', Serial",
+    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=16, '', Serial",
+    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=16 -XX:MaxRAMPercentage=75, '', G1",
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16 -Xmx512m, '', Serial",
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16, 2048, Serial",
+    "-XX:MaxRAM=4g -XX:ActiveProcessorCount=16, 4096, G1",
+    "-XX:ActiveProcessorCount=16 -Xmx4g, 2048, G1",
+    "-XX:MaxRAM=64g -XX:ActiveProcessorCount=16 -XX:+UseSerialGC, '', Serial",
+    "-XX:MaxRAM=1g -XX:+UseZGC, '', Z",
+  })
+  void choosesCollectorByHeapAndProcessors(String options, String budgetMb, String collector)
+      throws Exception {
+    environment.put("JAVA_OPTS", options);
+
+    assertThat(serverArguments("--set", "elanus.memory.budgetMb=" + budgetMb))
+        .filteredOn(argument -> argument.matches(COLLECTOR))
+        .containsExactly("-XX:+Use" + collector + "GC");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "JAVA_TOOL_OPTIONS, -XX:+UseParallelGC",
+    "JDK_JAVA_OPTIONS, -XX:+UseParallelGC",
+    "JAVA_OPTS, @FILE",
+    "JAVA_OPTS, -XX:VMOptionsFile=FILE",
+  })
+  void addsNoCollectorIfUserChoseOneElsewhere(String variable, String value) throws Exception {
+    environment.put(
+        variable, value.replace("FILE", write("options", "-XX:+UseParallelGC").toString()));
+
+    assertThat(serverArguments()).noneMatch(argument -> argument.matches(COLLECTOR));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "-XX:MinHeapFreeRatio=60",
+        "-XX:MaxHeapFreeRatio=20 -XX:MinHeapFreeRatio=10",
+        "-XX:+UseZGC",
+        "-XX:+UseG1GC -Xms64m -Xmx64m",
+        "-Xshare:off",
+        "-XX:SharedArchiveFile=missing.jsa -Xlog:cds=off",
+      })
+  void realJvmAcceptsFlagsAndIgnoresInvalidCacheSilently(String options) throws Exception {
+    run("train");
+    environment.put("JAVA_OPTS", options);
+    List<String> arguments = serverArguments();
+    List<String> command = new ArrayList<>(List.of(REAL_JAVA));
+    command.addAll(arguments.subList(0, arguments.indexOf("-cp")));
+    command.add("--version");
+
+    Process jvm = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+    assertThat(output(jvm).lines())
+        .as("only the version, and the warning that a run without the cache always prints")
+        .filteredOn(line -> !line.contains("Using incubator modules"))
+        .hasSize(3);
+    assertThat(jvm.exitValue()).isZero();
+  }
+
+  @Test
+  void usesCacheOnlyAfterTraining() throws Exception {
+    assertRunsWithoutCache();
+
+    run("train");
+
+    assertThat(serverArguments())
+        .anyMatch(argument -> argument.startsWith("-XX:AOTCache="))
+        .anyMatch(argument -> argument.startsWith("-Xbootclasspath/a:"))
+        .doesNotContain("--add-modules");
+  }
+
+  /// Without these flags, the copy of the Vector API works but is not compiled to SIMD code.
+  @Test
+  void setsEveryFlagThatJvmSetsForVectorModule() throws Exception {
+    Process jvm =
+        new ProcessBuilder(
+                REAL_JAVA, "--add-modules=jdk.incubator.vector", "-Xlog:compilation", "--version")
+            .redirectErrorStream(true)
+            .start();
+    List<String> expected =
+        Pattern.compile("(\\w+)=true")
+            .matcher(output(jvm))
+            .results()
+            .map(flag -> "-XX:+" + flag.group(1))
+            .toList();
+
+    run("train");
+
+    assertThat(expected).isNotEmpty();
+    assertThat(serverArguments()).containsAll(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "jdk/release",
+        LIBRARY,
+        "dist/target/elanus/lib/added.jar",
+        "dist/target/elanus/aot/elanus.aot",
+        "dist/target/elanus/aot/vector-api.jar",
+      })
+  void ignoresCacheAfterFileChanged(String name) throws Exception {
+    run("train");
+
+    Files.setLastModifiedTime(write(name, "JAVA_VERSION=\"25.0.2\""), FileTime.from(Instant.EPOCH));
+
+    assertRunsWithoutCache();
+  }
+
+  @Test
+  void ignoresCacheOlderThanLibrary() throws Exception {
+    run("train");
+
+    Files.setLastModifiedTime(
+        home.resolve("dist/target/elanus/aot/fingerprint"), FileTime.from(Instant.EPOCH));
+
+    assertRunsWithoutCache();
+  }
+
+  @Test
+  void ignoresCacheAfterFailedTraining() throws Exception {
+    run("train");
+    script("jdk/bin/jar", "exit 1");
+
+    run("train");
+
+    assertRunsWithoutCache();
+  }
+
+  private void assertRunsWithoutCache() throws Exception {
+    assertThat(serverArguments())
+        .containsSequence("--add-modules", "jdk.incubator.vector")
+        .noneMatch(argument -> argument.contains("/aot/"));
+  }
+
+  /// Starts a server, checks that the launcher prints nothing, and returns the JVM's arguments.
+  private List<String> serverArguments(String... options) throws Exception {
+    run("version");
+    List<String> command = new ArrayList<>(List.of("standalone"));
+    command.addAll(List.of(options));
+    assertThat(run(command.toArray(String[]::new))).isEqualTo("java started\n");
+    return Files.readAllLines(home.resolve("arguments"));
+  }
+
   /// Backdates the last build, so that the test is independent of the timestamp resolution.
   private String runAfterChange() throws Exception {
     Files.setLastModifiedTime(
@@ -109,6 +286,8 @@ class LauncherTest {
     builder.environment().put("ELANUS_JAVA_HOME", home.resolve("jdk").toString());
     builder.environment().put("PATH", home.resolve("tools") + ":" + System.getenv("PATH"));
     builder.environment().remove("HOME"); // As in a systemd service.
+    builder.environment().keySet().removeIf(name -> name.matches(".*JAVA.*_OPT(ION)?S"));
+    builder.environment().putAll(environment);
     return builder.redirectErrorStream(true).start();
   }
 

@@ -10,9 +10,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
-/// Sends typical first requests over REST and gRPC, so that their classes are included in the class
-/// data sharing (CDS) archive.
+/// Sends typical requests over REST and gRPC, so that the JVM's AOT cache includes their classes
+/// and method profiles.
 public final class TrainingRun {
   private static final List<Map.Entry<String, String>> CALLS =
       List.of(
@@ -34,8 +35,19 @@ public final class TrainingRun {
 
   private TrainingRun() {}
 
-  /// Runs the requests against a scratch server, creating and dropping collections on it.
-  public static void exercise(StandaloneNode node) throws IOException, InterruptedException {
+  /// Fills and searches a collection on an empty scratch server, and leaves it for [#resume].
+  ///
+  /// @param rounds how often the data requests are repeated
+  /// @throws IllegalStateException if the server rejects a gRPC request
+  public static void begin(StandaloneNode node, int rounds) {
+    callOverGrpc(node, calls -> calls.fillAndSearch(rounds));
+  }
+
+  /// Continues after a restart of the server of [#begin], and drops its collection.
+  ///
+  /// @throws IllegalStateException if the server rejects a gRPC request
+  public static void resume(StandaloneNode node) throws IOException, InterruptedException {
+    callOverGrpc(node, TrainingCalls::searchAndDrop);
     String base = "http://" + node.address() + ":" + node.port() + "/v2/vectordb/";
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       for (Map.Entry<String, String> call : CALLS) {
@@ -50,14 +62,13 @@ public final class TrainingRun {
               "http://" + node.managementAddress() + ":" + node.managementPort() + "/metrics");
       client.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString());
     }
-    callOverGrpc(node);
   }
 
-  private static void callOverGrpc(StandaloneNode node) {
+  private static void callOverGrpc(StandaloneNode node, Consumer<TrainingCalls> calls) {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(node.address(), node.port()).usePlaintext().build();
     try {
-      TrainingCalls.run(channel);
+      calls.accept(new TrainingCalls(channel));
     } finally {
       channel.shutdownNow();
     }

@@ -20,8 +20,18 @@ final class KernelProvider {
     if (System.getProperty(BOUNDS_CHECKS) == null) {
       System.setProperty(BOUNDS_CHECKS, "0");
     }
-    boolean hasModule = ModuleLayer.boot().findModule("jdk.incubator.vector").isPresent();
-    return hasModule && Simd.isUseful();
+    return hasVectorApi() && Simd.isUseful();
+  }
+
+  /// Looks for a class instead of the module, because the launcher may provide the API on the boot
+  /// class path.
+  private static boolean hasVectorApi() {
+    try {
+      Class.forName("jdk.incubator.vector.Vector", /* initialize= */ false, /* loader= */ null);
+      return true;
+    } catch (ClassNotFoundException e) {
+      return false;
+    }
   }
 
   static VectorKernels best() {

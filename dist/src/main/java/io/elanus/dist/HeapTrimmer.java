@@ -1,0 +1,122 @@
+package io.elanus.dist;
+
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/// Keeps the committed heap close to the live data. The JVM shrinks its heap only when it collects
+/// the old generation, so this class requests such a collection in two cases:
+///
+/// - The heap has grown by a quarter and the server is quiet, so the JVM has no reason to collect.
+/// - The heap has grown by half under the serial collector, which would fill the old generation
+///   with dead request buffers up to the maximum heap size.
+///
+/// Growth is measured from the smallest size since the previous request, so the collections cost
+/// time in proportion to allocation, and none while the server is idle.
+///
+/// Confined to the main thread.
+final class HeapTrimmer {
+  /// Short enough that a bulk load adds only a few requests to the heap between two checks.
+  private static final int INTERVAL_MS = 100;
+
+  /// The number of checks in the period over which the allocation rate is measured.
+  static final int CHECKS_PER_PERIOD = 50;
+
+  /// The server is quiet if it allocates less than this in a period.
+  private static final long QUIET_BYTES = 16 << 20;
+
+  private static final long MIN_QUIET_GROWTH_BYTES = 16 << 20;
+  private static final long MIN_BUSY_GROWTH_BYTES = 32 << 20;
+
+  /// The heap to observe and shrink.
+  interface Heap {
+    long committedBytes();
+
+    /// Returns the bytes allocated since the start of the process.
+    long allocatedBytes();
+
+    /// Returns whether the collector prefers growing the old generation to collecting it.
+    boolean growsBeforeCollecting();
+
+    /// Blocks until the whole heap has been collected.
+    void collect();
+  }
+
+  private final Heap heap;
+
+  /// The smallest committed size since the last requested collection.
+  private long floorBytes;
+
+  private long allocatedBeforePeriod;
+  private long checks;
+
+  HeapTrimmer(Heap heap) {
+    this.heap = heap;
+    this.floorBytes = heap.committedBytes();
+  }
+
+  static HeapTrimmer forThisJvm() {
+    return new HeapTrimmer(new JvmHeap());
+  }
+
+  /// Checks the heap periodically, and returns when `stopped` completes in any way.
+  void runUntil(CompletableFuture<?> stopped) {
+    Semaphore done = new Semaphore(0);
+    stopped.whenComplete((_, _) -> done.release());
+    try {
+      while (!done.tryAcquire(INTERVAL_MS, TimeUnit.MILLISECONDS)) {
+        check();
+      }
+    } catch (InterruptedException e) {
+      done.acquireUninterruptibly();
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  void check() {
+    long committed = heap.committedBytes();
+    floorBytes = Math.min(floorBytes, committed);
+    long growth = committed - floorBytes;
+    boolean quiet = ++checks % CHECKS_PER_PERIOD == 0 && endPeriod() < QUIET_BYTES;
+    if (quiet
+        ? growth >= Math.max(MIN_QUIET_GROWTH_BYTES, floorBytes / 4)
+        : growth >= Math.max(MIN_BUSY_GROWTH_BYTES, floorBytes / 2)
+            && heap.growsBeforeCollecting()) {
+      heap.collect();
+      floorBytes = heap.committedBytes();
+    }
+  }
+
+  /// Starts a new period and returns the bytes allocated in the previous one.
+  private long endPeriod() {
+    long before = allocatedBeforePeriod;
+    allocatedBeforePeriod = heap.allocatedBytes();
+    return allocatedBeforePeriod - before;
+  }
+
+  private static final class JvmHeap implements Heap {
+    @Override
+    public long committedBytes() {
+      return Runtime.getRuntime().totalMemory();
+    }
+
+    @Override
+    public long allocatedBytes() {
+      return ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes();
+    }
+
+    /// Recognizes the serial collector by the name of its old generation's algorithm.
+    @Override
+    public boolean growsBeforeCollecting() {
+      return ManagementFactory.getGarbageCollectorMXBeans().stream()
+          .anyMatch(collector -> collector.getName().equals("MarkSweepCompact"));
+    }
+
+    @Override
+    public void collect() {
+      System.gc();
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.elanus.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Tests when [HeapTrimmer] requests a collection.
+class HeapTrimmerTest {
+  private final FakeHeap heap = new FakeHeap();
+  private final HeapTrimmer trimmer = new HeapTrimmer(heap);
+
+  private static final class FakeHeap implements HeapTrimmer.Heap {
+    long committedMb = 32;
+    long liveMb = 32;
+    long allocatedMb;
+    int collections;
+    boolean serial;
+
+    @Override
+    public long committedBytes() {
+      return committedMb << 20;
+    }
+
+    @Override
+    public long allocatedBytes() {
+      return allocatedMb << 20;
+    }
+
+    @Override
+    public boolean growsBeforeCollecting() {
+      return serial;
+    }
+
+    @Override
+    public void collect() {
+      collections++;
+      committedMb = liveMb;
+    }
+  }
+
+  @Test
+  void collectsOnceAfterEachBurst() {
+    for (int burst = 1; burst <= 2; burst++) {
+      heap.committedMb = 200;
+      pass(/* periods= */ 3, /* allocatedMb= */ 500);
+      assertThat(heap.collections).isEqualTo(burst - 1);
+
+      pass(/* periods= */ 10, /* allocatedMb= */ 1);
+      assertThat(heap.collections).isEqualTo(burst);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"32, 64", "1000, 1500"})
+  void boundsGarbageOfBusySerialHeapByLiveData(long liveMb, long limitMb) {
+    heap.serial = true;
+    heap.liveMb = liveMb;
+    heap.committedMb = liveMb;
+    trimmer.check();
+    heap.collections = 0;
+
+    for (long promotedMb = 0; promotedMb < 10 * (limitMb - liveMb); promotedMb += 4) {
+      heap.committedMb += 4;
+      heap.allocatedMb += 4;
+      trimmer.check();
+      assertThat(heap.committedMb).isLessThan(limitMb);
+    }
+
+    assertThat(heap.collections).isEqualTo(10);
+  }
+
+  @Test
+  void leavesLargeLiveHeapAloneUntilItGrowsByAQuarter() {
+    heap.committedMb = 1000;
+    heap.liveMb = 1000;
+    pass(/* periods= */ 10, /* allocatedMb= */ 1);
+    heap.committedMb = 1200;
+    pass(/* periods= */ 10, /* allocatedMb= */ 1);
+    assertThat(heap.collections).isEqualTo(1);
+
+    heap.committedMb = 1250;
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+    assertThat(heap.collections).isEqualTo(2);
+  }
+
+  @Test
+  void measuresGrowthFromSizeThatJvmShrankToByItself() {
+    heap.committedMb = 1000;
+    heap.liveMb = 1000;
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+    heap.committedMb = 100;
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+
+    heap.committedMb = 300;
+    pass(/* periods= */ 1, /* allocatedMb= */ 1);
+
+    assertThat(heap.collections).isEqualTo(2);
+  }
+
+  @Test
+  @Timeout(60)
+  void returnsWhenServerFails() {
+    heap.committedMb = 200;
+
+    trimmer.runUntil(CompletableFuture.failedFuture(new IllegalStateException("session lost")));
+
+    assertThat(heap.collections).isZero();
+  }
+
+  private void pass(int periods, long allocatedMb) {
+    for (int i = 0; i < periods; i++) {
+      heap.allocatedMb += allocatedMb;
+      for (int check = 0; check < HeapTrimmer.CHECKS_PER_PERIOD; check++) {
+        trimmer.check();
+      }
+    }
+  }
+}
