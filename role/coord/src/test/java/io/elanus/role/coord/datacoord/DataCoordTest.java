@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 ///
 /// The [DataCoordFixture] has collection 1 with the partitions 11 and 12. `flush(id, rows)` reports
 /// a segment of the first shard and partition under `segments/1/11/<id>/`, with the time ticks
-/// `10 * id` to `10 * id + 9`.
+/// `10*id` to `10*id+9`.
 ///
 /// Segments below 1,024 rows need no index file, and the DataNode runs two builds at a time.
 class DataCoordTest {
