@@ -33,7 +33,7 @@ enum Mutation {
   /// The WAL occasionally drops an acknowledged batch.
   WAL_LOSES_A_BATCH("W-10", 1),
   /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
-  WAL_WRITES_TWICE("W-04", 16),
+  WAL_WRITES_TWICE("W-04", 4),
   /// The WAL occasionally reorders batches.
   WAL_SWAPS_BATCHES("W-04", 2),
   /// A previous owner of a channel can still append to it.
@@ -49,7 +49,7 @@ enum Mutation {
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
   /// The metadata store accepts writes from a deposed coordinator.
-  TERM_IS_NOT_COMPARED("B-33", 4),
+  TERM_IS_NOT_COMPARED("B-33", 26),
   /// Dead processes remain cluster members, so no failover happens.
   LEASES_NEVER_EXPIRE("R-20", 1),
   /// Watch events for channel assignments are never delivered.

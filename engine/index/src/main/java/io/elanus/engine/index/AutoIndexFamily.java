@@ -1,7 +1,5 @@
 package io.elanus.engine.index;
 
-import io.elanus.engine.index.vector.rabitq.ScanCodes;
-import io.elanus.engine.index.vector.qg.QuantizedGraphFamily;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
@@ -13,10 +11,11 @@ import io.elanus.engine.index.vector.VectorMetrics;
 import io.elanus.engine.index.vector.flat.FlatFamily;
 import io.elanus.engine.index.vector.hnsw.HnswFamily;
 import io.elanus.engine.index.vector.minhash.MinHashFamily;
+import io.elanus.engine.index.vector.qg.QuantizedGraphFamily;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.SparseFamily;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFamily;
-import io.elanus.engine.index.vector.spi.IndexParamParser;
 import io.elanus.engine.index.vector.spi.InvalidParamException;
 import java.util.Map;
 

@@ -1,6 +1,5 @@
 package io.elanus.engine.index;
 
-import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
@@ -12,12 +11,13 @@ import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.SearchScratch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.minhash.MinHashSignatures;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.SparseRows;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Searches the chunks of a growing segment and accumulates the hits across chunks. The scores equal
-/// those of [VectorIndexBuilder#exact], and so do the hits unless a chunk has [ScanCodes].
+/// Searches the chunks of a growing segment and accumulates the hits across chunks. The scores
+/// equal those of [VectorIndexBuilder#exact], and so do the hits unless a chunk has [ScanCodes].
 ///
 /// Not thread-safe. A chunk's memory must stay open until [#scan] returns.
 public final class ChunkScanner {
@@ -92,7 +92,11 @@ public final class ChunkScanner {
       found[q].reset(outs[q].k(), metric);
     }
     new ChunkScanner(queries, metric, params, found)
-        .scan(new Chunk(chunk.vectors.vectors(), chunk.norms, 0, chunk.codes, chunk.encoded), from, to, accepted);
+        .scan(
+            new Chunk(chunk.vectors.vectors(), chunk.norms, 0, chunk.codes, chunk.encoded),
+            from,
+            to,
+            accepted);
     for (int q = from; q < to; q++) {
       for (int i = 0; i < found[q].size(); i++) {
         int row = chunk.firstRow + ordinals.rowAt(found[q].rowAt(i));
@@ -113,7 +117,11 @@ public final class ChunkScanner {
   /// @param firstRow the segment row number of the first row; a multiple of 64
   /// @param codes the codes of the first `encoded` non-null vectors, if any
   public record Chunk(
-      Column vectors, @Nullable MemorySegment norms, int firstRow, @Nullable ScanCodes codes, int encoded) {
+      Column vectors,
+      @Nullable MemorySegment norms,
+      int firstRow,
+      @Nullable ScanCodes codes,
+      int encoded) {
     /// Creates a chunk without codes.
     public Chunk(Column vectors, @Nullable MemorySegment norms, int firstRow) {
       this(vectors, norms, firstRow, null, /* encoded= */ 0);

@@ -122,7 +122,8 @@ class IndexParamsTest {
     assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, /* k= */ 10, Map.of()).ef())
         .isZero();
     assertThat(
-            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, Map.of("ef", "64")).ef())
+            IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 10, Map.of("ef", "64"))
+                .ef())
         .isEqualTo(64);
     assertThat(
             IndexParams.parseSearch(IndexType.IVF_FLAT, MetricType.L2, /* k= */ 100, Map.of())

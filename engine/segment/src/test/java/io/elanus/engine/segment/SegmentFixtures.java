@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The schema and row generators that the segment tests share.
 public final class SegmentFixtures {
-  static final FieldId KEY = new FieldId(100);
+  public static final FieldId KEY = new FieldId(100);
   public static final FieldId VECTOR = new FieldId(101);
   public static final FieldId NUMBER = new FieldId(102);
   public static final FieldId TEXT = new FieldId(103);

@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.base.column.Column;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,7 +13,6 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /// Seeded vectors that mix ordinary rows with the *populations* that break graph indexes and
 /// quantizers, and judge an index separately on the queries of each population.

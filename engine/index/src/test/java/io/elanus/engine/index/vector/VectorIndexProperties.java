@@ -148,9 +148,7 @@ class VectorIndexProperties {
     filters.put("one side", setOf(base, row -> row[0] > 0.2));
     filters.put("islands", setOf(base, row -> (Math.round(row[0]) + Math.round(row[1])) % 2 == 0));
     for (BuildParams buildParams :
-        List.of(
-            BuildParams.hnsw(/* m= */ 12, /* efConstruction= */ 100),
-BuildParams.auto())) {
+        List.of(BuildParams.hnsw(/* m= */ 12, /* efConstruction= */ 100), BuildParams.auto())) {
       VectorIndex index = build(buildParams, MetricType.L2, base);
       filters.forEach((name, filter) -> {
         double recall =
@@ -401,5 +399,4 @@ BuildParams.auto())) {
       }
     }
   }
-
 }

@@ -5,7 +5,6 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.source.ColumnSource;
-import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.GrowingColumn.Capacity;

@@ -1,6 +1,5 @@
 package io.elanus.engine.segment.growing;
 
-import java.util.Map;
 import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -22,6 +21,7 @@ import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Runs vector searches on the chunks of a growing segment, with their [GrowingCodes] if they have
@@ -34,7 +34,11 @@ final class GrowingSearcher {
   private final FunctionBackfill backfill;
   private final Map<FieldId, GrowingCodes> codes;
 
-  GrowingSearcher(CollectionSchema schema, GrowingChunks chunks, FunctionBackfill backfill, Map<FieldId, GrowingCodes> codes) {
+  GrowingSearcher(
+      CollectionSchema schema,
+      GrowingChunks chunks,
+      FunctionBackfill backfill,
+      Map<FieldId, GrowingCodes> codes) {
     this.codes = codes;
     this.schema = schema;
     this.chunks = chunks;
@@ -78,7 +82,10 @@ final class GrowingSearcher {
       ChunkScanner.Chunk vectors =
           chunk.column(chunk.columnIndexOf(field.id())).forScan(count, chunk.firstRow);
       scan.scan(
-          encoded == null ? vectors : encoded.attachTo(vectors, spec.metric()), fromQuery, toQuery, set);
+          encoded == null ? vectors : encoded.attachTo(vectors, spec.metric()),
+          fromQuery,
+          toQuery,
+          set);
     }
   }
 

@@ -1,9 +1,5 @@
 package io.elanus.engine.segment.growing;
 
-import io.elanus.base.schema.MetricType;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
@@ -14,15 +10,16 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.GroupOrdinals;
 import io.elanus.engine.segment.HitIdMapping;
@@ -38,10 +35,11 @@ import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.segment.memory.GrowingColumn;
 import io.elanus.engine.segment.memory.SegmentArena;
 import io.elanus.engine.segment.memory.SegmentRefCount;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// An appendable in-memory segment.
@@ -58,7 +56,6 @@ public final class GrowingSegment implements Segment {
 
   /// The number of new rows that is worth a call to [#encode].
   private static final int ENCODING_STEP_ROWS = 64;
-
 
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
   private final CollectionSchema schema;
@@ -152,7 +149,11 @@ public final class GrowingSegment implements Segment {
   @Override
   public long memoryBytes() {
     long codeBytes = codes.values().stream().mapToLong(GrowingCodes::sizeBytes).sum();
-    return codeBytes + chunks.sizeBytes() + keys.sizeBytes() + deletes.sizeBytes() + backfill.sizeBytes();
+    return codeBytes
+        + chunks.sizeBytes()
+        + keys.sizeBytes()
+        + deletes.sizeBytes()
+        + backfill.sizeBytes();
   }
 
   /// Copies a batch into the segment and publishes it atomically. Only the writer may call this.
@@ -358,7 +359,8 @@ public final class GrowingSegment implements Segment {
     int published = rows;
     metrics.forEach((field, metric) -> {
       if (schema.field(field) != null) {
-        encode(codes.computeIfAbsent(field, _ -> new GrowingCodes(field, metric, arena)), published);
+        encode(
+            codes.computeIfAbsent(field, _ -> new GrowingCodes(field, metric, arena)), published);
       }
     });
   }

@@ -1,52 +1,48 @@
 package io.elanus.engine.segment.growing;
 
-import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBatch;
-import io.elanus.base.column.ColumnBuilder;
-import io.elanus.base.schema.DataType;
-import io.elanus.base.schema.FieldSchema;
-import java.util.SplittableRandom;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
-import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.index.IndexParams;
-import io.elanus.engine.index.VectorIndexBuilder;
-import io.elanus.engine.index.vector.BuildContext;
-import io.elanus.engine.index.vector.BuildParams;
-import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.SegmentFixtures;
 import io.elanus.engine.segment.Selection;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests write ordering, concurrent reads, quantized vectors and memory release in [GrowingSegment].
+/// Tests write ordering, concurrent reads, quantized vectors and memory release in
+/// [GrowingSegment].
 ///
 /// Rows come from [SegmentFixtures]: `pk`, the 4-dimensional `vec`, and the scalars `num`, `text`,
 /// `real` and `arr` (field ids 100 to 105). The string form of key 1 is `k1`.
 class GrowingSegmentTest {
+  private static final int WIDE_BATCH_ROWS = 350;
+
   private final CollectionSchema schema = SegmentFixtures.schema(/* stringKeys= */ true);
   private final Rng rng = new Rng(3);
 
@@ -133,37 +129,52 @@ class GrowingSegmentTest {
   @ParameterizedTest
   @CsvSource({"L2, false", "COSINE, false", "IP, true"})
   void encodedVectorsGiveTheHitsOfAnExactScan(MetricType metric, boolean hasNulls) {
-    FieldSchema key = FieldSchema.of(100, "pk", DataType.INT64).withFlags(FieldSchema.Flags.PRIMARY_KEY);
-    FieldSchema plain = FieldSchema.of(101, "vec", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "40"));
-    FieldSchema vector = hasNulls ? plain.withFlags(FieldSchema.Flags.NULLABLE) : plain;
-    GrowingSegment segment = new GrowingSegment(schema.withFields(List.of(key, vector)));
+    FieldId vector = SegmentFixtures.VECTOR;
+    GrowingSegment segment = new GrowingSegment(wideSchema(hasNulls));
     SplittableRandom random = new SplittableRandom(1);
     // The last batches stay without codes, and no batch ends with a group or a chunk.
-    for (int first = 0; first < 7000; first += 350) {
-      ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 350);
-      IntStream.range(first, first + 350).forEach(keys::addInteger);
-      segment.append(
-          new ColumnBatch(
-              350, Map.of(key.id(), keys.build(), vector.id(), randomVectors(random, 350, hasNulls))),
-          ts(10 + first));
+    for (int first = 0; first < 7000; first += WIDE_BATCH_ROWS) {
+      segment.append(wideBatch(random, first, hasNulls), ts(10 + first));
       assertThat(segment.claimEncoding()).isEqualTo(first >= 700 && first <= 6300);
       if (first >= 700 && first < 6300) {
-        segment.encode(Map.of(vector.id(), metric));
+        segment.encode(Map.of(vector, metric));
       }
     }
     segment.applyDeletes(
         PrimaryKeys.of(LongStream.range(0, 2000).map(i -> 3 * i).toArray()),
         LongStream.range(0, 2000).map(_ -> 8000).toArray());
 
-    assertThat(segment.indexedRows(vector.id())).isBetween(hasNulls ? 4500 : 6200, 6300);
+    assertThat(segment.indexedRows(vector)).isBetween(hasNulls ? 4500 : 6200, 6300);
     for (long readTs : new long[] {1500, 7500, 9000}) {
       Selection selection = segment.select(ts(readTs), null);
       for (int k : new int[] {1, 10, 100}) {
-        SearchSpec spec = new SearchSpec(vector.id(), metric, randomVectors(random, 1, false), k, Map.of());
+        SearchSpec spec =
+            new SearchSpec(vector, metric, randomVectors(random, 1, false), k, Map.of());
         assertThat(hits(segment, spec, selection))
             .containsExactlyInAnyOrderElementsOf(hits(segment, spec.exhaustive(), selection));
       }
     }
+  }
+
+  /// Returns a schema with an INT64 key and vectors that are wide enough for codes.
+  private CollectionSchema wideSchema(boolean hasNulls) {
+    FieldSchema key =
+        FieldSchema.of(SegmentFixtures.KEY.value(), "pk", DataType.INT64)
+            .withFlags(FieldSchema.Flags.PRIMARY_KEY);
+    FieldSchema vector =
+        FieldSchema.of(SegmentFixtures.VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
+            .withTypeParams(Map.of("dim", "40"));
+    return schema.withFields(
+        List.of(key, hasNulls ? vector.withFlags(FieldSchema.Flags.NULLABLE) : vector));
+  }
+
+  private static ColumnBatch wideBatch(SplittableRandom random, int firstKey, boolean hasNulls) {
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, WIDE_BATCH_ROWS);
+    IntStream.range(firstKey, firstKey + WIDE_BATCH_ROWS).forEach(keys::addInteger);
+    Column vectors = randomVectors(random, WIDE_BATCH_ROWS, hasNulls);
+    return new ColumnBatch(
+        WIDE_BATCH_ROWS,
+        Map.of(SegmentFixtures.KEY, keys.build(), SegmentFixtures.VECTOR, vectors));
   }
 
   private static Column randomVectors(SplittableRandom random, int rows, boolean hasNulls) {
@@ -287,16 +298,19 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void retireCancelsInterimIndexAndLastReleaseFreesIt() {
+  void retireCancelsEncodingAndLastReleaseFreesTheCodes() {
     MemoryBudget budget = MemoryBudget.unlimited();
-    GrowingSegment segment = new GrowingSegment(schema, budget);
+    GrowingSegment segment = new GrowingSegment(wideSchema(/* hasNulls= */ false), budget);
+    SplittableRandom random = new SplittableRandom(1);
+    Map<FieldId, MetricType> metrics = Map.of(SegmentFixtures.VECTOR, MetricType.L2);
+    segment.append(wideBatch(random, /* firstKey= */ 0, /* hasNulls= */ false), ts(1));
+    segment.encode(metrics);
+    segment.append(wideBatch(random, WIDE_BATCH_ROWS, /* hasNulls= */ false), ts(2));
     segment.retain();
-    Workspace workspace = segment.openIndexWorkspace();
-    MemorySegment index = workspace.allocate(1 << 10);
 
     segment.retire();
-    assertThat(workspace.cancellation().isCancelled()).isTrue();
-    assertThat(index.scope().isAlive()).isTrue();
+    assertThatThrownBy(() -> segment.encode(metrics)).hasMessageContaining("was released");
+    assertThat(segment.indexedRows(SegmentFixtures.VECTOR)).isEqualTo(320);
 
     segment.release();
     assertThat(budget.reservedBytes()).isZero();

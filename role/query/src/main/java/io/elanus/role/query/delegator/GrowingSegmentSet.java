@@ -1,6 +1,5 @@
 package io.elanus.role.query.delegator;
 
-import org.jspecify.annotations.Nullable;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.schema.CollectionSchema;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// The growing segments of a shard. A flushed segment stays here until a query view contains its
 /// sealed form. Retired segment ids and dropped partitions are remembered so that WAL replay does

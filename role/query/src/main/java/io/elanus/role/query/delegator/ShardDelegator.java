@@ -1,6 +1,5 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -10,6 +9,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;

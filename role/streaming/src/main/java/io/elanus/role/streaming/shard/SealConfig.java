@@ -11,8 +11,7 @@ public record SealConfig(
             value = "dataCoord.segment.maxSize",
             defaultValue = "1024",
             unit = "MB",
-            doc =
-                "Upper limit on elanus.streaming.sealSizeMb.")
+            doc = "Upper limit on elanus.streaming.sealSizeMb.")
         long maxSizeMb,
     @Key(
             value = "elanus.streaming.sealSizeMb",

@@ -6,7 +6,6 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.index.vector.util.ScoredId;
 import org.jspecify.annotations.Nullable;
 
 /// Brute-force search. Rows are scored in tiles that stay in the L2 cache while every query of a

@@ -231,7 +231,8 @@ final class NearDuplicateFinder {
       context.checkCancelled();
       int row = active.get(i);
       leader[0] = parents.get(row);
-      float distance = leader[0] == row ? 0 : (float) Math.sqrt(distances.squared(row, leader, 1)[0]);
+      float distance =
+          leader[0] == row ? 0 : (float) Math.sqrt(distances.squared(row, leader, 1)[0]);
       if (distance > Math.max(distances.resolution(), radiusOf(leader[0]))) {
         radii.set(leader[0], Float.floatToIntBits(distance));
       }
@@ -257,8 +258,8 @@ final class NearDuplicateFinder {
     }
   }
 
-  /// Visits a new partition of the first `count` entries of `ids`. This takes a small fraction
-  /// of a graph build, so it runs on one thread.
+  /// Visits a new partition of the first `count` entries of `ids`. This takes a small fraction of a
+  /// graph build, so it runs on one thread.
   private void forEachLeaf(IntArray ids, int count, ObjIntConsumer<int[]> action) {
     BallCarver.Visitor visitor =
         new BallCarver.Visitor() {

@@ -218,7 +218,9 @@ public final class NearDuplicates {
     long[] words = filter.words().clone();
     for (int family = 0; family < familyCount(); family++) {
       int leader = leaderOf(family);
-      for (int i = startOf(family); i < endOf(family) && (words[leader >> 6] >>> leader & 1) == 0; i++) {
+      for (int i = startOf(family);
+          i < endOf(family) && (words[leader >> 6] >>> leader & 1) == 0;
+          i++) {
         words[leader >> 6] |= filter.contains(followers.get(i)) ? 1L << leader : 0;
       }
     }

@@ -39,7 +39,8 @@ final class RowDistances {
       // A zero vector has the cosine 0 with every row, like a point at the origin.
       out[i] =
           isCosine
-              ? Math.max(0, Math.signum(factor) + Math.signum(rows.rowFactor(others[i])) - 2 * out[i])
+              ? Math.max(
+                  0, Math.signum(factor) + Math.signum(rows.rowFactor(others[i])) - 2 * out[i])
               : -out[i];
     }
     return out;
@@ -56,7 +57,8 @@ final class RowDistances {
     long from = matrix.addressOf(a);
     long to = matrix.addressOf(b);
     long bytes = matrix.strideBytes();
-    return MemorySegment.mismatch(NativeMemory.ALL, from, from + bytes, NativeMemory.ALL, to, to + bytes)
+    return MemorySegment.mismatch(
+            NativeMemory.ALL, from, from + bytes, NativeMemory.ALL, to, to + bytes)
         < 0;
   }
 }

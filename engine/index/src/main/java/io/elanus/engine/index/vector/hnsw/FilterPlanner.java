@@ -61,11 +61,7 @@ final class FilterPlanner {
   ///
   /// @param filter the accepted rows, or null for all
   static Strategy choose(
-      HnswGraph graph,
-      MetricType metric,
-      SearchParams params,
-      @Nullable RowSet filter,
-      int ef) {
+      HnswGraph graph, MetricType metric, SearchParams params, @Nullable RowSet filter, int ef) {
     int rows = graph.rows;
     int matching = filter == null ? rows : filter.cardinality();
     if (matching <= ef) {
@@ -81,8 +77,7 @@ final class FilterPlanner {
     }
     double selectivity = (double) matching / rows;
     double exactCost = matching * EXACT_ROW_COST;
-    double traversalCost =
-        step * FILTERED_STEP_COST / selectivity;
+    double traversalCost = step * FILTERED_STEP_COST / selectivity;
     double twoHopCost = step * TWO_HOP_STEP_COST;
     boolean isExactCheap = exactCost <= EXACT_BONUS * Math.min(traversalCost, twoHopCost);
     if (matching <= ALWAYS_EXACT_ROWS || isExactCheap) {

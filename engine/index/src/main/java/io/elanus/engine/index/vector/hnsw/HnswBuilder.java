@@ -1,21 +1,21 @@
 package io.elanus.engine.index.vector.hnsw;
 
-import io.elanus.base.schema.MetricType;
-import io.elanus.engine.index.vector.RowSet;
-import io.elanus.engine.index.vector.graph.GraphRepair;
-import java.util.Arrays;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.dense.SearchScratch;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.graph.GraphRepair;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
+import java.util.Arrays;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Builds the graph of an [HnswIndex] (Malkov and Yashunin, algorithm 1).
 ///
@@ -45,7 +45,12 @@ final class HnswBuilder implements GraphRepair.Graph {
   private final Workspace temporary;
 
   private HnswBuilder(
-      VectorRows rows, RowSet nodes, int m, int efConstruction, BuildContext context, Workspace temporary) {
+      VectorRows rows,
+      RowSet nodes,
+      int m,
+      int efConstruction,
+      BuildContext context,
+      Workspace temporary) {
     long seed = context.seed();
     this.temporary = temporary;
     this.rows = rows;
@@ -92,7 +97,8 @@ final class HnswBuilder implements GraphRepair.Graph {
   }
 
   /// Builds the graph over the rows in `nodes`, in the context's workspace.
-  static HnswGraph build(VectorRows rows, RowSet nodes, int m, int efConstruction, BuildContext context) {
+  static HnswGraph build(
+      VectorRows rows, RowSet nodes, int m, int efConstruction, BuildContext context) {
     int serial = Math.min(rows.count(), SERIAL_ROWS);
     BuildContext serialContext =
         new BuildContext(

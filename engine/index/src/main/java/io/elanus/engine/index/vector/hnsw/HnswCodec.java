@@ -1,10 +1,10 @@
 package io.elanus.engine.index.vector.hnsw;
 
-import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.PageAdvice;
 import io.elanus.engine.index.vector.spi.IndexCodec;
@@ -116,7 +116,11 @@ final class HnswCodec implements IndexCodec {
           new HnswIndex(rows, readGraph(file, legacyStrideBytes(file, m)), duplicates, isAuto);
       case KIND_QUANTIZED ->
           new HnswIndex(
-              rows, readGraph(file, linkBytes), duplicates, readCodes(file, rows), /* blocks= */ null);
+              rows,
+              readGraph(file, linkBytes),
+              duplicates,
+              readCodes(file, rows),
+              /* blocks= */ null);
       case KIND_DISKANN -> {
         HnswGraph graph = readGraph(file, DiskNodeBlocks.strideBytes(rows, m));
         PageAdvice.adviseRandom(graph.links0);

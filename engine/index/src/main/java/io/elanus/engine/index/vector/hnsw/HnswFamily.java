@@ -1,6 +1,5 @@
 package io.elanus.engine.index.vector.hnsw;
 
-import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
@@ -11,6 +10,7 @@ import io.elanus.engine.index.vector.dense.QuantizationParams;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.QuantizedVectorsBuilder;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFamily;

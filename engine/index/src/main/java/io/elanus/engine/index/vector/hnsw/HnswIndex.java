@@ -1,10 +1,7 @@
 package io.elanus.engine.index.vector.hnsw;
 
-import io.elanus.base.work.WorkScope;
-import io.elanus.engine.index.vector.dense.QueryBatch;
-import io.elanus.engine.index.vector.graph.NearDuplicates;
-import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -13,13 +10,15 @@ import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseIndex;
 import io.elanus.engine.index.vector.dense.ExactScan;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
+import io.elanus.engine.index.vector.dense.QueryBatch;
 import io.elanus.engine.index.vector.dense.SearchScratch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.graph.NearDuplicates;
+import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.engine.index.vector.util.ScoredId;
 import java.lang.foreign.MemorySegment;
 import java.lang.ref.Reference;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A graph index over dense vectors. See Malkov and Yashunin, "Efficient and Robust Approximate

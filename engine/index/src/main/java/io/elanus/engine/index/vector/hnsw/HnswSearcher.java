@@ -332,9 +332,10 @@ final class HnswSearcher {
     return n;
   }
 
-  /// Searches level 0 through all nodes and leaves in the pool the best `ef` rows that
-  /// satisfy the filter and the range, and for a range search also the `ef` nearest rows. The search continues while it can improve the results. A
-  /// range search also stops once it is outside both the range and the `ef` nearest rows.
+  /// Searches level 0 through all nodes and leaves in the pool the best `ef` rows that satisfy the
+  /// filter and the range, and for a range search also the `ef` nearest rows. The search continues
+  /// while it can improve the results. A range search also stops once it is outside both the range
+  /// and the `ef` nearest rows.
   ///
   /// @return false if the search was abandoned after scoring more than `visitLimit` rows
   boolean searchFiltered(@Nullable RowSet filter, SearchParams params, int ef, int visitLimit) {

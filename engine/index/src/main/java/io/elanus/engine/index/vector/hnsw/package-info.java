@@ -1,7 +1,6 @@
 /// Graph indexes: HNSW, its quantized variants, DISKANN and AUTOINDEX for binary and
-/// low-dimensional vectors.
-/// [HnswFamily] is the entry point. [HnswBuilder] builds an [HnswGraph]; [HnswIndex] searches it
-/// with the strategy that [FilterPlanner] chooses.
+/// low-dimensional vectors. [HnswFamily] is the entry point. [HnswBuilder] builds an [HnswGraph];
+/// [HnswIndex] searches it with the strategy that [FilterPlanner] chooses.
 ///
 /// Invariant: a top-k search returns `k` hits whenever the filter accepts that many rows, because
 /// it falls back to a scan if the graph yields fewer.

@@ -1,11 +1,11 @@
 package io.elanus.engine.index.vector.kernel;
 
+import io.elanus.base.schema.DataType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
-import io.elanus.base.schema.DataType;
 
 /// Selects the SIMD or scalar kernels once per process. The SIMD classes cannot be linked without
 /// the `jdk.incubator.vector` module, so they are loaded only if it is present.

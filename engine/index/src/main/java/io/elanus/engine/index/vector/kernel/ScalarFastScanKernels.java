@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
 import java.lang.foreign.ValueLayout;
-import java.util.Arrays;
 
 /// The fallback for [SimdFastScanKernels] when the Vector API is unavailable.
 ///
@@ -29,5 +28,4 @@ public final class ScalarFastScanKernels implements FastScanKernels {
     }
     return above;
   }
-
 }

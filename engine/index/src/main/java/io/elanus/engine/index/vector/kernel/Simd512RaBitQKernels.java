@@ -18,8 +18,7 @@ final class Simd512RaBitQKernels implements RaBitQKernels {
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
   /// The start of the low nibble's table for each byte: the second row's tables follow the first's.
-  private static final ByteVector LOW_TABLES =
-      ByteVector.zero(BYTES).addIndex(1).and((byte) GROUP);
+  private static final ByteVector LOW_TABLES = ByteVector.zero(BYTES).addIndex(1).and((byte) GROUP);
 
   private static final ByteVector HIGH_TABLES = LOW_TABLES.add((byte) 16);
 

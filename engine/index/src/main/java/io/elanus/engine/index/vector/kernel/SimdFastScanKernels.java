@@ -2,7 +2,6 @@ package io.elanus.engine.index.vector.kernel;
 
 import java.nio.ByteOrder;
 import jdk.incubator.vector.ByteVector;
-import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.ShortVector;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
@@ -59,5 +58,4 @@ public final class SimdFastScanKernels implements FastScanKernels {
     long upper = odd.compare(VectorOperators.GT, (short) floor).toLong();
     return (int) (lower | upper << 8);
   }
-
 }

@@ -1,10 +1,10 @@
 package io.elanus.engine.index.vector.kernel;
 
-import jdk.incubator.vector.IntVector;
 import io.elanus.base.schema.DataType;
 import java.nio.ByteOrder;
 import jdk.incubator.vector.ByteVector;
 import jdk.incubator.vector.FloatVector;
+import jdk.incubator.vector.IntVector;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;

@@ -1,16 +1,11 @@
 package io.elanus.engine.index.vector.qg;
 
-import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.graph.BallCarver;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
-import io.elanus.engine.index.vector.kernel.NativeMemory;
-import io.elanus.engine.index.vector.rabitq.RaBitQSpace;
-import java.lang.foreign.MemorySegment;
-import java.lang.ref.Reference;
 
-/// Computes the squared distances between two small sets of [GraphPoints] as a matrix product, which
-/// is several times faster than scoring the pairs one by one.
+/// Computes the squared distances between two small sets of [GraphPoints] as a matrix product,
+/// which is several times faster than scoring the pairs one by one.
 ///
 /// Not thread-safe.
 final class DistanceMatrix {
@@ -117,5 +112,4 @@ final class DistanceMatrix {
       }
     }
   }
-
 }

@@ -74,7 +74,8 @@ final class NeighborCandidates {
     int count = own;
     for (int rank = 0; rank < MIN_CANDIDATES && count < MIN_CANDIDATES; rank++) {
       for (int i = 0; i < own && count < MIN_CANDIDATES; i++) {
-        int other = rank < counts.get(out[i]) ? NativeMemory.intAt(idsOf(out[i]) + 4L * rank) : node;
+        int other =
+            rank < counts.get(out[i]) ? NativeMemory.intAt(idsOf(out[i]) + 4L * rank) : node;
         if (other != node && !contains(out, count, other)) {
           out[count++] = other;
         }

@@ -1,9 +1,8 @@
 package io.elanus.engine.index.vector.qg;
 
+import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.util.ScoredId;
-import io.elanus.engine.index.vector.dense.VectorRows;
-import io.elanus.engine.index.vector.graph.BallCarver;
 import java.util.Arrays;
 
 /// Selects a node's neighbors among its candidates with RobustPrune (Subramanya et al., 2019). A

@@ -66,7 +66,8 @@ final class QuantizedGraphBuilder implements GraphRepair.Graph {
           new QuantizedGraph(
               space,
               context.allocate(blockBytes * rows.count()),
-              context.allocate(blockBytes * Math.ceilDiv(entryPoints.length, QuantizedGraph.DEGREE)),
+              context.allocate(
+                  blockBytes * Math.ceilDiv(entryPoints.length, QuantizedGraph.DEGREE)),
               duplicates);
       builder = new QuantizedGraphBuilder(rows, graph, entryPoints);
       builder.writeEntryBlocks();
@@ -153,7 +154,9 @@ final class QuantizedGraphBuilder implements GraphRepair.Graph {
       if (!query.set(node)) {
         return entryPoints;
       }
-      var limits = new QuantizedGraphSearcher.Limits(SearchEffort.K, /* slack= */ 0, PROBE_EXPANSIONS_PER_WIDTH * width);
+      var limits =
+          new QuantizedGraphSearcher.Limits(
+              SearchEffort.K, /* slack= */ 0, PROBE_EXPANSIONS_PER_WIDTH * width);
       query.search(limits, QuantizedGraphSearcher.NO_ROW, node);
       return query.hasVisited(node) ? null : query.best(width);
     };

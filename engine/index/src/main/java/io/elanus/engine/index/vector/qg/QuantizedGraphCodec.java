@@ -44,7 +44,8 @@ final class QuantizedGraphCodec implements IndexCodec {
     QuantizedGraphIndex index = (QuantizedGraphIndex) built;
     QuantizedGraph graph = index.graph();
     int entryBlocks = graph == null ? 0 : graph.entryBlockCount();
-    IndexFileWriter file = new IndexFileWriter(index, KIND, VERSION, entryBlocks, index.defaultEf());
+    IndexFileWriter file =
+        new IndexFileWriter(index, KIND, VERSION, entryBlocks, index.defaultEf());
     DenseSections.writeNorms(index.vectorRows(), file);
     file.addSection(SPACE, index.codes().space().toStored());
     file.addSection(SCAN_CODES, index.codes().groups());
@@ -63,7 +64,8 @@ final class QuantizedGraphCodec implements IndexCodec {
       throw file.unsupportedKind();
     }
     int dim = rows.dim();
-    RaBitQSpace space = RaBitQSpace.fromStored(file.section(SPACE, RaBitQSpace.storedBytes(dim)), dim);
+    RaBitQSpace space =
+        RaBitQSpace.fromStored(file.section(SPACE, RaBitQSpace.storedBytes(dim)), dim);
     ScanCodes codes =
         new ScanCodes(space, file.section(SCAN_CODES, ScanCodes.sizeBytes(rows.count(), dim)));
     long blockBytes = QuantizedGraph.blockBytes(space);

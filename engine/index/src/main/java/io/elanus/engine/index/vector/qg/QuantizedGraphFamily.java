@@ -18,8 +18,8 @@ import io.elanus.engine.index.vector.spi.IndexFamily;
 import io.elanus.engine.index.vector.util.ParallelRows;
 import java.util.Map;
 
-/// Builds the AUTOINDEX of float32, float16, bfloat16 and int8 vectors of 32 or more dimensions.
-/// It has no parameters.
+/// Builds the AUTOINDEX of float32, float16, bfloat16 and int8 vectors of 32 or more dimensions. It
+/// has no parameters.
 ///
 /// Thread-safe: stateless.
 public final class QuantizedGraphFamily extends DenseIndexFamily {
@@ -53,7 +53,8 @@ public final class QuantizedGraphFamily extends DenseIndexFamily {
     }
     long perThread = QuantizedGraphBuilder.heapBytesPerThread(rows.dim());
     // Fewer threads are better than a build that never fits.
-    long affordable = context.workspace().budget().pool(MemoryUse.TASKS).limitBytes() / 4 / perThread;
+    long affordable =
+        context.workspace().budget().pool(MemoryUse.TASKS).limitBytes() / 4 / perThread;
     int threads = Math.clamp(affordable, 1, context.parallelism());
     try (Workspace heap = context.workspace().phase()) {
       heap.reserveHeap(threads * perThread);

@@ -118,7 +118,8 @@ public final class QuantizedGraphIndex implements DenseIndex {
     long expected = Math.max(ef, 2L * hits) * rows.count() / Math.max(1, matching);
     // A scan of few rows reads their vectors instead of all codes.
     int budget =
-        SearchEffort.expansionsPerScan(Math.min(rows.count(), (long) ScanCodes.MIN_SAVING * matching));
+        SearchEffort.expansionsPerScan(
+            Math.min(rows.count(), (long) ScanCodes.MIN_SAVING * matching));
     if (expected > budget) {
       return false;
     }

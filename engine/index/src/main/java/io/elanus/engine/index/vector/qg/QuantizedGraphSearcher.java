@@ -153,7 +153,8 @@ final class QuantizedGraphSearcher {
     for (int b = 0; b < graph.entryBlockCount(); b++) {
       long block = graph.entryBlock(b);
       int lanes =
-          query.estimate(QuantizedGraph.codesOf(block), query.centerEstimate(), worst, estimates, 0);
+          query.estimate(
+              QuantizedGraph.codesOf(block), query.centerEstimate(), worst, estimates, 0);
       for (; lanes != 0; lanes &= lanes - 1) {
         int lane = Integer.numberOfTrailingZeros(lanes);
         if (estimates[lane] > worst) {

@@ -33,7 +33,8 @@ final class RowQuery {
   /// See [QuantizedGraphSearcher#search].
   boolean search(QuantizedGraphSearcher.Limits limits, int hidden, int target) {
     try {
-      return searcher.search(graph, rows, limits, QuantizedGraphSearcher.Acceptance.ALL, hidden, target);
+      return searcher.search(
+          graph, rows, limits, QuantizedGraphSearcher.Acceptance.ALL, hidden, target);
     } finally {
       Reference.reachabilityFence(buffer);
     }

@@ -1,14 +1,14 @@
 package io.elanus.engine.index.vector.qg;
 
+import static io.elanus.engine.index.vector.qg.QuantizedGraphSearcher.NO_ROW;
+
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.dense.DenseIndex;
-import java.util.SplittableRandom;
-import static io.elanus.engine.index.vector.qg.QuantizedGraphSearcher.NO_ROW;
-
 import io.elanus.engine.index.vector.qg.QuantizedGraphSearcher.Limits;
+import java.util.SplittableRandom;
 
 /// Translates `ef` to the limits of a [QuantizedGraphSearcher], and chooses a graph's default `ef`.
 ///
@@ -21,8 +21,8 @@ final class SearchEffort {
   /// many, because the distance of the very nearest node says little.
   static final int K = 10;
 
-  /// The slack is 0 at this ratio of `ef` to the number of hits, and grows with its
-  /// logarithm. On text embeddings, a search then expands roughly `ef` nodes.
+  /// The slack is 0 at this ratio of `ef` to the number of hits, and grows with its logarithm. On
+  /// text embeddings, a search then expands roughly `ef` nodes.
   private static final double ZERO_SLACK_RATIO = 2;
 
   private static final double SLACK_PER_E_FOLD = 0.04;
@@ -34,8 +34,8 @@ final class SearchEffort {
   private static final int MIN_DEFAULT_EF = 96;
   private static final double EF_GROWTH = 1.4;
 
-  /// Leaves a margin above 0.95 for the sampling error, and for queries that resemble the rows
-  /// less than they resemble each other.
+  /// Leaves a margin above 0.95 for the sampling error, and for queries that resemble the rows less
+  /// than they resemble each other.
   private static final double TARGET_RECALL = 0.985;
 
   private SearchEffort() {}

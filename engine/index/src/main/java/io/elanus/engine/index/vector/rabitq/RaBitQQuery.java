@@ -1,13 +1,13 @@
 package io.elanus.engine.index.vector.rabitq;
 
-import io.elanus.engine.index.vector.kernel.VectorKernels;
-import java.lang.foreign.MemorySegment;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.kernel.SignTable;
+import io.elanus.engine.index.vector.kernel.VectorKernels;
+import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
 /// A query that is prepared for estimating similarities from RaBitQ codes.

@@ -63,8 +63,7 @@ public final class ScanCodes {
 
   /// Returns whether codes speed up the scan of vectors of this type and dimension.
   public static boolean suits(DataType type, int dim) {
-    return dim >= MIN_DIM
-        && (type == DataType.FLOAT_VECTOR || NarrowKernels.of(type) != null);
+    return dim >= MIN_DIM && (type == DataType.FLOAT_VECTOR || NarrowKernels.of(type) != null);
   }
 
   /// Returns the size of the codes of `rows` vectors of `dim` dimensions.
@@ -134,7 +133,7 @@ public final class ScanCodes {
       QueryBatch queries) {
     /// Returns the mask of the accepted rows of the group that starts at `row`.
     int acceptedAt(int row) {
-      int present = rows.count() - row >= GROUP ? -1 : (1 << rows.count() - row) - 1;
+      int present = rows.count() - row >= GROUP ? -1 : (1 << (rows.count() - row)) - 1;
       return filter == null
           ? present
           : present & (int) (filter.words()[(firstRow + row) >> 6] >>> row);

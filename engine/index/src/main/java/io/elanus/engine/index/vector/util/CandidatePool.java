@@ -1,7 +1,7 @@
 package io.elanus.engine.index.vector.util;
 
-import java.util.Arrays;
 import io.elanus.base.work.WorkScope;
+import java.util.Arrays;
 
 /// The candidate list of a graph search: a bounded array of [ScoredId] keys, sorted best first.
 ///

@@ -6,10 +6,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.VectorIndexBuilder;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
-import io.elanus.engine.index.vector.IndexType;
-import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TestVectors;
-import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import org.junit.jupiter.api.Test;
 
@@ -34,5 +31,4 @@ class HnswIndexTest {
     assertThat(first.graph().links0.mismatch(second.graph().links0)).isEqualTo(-1);
     assertThat(first.graph().upperLinks.mismatch(second.graph().upperLinks)).isEqualTo(-1);
   }
-
 }

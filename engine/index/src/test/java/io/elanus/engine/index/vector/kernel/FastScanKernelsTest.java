@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -74,5 +73,4 @@ class FastScanKernelsTest {
       }
     }
   }
-
 }

@@ -1,5 +1,8 @@
 package io.elanus.engine.index.vector.kernel;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
@@ -8,8 +11,6 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 
 /// Tests every implementation of [RaBitQKernels] and [ArrayKernels] against plain arithmetic. The
 /// Vector API emulates the widths that the CPU lacks.
@@ -53,7 +54,8 @@ class RaBitQKernelsTest {
       }
     }
     for (RaBitQKernels kernels :
-        List.of(new ScalarRaBitQKernels(), new Simd128RaBitQKernels(), new Simd512RaBitQKernels())) {
+        List.of(
+            new ScalarRaBitQKernels(), new Simd128RaBitQKernels(), new Simd512RaBitQKernels())) {
       float[] out = new float[34];
       int above = kernels.estimate(group.address(), table, /* base= */ 3, /* floor= */ 19, out, 2);
       // Equal values round alike, so their errors add up instead of averaging out.

@@ -1,7 +1,7 @@
 package io.elanus.engine.index.vector.qg;
 
-import io.elanus.engine.index.vector.TopK;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.VectorIndexBuilder;
@@ -12,12 +12,13 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TestVectors;
+import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /// Compares the graph indexes with brute force on [HostileVectors], population by population.
 /// `-Delanus.seed` selects other data.
@@ -31,7 +32,8 @@ class HostileRecallProperties {
     BuildParams params =
         IndexParams.parseBuild(
             type, Map.of("M", "16", "efConstruction", "100", "m", "24", "refine", "true"));
-    return VectorIndexBuilder.build(params, metric, data.column(), BuildContext.singleThreaded(SEED));
+    return VectorIndexBuilder.build(
+        params, metric, data.column(), BuildContext.singleThreaded(SEED));
   }
 
   /// Checks the recall without a filter, and after deleting a third and almost all of the rows.
@@ -53,7 +55,8 @@ class HostileRecallProperties {
     for (int row = 0; row < index.rows(); row++) {
       index.search(index.vectors(), row, /* k= */ 1, params, null, out);
       // Under COSINE, a zero vector scores 0 with every row.
-      boolean isBest = out.scoreAt(0) == 0 || (index.metric().isLargerBetter() && out.scoreAt(0) > 0.999_999f);
+      boolean isBest =
+          out.scoreAt(0) == 0 || (index.metric().isLargerBetter() && out.scoreAt(0) > 0.999_999f);
       missed += isBest || out.rowAt(0) == row ? 0 : 1;
     }
     assertThat(missed).as("seed %d", SEED).isLessThanOrEqualTo(index.rows() / 2000);
@@ -101,7 +104,8 @@ class HostileRecallProperties {
     VectorIndex index = build(IndexType.HNSW, metric, data);
     Map<String, Double> recalls = data.recall(index, /* k= */ 10, SearchParams.ofEf(64), null);
     // These queries have hundreds of almost equally good hits, which a fixed ef cannot all visit.
-    assertThat(List.of(recalls.remove("nested"), recalls.remove("outliers"))).allMatch(r -> r > 0.6);
+    assertThat(List.of(recalls.remove("nested"), recalls.remove("outliers")))
+        .allMatch(r -> r > 0.6);
     assertThat(recalls.values()).as("seed %d: %s", SEED, recalls).allMatch(r -> r >= 0.95);
     assertRowsFindThemselves(index, SearchParams.ofEf(64));
   }

@@ -1,6 +1,8 @@
 package io.elanus.engine.index.vector.qg;
 
-import java.util.EnumSet;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
@@ -16,10 +18,12 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -28,15 +32,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static java.util.Objects.requireNonNull;
-
-import java.io.IOException;
 
 /// Tests AUTOINDEX on segments with and without a graph: files, ranges, element types and values at
 /// the limits of float32.
 class QuantizedGraphIndexTest {
-  private static final HostileVectors FAMILIES = HostileVectors.families(/* seed= */ 2, 33_000, 0.02);
+  private static final HostileVectors FAMILIES =
+      HostileVectors.families(/* seed= */ 2, 33_000, 0.02);
   private static final VectorIndex GRAPH = build(MetricType.L2, FAMILIES.column());
 
   private static VectorIndex build(MetricType metric, Column vectors) {
@@ -74,7 +75,8 @@ class QuantizedGraphIndexTest {
     VectorIndexFormat.write(GRAPH, file);
     QuantizedGraphIndex opened =
         (QuantizedGraphIndex)
-            VectorIndexFormat.open("index", MemorySegment.ofArray(file.toByteArray()), GRAPH.vectors());
+            VectorIndexFormat.open(
+                "index", MemorySegment.ofArray(file.toByteArray()), GRAPH.vectors());
 
     assertThat(opened.graph()).isNotNull();
     assertThat(opened.defaultEf()).isEqualTo(((QuantizedGraphIndex) GRAPH).defaultEf());
@@ -88,7 +90,8 @@ class QuantizedGraphIndexTest {
   void rangeSearchFindsFollowersAndRowsBeyondThem() {
     // The first range excludes only the query's own row, and the second its whole family.
     assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(0.01f, 1e-9f), null)).isEqualTo(1);
-    assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(5, 0.01f), null)).isGreaterThan(0.95);
+    assertThat(recall(GRAPH, 20, SearchParams.DEFAULT.withRange(5, 0.01f), null))
+        .isGreaterThan(0.95);
   }
 
   @Test
@@ -98,7 +101,8 @@ class QuantizedGraphIndexTest {
     Arrays.setAll(words, i -> words[i] & ~nodes.words()[i]);
 
     assertThat(nodes.cardinality()).isLessThan(GRAPH.rows() / 40);
-    assertThat(recall(GRAPH, 10, SearchParams.DEFAULT, RowSet.of(words, GRAPH.rows()))).isEqualTo(1);
+    assertThat(recall(GRAPH, 10, SearchParams.DEFAULT, RowSet.of(words, GRAPH.rows())))
+        .isEqualTo(1);
   }
 
   @Test
@@ -111,7 +115,9 @@ class QuantizedGraphIndexTest {
             VectorIndexBuilder.build(
                 params, MetricType.L2, TestVectors.column(points), new BuildContext(1, pool, 4));
         for (int row = 0; row < points.length; row++) {
-          assertThat(search(index, row, 1, SearchParams.DEFAULT, null)).as("%s", params.type()).containsExactly(row);
+          assertThat(search(index, row, 1, SearchParams.DEFAULT, null))
+              .as("%s", params.type())
+              .containsExactly(row);
         }
       }
     }
@@ -120,9 +126,11 @@ class QuantizedGraphIndexTest {
   @ParameterizedTest
   @EnumSource(names = {"FLOAT16_VECTOR", "BFLOAT16_VECTOR", "INT8_VECTOR"})
   void scansNarrowTypes(DataType type) {
-    Column vectors = TypedVectors.clustered(type, /* seed= */ 1, 2000, /* dim= */ 70, /* clusters= */ 9);
+    Column vectors =
+        TypedVectors.clustered(type, /* seed= */ 1, 2000, /* dim= */ 70, /* clusters= */ 9);
     for (MetricType metric : List.of(MetricType.L2, MetricType.IP, MetricType.COSINE)) {
-      assertThat(recall(build(metric, vectors), 10, SearchParams.DEFAULT, null)).isGreaterThan(0.99);
+      assertThat(recall(build(metric, vectors), 10, SearchParams.DEFAULT, null))
+          .isGreaterThan(0.99);
     }
   }
 
@@ -130,7 +138,8 @@ class QuantizedGraphIndexTest {
   @ParameterizedTest
   @CsvSource({"1e17, 0", "1e-17, 0", "1e-24, 0", "1, 10000"})
   void scanMatchesBruteForceAtExtremeScales(float scale, float offset) {
-    float[][] rows = TestVectors.clustered(/* seed= */ 3, 1000, /* dim= */ 40, /* clusters= */ 5).rows;
+    float[][] rows =
+        TestVectors.clustered(/* seed= */ 3, 1000, /* dim= */ 40, /* clusters= */ 5).rows;
     // Half of the rows keep their scale.
     for (int row = 0; row < rows.length; row++) {
       for (int i = 0; i < rows[row].length; i++) {
@@ -159,7 +168,8 @@ class QuantizedGraphIndexTest {
   /// The file has neighbor lists with product quantization codes, which AUTOINDEX used to build.
   @Test
   void opensIndexOfEarlierBuilds() throws IOException {
-    Column vectors = TestVectors.clustered(/* seed= */ 4, 160, /* dim= */ 33, /* clusters= */ 4).column();
+    Column vectors =
+        TestVectors.clustered(/* seed= */ 4, 160, /* dim= */ 33, /* clusters= */ 4).column();
     byte[] file = Files.readAllBytes(Path.of("src/test/golden/kind-4.index"));
     VectorIndex index = VectorIndexFormat.open("index", MemorySegment.ofArray(file), vectors);
 
