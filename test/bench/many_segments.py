@@ -6,44 +6,21 @@
 Each round inserts a few rows into every partition of a collection with a partition key and flushes them. Automatic
 compaction is off unless --compact is given, so every flush adds one segment per partition. Needs Linux and pymilvus.
 """
-import contextlib
 import json
 import os
-import signal
-import subprocess
 import tempfile
 import time
 from pathlib import Path
 
-from pymilvus import DataType, MilvusClient
+from pymilvus import DataType
 
 from harness.cli import new_parser, report
 from harness.process import cpu_seconds, memory_mib, process_tree
-from startup import POLL_INTERVAL_S, TIMEOUT_S, free_ports, is_serving
+from harness.server import running_server
 
 NAME = "many_segments"
+SETTINGS = ["quotaAndLimits.flushRate.enabled=false"]
 ROWS_PER_PARTITION = 8  # Per flush; enough that hashing leaves almost no partition empty.
-
-
-@contextlib.contextmanager
-def running_server(launcher, data, log):
-    """Yields the process ID and a client of a server, which is killed afterwards."""
-    port, management_port = free_ports()
-    command = [launcher, "standalone", "--data", data, "--port", str(port), "--management-port", str(management_port),
-               "--set", "quotaAndLimits.flushRate.enabled=false"]
-    deadline = time.monotonic() + TIMEOUT_S
-    with open(log, "ab") as output, subprocess.Popen(command, stdout=output, stderr=output) as server:
-        try:
-            while not is_serving(port):
-                if server.poll() is not None or time.monotonic() > deadline:
-                    raise SystemExit(f"The server did not start: {' '.join(command)}")
-                time.sleep(POLL_INTERVAL_S)
-            with contextlib.closing(MilvusClient(f"http://127.0.0.1:{port}")) as client:
-                yield server.pid, client
-        finally:
-            for pid in process_tree(server.pid):
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
 
 
 def create(client, partitions, scalars, compact):
@@ -87,7 +64,7 @@ def main():
     scalars = [f"f{number}" for number in range(args.fields - 3)]
     rows = 0
     with tempfile.TemporaryDirectory() as data:
-        with running_server(args.launcher, data, args.log) as (pid, client):
+        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, client):
             create(client, args.partitions, scalars, args.compact)
             for flush in range(1, args.flushes + 1):
                 keys = range(rows, rows + ROWS_PER_PARTITION * args.partitions)
@@ -100,7 +77,7 @@ def main():
                        **footprint(pid))
         objects = sum(len(files) for _, _, files in os.walk(Path(data, "objects", "segments")))
         start = time.perf_counter()
-        with running_server(args.launcher, data, args.log) as (pid, client):
+        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, client):
             client.load_collection(NAME, timeout=TIMEOUT_S)
             report("restart", objects=objects, seconds=time.perf_counter() - start, **check_reads(client, rows),
                    **footprint(pid))

@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// new link replaces the last one of a full list that is neither in a spanning tree of the graph
 /// nor an earlier repair.
 ///
-/// Not thread-safe. The first round of searches runs in parallel, before any link changes.
+/// Not thread-safe. Each round searches in parallel before it changes any link.
 public final class GraphRepair {
   /// A narrower search than any default, so that queries have a margin.
   private static final int PROBE_WIDTH = 16;
+
+  private static final int MAX_ROUNDS = 2;
+  private static final int NODES_PER_TOLERATED_LINK = 1000;
 
   /// The bottom level of a graph under construction.
   public interface Graph {
@@ -58,6 +61,7 @@ public final class GraphRepair {
   private final IntArray repairedFrom;
 
   private final IntArray queue;
+  private int addedLinks;
 
   private GraphRepair(Graph graph, RowSet nodes, BuildContext context, Workspace temporary) {
     this.graph = graph;
@@ -76,10 +80,17 @@ public final class GraphRepair {
     try (Workspace temporary = context.workspace().phase()) {
       GraphRepair repair = new GraphRepair(graph, nodes, context, temporary);
       IntArray isMissed = IntArray.allocate(temporary, nodes.rows());
-      if (findsItself) {
-        repair.markMissed(isMissed);
+      // New links change the course of other searches, so a round with many is checked again.
+      for (int round = 0; round < MAX_ROUNDS; round++) {
+        repair.addedLinks = 0;
+        if (findsItself) {
+          repair.markMissed(isMissed);
+        }
+        repair.linkMissed(isMissed);
+        if (!findsItself || repair.addedLinks <= nodes.cardinality() / NODES_PER_TOLERATED_LINK) {
+          break;
+        }
       }
-      repair.linkMissed(isMissed);
     }
   }
 
@@ -91,9 +102,7 @@ public final class GraphRepair {
         () -> {
           Prober prober = graph.newProber();
           return row -> {
-            if (nodes.contains(row) && prober.probe(row, PROBE_WIDTH) != null) {
-              isMissed.set(row, 1);
-            }
+            isMissed.set(row, nodes.contains(row) && prober.probe(row, PROBE_WIDTH) != null ? 1 : 0);
           };
         });
   }
@@ -141,6 +150,7 @@ public final class GraphRepair {
     }
     NativeMemory.putInt(graph.links(from) + 4L * slot, to);
     graph.onLinksChanged(from);
+    addedLinks++;
     repairedFrom.set(to, from + 1);
     reach(to, from);
     return true;
