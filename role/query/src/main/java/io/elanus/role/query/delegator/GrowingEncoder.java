@@ -72,10 +72,10 @@ final class GrowingEncoder implements AutoCloseable {
     return metrics;
   }
 
-  /// Cancels the queued work and stops the thread. Idempotent.
+  /// Stops the thread once the queued tasks have run, because each holds a reference to its
+  /// segment. They end at once if the segments are retired. Idempotent.
   @Override
   public void close() {
-    pool.cancel();
     pool.close();
   }
 }
