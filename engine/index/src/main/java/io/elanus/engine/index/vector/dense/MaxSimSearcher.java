@@ -166,7 +166,7 @@ public final class MaxSimSearcher {
         // Index cost divided by selectivity (matching / count), against a scan of `matching`.
         while (nearest * INDEX_HIT_COST * vectors.count() < matching * matching) {
           // The index reads refineK as refine_k, so the retrieval ratio must not reach it.
-          SearchParams inner = params.withRefineK(1).withEf(Math.max(params.ef(), (int) nearest));
+          SearchParams inner = params.withRefineK(1);
           index.searchAll(queryVectors, 0, found.length, (int) nearest, inner, accepted, found);
           int[][] rows = new int[found.length][];
           Arrays.setAll(rows, i -> rowsOf(found[i]));
