@@ -51,6 +51,9 @@ public final class GraphRepair {
   private final RowSet nodes;
   private final BuildContext context;
 
+  /// The number of leading links of each list that are never replaced.
+  private final int keptLinks;
+
   /// For each node, 0 if it is unreachable, and otherwise 1 + its parent in the spanning tree.
   private final IntArray parents;
 
@@ -59,9 +62,11 @@ public final class GraphRepair {
 
   private final IntArray queue;
 
-  private GraphRepair(Graph graph, RowSet nodes, BuildContext context, Workspace temporary) {
+  private GraphRepair(
+      Graph graph, RowSet nodes, int keptLinks, BuildContext context, Workspace temporary) {
     this.graph = graph;
     this.nodes = nodes;
+    this.keptLinks = keptLinks;
     this.context = context;
     parents = IntArray.allocate(temporary, nodes.rows());
     repairedFrom = IntArray.allocate(temporary, nodes.rows());
@@ -73,8 +78,11 @@ public final class GraphRepair {
   /// @param findsItself whether a vector is its own best match, which does not hold for IP; if not,
   ///   only unreachable nodes get a link
   public static void repair(Graph graph, RowSet nodes, boolean findsItself, BuildContext context) {
+    // Under IP, all searches end at the same few long vectors, and most short ones are unreachable.
+    // Links to those must not displace the links that every search depends on.
+    int keptLinks = findsItself ? 0 : graph.degree() - 1;
     try (Workspace temporary = context.workspace().phase()) {
-      GraphRepair repair = new GraphRepair(graph, nodes, context, temporary);
+      GraphRepair repair = new GraphRepair(graph, nodes, keptLinks, context, temporary);
       IntArray isMissed = IntArray.allocate(temporary, nodes.rows());
       if (findsItself) {
         repair.markMissed(isMissed);
@@ -125,10 +133,11 @@ public final class GraphRepair {
   }
 
   /// The last resort for an unreachable node. A leaf of the spanning tree has a replaceable link
-  /// unless all of them are repairs.
+  /// unless all of them are repairs. The search goes backward, because the preceding nodes are
+  /// reachable by now, whereas none of the following ones may be.
   private void linkFromSomewhere(int node) {
     for (int i = 1; i < nodes.rows(); i++) {
-      if (tryLink((node + i) % nodes.rows(), node)) {
+      if (tryLink(Math.floorMod(node - i, nodes.rows()), node)) {
         return;
       }
     }
@@ -154,7 +163,9 @@ public final class GraphRepair {
       if (neighbor < 0 || neighbor == to) {
         return neighbor < 0 ? slot : -1;
       }
-      if (parents.get(neighbor) != from + 1 && repairedFrom.get(neighbor) != from + 1) {
+      if (slot >= keptLinks
+          && parents.get(neighbor) != from + 1
+          && repairedFrom.get(neighbor) != from + 1) {
         replaceable = slot;
       }
     }

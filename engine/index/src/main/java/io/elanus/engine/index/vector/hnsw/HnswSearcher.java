@@ -411,7 +411,7 @@ final class HnswSearcher {
       return similarity < (rows.metric().isLargerBetter() ? worst : -worst);
     }
     CandidatePool pool = scratch.pool;
-    if (!params.isRange() || !pool.isFull() || similarity > ScoredId.similarity(pool.last())) {
+    if (!params.isRange() || !pool.isFull() || similarity >= ScoredId.similarity(pool.last())) {
       return false;
     }
     float bound = rows.metric().isLargerBetter() ? params.radius() : -params.radius();
