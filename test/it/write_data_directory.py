@@ -43,6 +43,7 @@ VECTORS = {
     "scann": ("FloatVector", "SCANN", "L2", {"nlist": 2}),
     "diskann": ("FloatVector", "DISKANN", "L2", {}),
     "auto": ("FloatVector", "AUTOINDEX", "L2", {}),
+    "auto_wide": ("FloatVector", "AUTOINDEX", "COSINE", {}),
     "fp16": ("Float16Vector", "HNSW", "L2", GRAPH),
     "bf16": ("BFloat16Vector", "IVF_FLAT", "L2", {"nlist": 2}),
     "int8": ("Int8Vector", "HNSW", "L2", GRAPH),
@@ -115,24 +116,27 @@ def index(name, index_type, metric=None, params=None):
     return {"fieldName": name, "indexType": index_type, "params": params or {}, **({"metricType": metric} if metric else {})}
 
 
-def vector(data_type, key):
+def vector(data_type, key, dim=16):
     rng = random.Random(key)
     if data_type == "BinaryVector":
         return base64.b64encode(rng.randbytes(16)).decode()
     if data_type == "SparseFloatVector":
         return {str(key % 5): 0.5, str(10 + key): 2.0}
     # Equal norms make each vector its own nearest neighbor under every metric.
-    return [rng.choice((-1, 1)) * size for size in rng.sample(range(1, 17), 16)]
+    return [rng.choice((-1, 1)) * size for size in rng.sample(range(1, dim + 1), dim)]
 
 
 def write_vectors(server):
     """Every vector type and vector index."""
     name = {"collectionName": "vectors"}
     dims = {"BinaryVector": {"dim": 128}, "SparseFloatVector": {}}
-    fields = [field(each, spec[0], dims.get(spec[0], {"dim": 16})) for each, spec in VECTORS.items()]
+    # From 32 dimensions on, AUTOINDEX has RaBitQ codes.
+    widths = {each: 40 if each == "auto_wide" else 16 for each in VECTORS}
+    fields = [field(each, spec[0], dims.get(spec[0], {"dim": widths[each]})) for each, spec in VECTORS.items()]
     server.call("collections/create", **name, schema={"fields": [field("id", "Int64", isPrimary=True), *fields]},
                 indexParams=[index(each, *spec[1:]) for each, spec in VECTORS.items()], params={"consistencyLevel": "Strong"})
-    rows = [{"id": i, **{each: vector(spec[0], i) for each, spec in VECTORS.items()}} for i in range(FLUSHED_ROWS + 2)]
+    rows = [{"id": i, **{each: vector(spec[0], i, widths[each]) for each, spec in VECTORS.items()}}
+            for i in range(FLUSHED_ROWS + 2)]
     server.call("entities/insert", **name, data=rows[:FLUSHED_ROWS])
     server.flush("vectors")
     yield

@@ -48,7 +48,8 @@ final class StreamingConfigTest {
     StreamingConfig config = StreamingConfig.defaults();
 
     assertThat(config.tail().capacityBytes()).isEqualTo(64L << 20);
-    assertThat(config.seal().maxSizeBytes()).isEqualTo(1L << 30);
+    assertThat(config.seal().maxSizeMb()).isEqualTo(1024);
+    assertThat(config.seal().maxSizeBytes()).isEqualTo(64L << 20);
     assertThat(config.seal().maxIdleTime()).isEqualTo(Duration.ofMinutes(10));
     assertThat(config.sequencer().tickInterval()).isEqualTo(Duration.ofMillis(200));
   }

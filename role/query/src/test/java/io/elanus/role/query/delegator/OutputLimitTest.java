@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,9 +62,9 @@ class OutputLimitTest {
   }
 
   private ReadRequest.Search search(int nq, int k) {
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, nq);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, TestShard.DIM, nq);
     for (int i = 0; i < nq; i++) {
-      vectors.addFloatVector(new float[] {i, 0}, 0);
+      vectors.addFloatVector(Arrays.copyOf(new float[] {i}, TestShard.DIM), 0);
     }
     return new ReadRequest.Search(
         TestShard.scope(),

@@ -149,9 +149,9 @@ class ReadControlTest {
   @Test
   void searchThatCanNeverFitNamesTheSetting() {
     // 32 queries with 16,384 hits of 32 bytes each need the entire 16 MiB heap budget.
-    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 32);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, TestShard.DIM, 32);
     for (int i = 0; i < 32; i++) {
-      vectors.addFloatVector(new float[2], 0);
+      vectors.addFloatVector(new float[TestShard.DIM], 0);
     }
     var target =
         new ReadRequest.Search.Target(

@@ -85,7 +85,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   static final FieldId VECTOR = new FieldId(101);
 
   /// The smallest dimension whose vectors are quantized.
-  private static final int DIM = 32;
+  static final int DIM = 32;
 
   static final FieldId TAG = new FieldId(102);
 
