@@ -33,23 +33,23 @@ enum Mutation {
   /// The WAL occasionally drops an acknowledged batch.
   WAL_LOSES_A_BATCH("W-10", 1),
   /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
-  WAL_WRITES_TWICE("W-04", 4),
+  WAL_WRITES_TWICE("W-04", 5),
   /// The WAL occasionally reorders batches.
   WAL_SWAPS_BATCHES("W-04", 2),
   /// A previous owner of a channel can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 10),
   /// A channel treats a retried write as a new one.
-  WRITES_ARE_NOT_DEDUPLICATED("W-12", 85),
+  WRITES_ARE_NOT_DEDUPLICATED("W-12", 17),
   /// A channel applies a partial update without checking its precondition.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
   /// A broadcast is appended without first persisting its task.
-  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 9),
+  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 118),
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
   /// The metadata store accepts writes from a deposed coordinator.
-  TERM_IS_NOT_COMPARED("B-33", 26),
+  TERM_IS_NOT_COMPARED("B-33", 41),
   /// Dead processes remain cluster members, so no failover happens.
   LEASES_NEVER_EXPIRE("R-20", 1),
   /// Watch events for channel assignments are never delivered.
@@ -65,7 +65,7 @@ enum Mutation {
   /// Delta logs are not reported to the coordinator.
   DELTAS_ARE_NOT_REPORTED("C-05", 1),
   /// Segments are loaded without their delta logs.
-  SEGMENTS_LACK_DELTAS("C-05", 4),
+  SEGMENTS_LACK_DELTAS("C-05", 11),
   /// Flushed segments are not reported to the coordinator.
   FLUSHES_ARE_NOT_REPORTED("C-06", 1),
   /// Growing data is released before its sealed copy is served.

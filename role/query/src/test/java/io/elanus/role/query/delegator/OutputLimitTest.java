@@ -1,6 +1,5 @@
 package io.elanus.role.query.delegator;
 
-import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +17,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;

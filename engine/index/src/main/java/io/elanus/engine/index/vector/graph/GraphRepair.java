@@ -110,7 +110,8 @@ public final class GraphRepair {
         () -> {
           Prober prober = graph.newProber();
           return row -> {
-            isMissed.set(row, nodes.contains(row) && prober.probe(row, PROBE_WIDTH) != null ? 1 : 0);
+            isMissed.set(
+                row, nodes.contains(row) && prober.probe(row, PROBE_WIDTH) != null ? 1 : 0);
           };
         });
   }
