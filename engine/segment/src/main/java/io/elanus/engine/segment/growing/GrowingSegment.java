@@ -19,7 +19,6 @@ import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.GroupOrdinals;
 import io.elanus.engine.segment.HitIdMapping;
@@ -347,11 +346,11 @@ public final class GrowingSegment implements Segment {
     return false;
   }
 
-  /// Gives the vectors that are published by now their [ScanCodes], which make searches faster but
+  /// Gives the vectors that are published by now their RaBitQ codes, which make searches faster but
   /// not quite exact. The caller must have retained the segment.
   ///
-  /// @param metrics the fields to encode, which must [suit][ScanCodes#suits] codes, with the metric
-  ///   of their searches
+  /// @param metrics the fields to encode, which must have numeric dense vectors, with the metric of
+  ///   their searches
   /// @throws DbException CANCELED once the segment is retired, or if there is no room for codes
   public void encode(Map<FieldId, MetricType> metrics) {
     // Rows that arrive from now on need another call.
