@@ -82,30 +82,25 @@
           <execution><goals><goal>compile</goal><goal>compile-custom</goal></goals></execution>
         </executions>
       </plugin>
+      <!-- Most modules wait for these 14 MB of generated code, and the Eclipse compiler needs a quarter of javac's time for
+           them. It runs in Maven's JVM, which may be as old as Java 17. -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
+          <compilerId>eclipse</compilerId>
+          <fork>false</fork>
+          <release>17</release>
+          <proc>none</proc>
           <annotationProcessorPaths combine.self="override"/>
-          <compilerArgs combine.self="override"><arg>-Xlint:none</arg></compilerArgs>
+          <compilerArgs combine.self="override"/>
           <showWarnings>false</showWarnings>
         </configuration>
+        <dependencies>
+          <!-- Maven 3.8 cannot load later versions of this adapter. -->
+          <dependency><groupId>org.codehaus.plexus</groupId><artifactId>plexus-compiler-eclipse</artifactId><version>2.13.0</version></dependency>
+          <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.44.0</version></dependency>
+        </dependencies>
       </plugin>
     </plugins>
   </build>
-  <profiles>
-    <profile>
-      <id>forked-compiler</id>
-      <activation><jdk>(,25)</jdk></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <compilerArgs combine.self="override"><arg>-Xlint:none</arg><arg>-J-XX:TieredStopAtLevel=1</arg><arg>-J-XX:+UseSerialGC</arg></compilerArgs>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>
