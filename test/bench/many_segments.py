@@ -19,6 +19,7 @@ from harness.process import cpu_seconds, memory_mib, process_tree
 from harness.server import running_server
 
 NAME = "many_segments"
+LOAD_TIMEOUT_S = 600
 SETTINGS = ["quotaAndLimits.flushRate.enabled=false"]
 ROWS_PER_PARTITION = 8  # Per flush; enough that hashing leaves almost no partition empty.
 
@@ -64,7 +65,7 @@ def main():
     scalars = [f"f{number}" for number in range(args.fields - 3)]
     rows = 0
     with tempfile.TemporaryDirectory() as data:
-        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, client):
+        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, _, client):
             create(client, args.partitions, scalars, args.compact)
             for flush in range(1, args.flushes + 1):
                 keys = range(rows, rows + ROWS_PER_PARTITION * args.partitions)
@@ -77,8 +78,8 @@ def main():
                        **footprint(pid))
         objects = sum(len(files) for _, _, files in os.walk(Path(data, "objects", "segments")))
         start = time.perf_counter()
-        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, client):
-            client.load_collection(NAME, timeout=TIMEOUT_S)
+        with running_server(args.launcher, data, args.log, SETTINGS) as (pid, _, client):
+            client.load_collection(NAME, timeout=LOAD_TIMEOUT_S)
             report("restart", objects=objects, seconds=time.perf_counter() - start, **check_reads(client, rows),
                    **footprint(pid))
 

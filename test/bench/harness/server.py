@@ -4,16 +4,19 @@ import os
 import signal
 import subprocess
 import time
+from collections import namedtuple
 
 from pymilvus import MilvusClient
 
 from harness.process import process_tree
 from startup import POLL_INTERVAL_S, TIMEOUT_S, free_ports, is_serving
 
+Server = namedtuple("Server", "pid uri client")
+
 
 @contextlib.contextmanager
 def running_server(launcher, data, log, settings):
-    """Yields the process ID and a client of a server, which gets SIGKILL afterwards. `settings` are `KEY=VALUE`."""
+    """Yields a Server, which gets SIGKILL afterwards. `settings` are `KEY=VALUE`."""
     port, management_port = free_ports()
     command = [launcher, "standalone", "--data", data, "--port", str(port), "--management-port", str(management_port),
                *(part for setting in settings for part in ("--set", setting))]
@@ -24,8 +27,9 @@ def running_server(launcher, data, log, settings):
                 if server.poll() is not None or time.monotonic() > deadline:
                     raise SystemExit(f"The server did not start: {' '.join(command)}")
                 time.sleep(POLL_INTERVAL_S)
-            with contextlib.closing(MilvusClient(f"http://127.0.0.1:{port}")) as client:
-                yield server.pid, client
+            uri = f"http://127.0.0.1:{port}"
+            with contextlib.closing(MilvusClient(uri)) as client:
+                yield Server(server.pid, uri, client)
         finally:
             for pid in process_tree(server.pid):
                 with contextlib.suppress(ProcessLookupError):

@@ -31,6 +31,7 @@ public final class SystemThreads implements Threads {
   private final ThreadPoolExecutor carriers;
   private final ExecutorService virtual;
   private final ScheduledThreadPoolExecutor timer;
+  private final SystemPriorities priorities;
   private final List<SystemWorkPool> pools = new ArrayList<>();
   private boolean closed;
 
@@ -41,6 +42,7 @@ public final class SystemThreads implements Threads {
   public SystemThreads(String node, FaultHandler faults) {
     this.node = node;
     this.faults = faults;
+    this.priorities = new SystemPriorities(threadFactory(node + "/relay"));
     // Tasks are not preempted: with few cores, spare threads keep two slow tasks from stopping all
     // loops.
     int carrierCount = Math.clamp(Runtime.getRuntime().availableProcessors(), 4, 8);
@@ -72,26 +74,39 @@ public final class SystemThreads implements Threads {
 
   @Override
   public Loop loop(String name, int mailboxBound) {
-    return new MailboxLoop(name, mailboxBound, carriers, faults);
+    return new MailboxLoop(name, mailboxBound, priorities.relaying(carriers), faults);
   }
 
   @Override
   public Loop blockingLoop(String name, int mailboxBound) {
-    return new MailboxLoop(name, mailboxBound, virtual, faults);
+    return new MailboxLoop(name, mailboxBound, priorities.relaying(virtual), faults);
   }
 
   @Override
-  public synchronized WorkPool pool(String name, int threads, int queueBound) {
+  public WorkPool pool(String name, int threads, int queueBound) {
+    return newPool(name, threads, queueBound, threadFactory(node + "/" + name));
+  }
+
+  @Override
+  public WorkPool backgroundPool(String name, int threads, int queueBound) {
+    timer.prestartCoreThread(); // Otherwise a background thread could start it.
+    ThreadFactory factory = priorities.background(threadFactory(node + "/" + name));
+    return newPool(name, threads, queueBound, factory);
+  }
+
+  private synchronized WorkPool newPool(
+      String name, int threads, int queueBound, ThreadFactory factory) {
     SystemWorkPool pool =
-        new SystemWorkPool(name, threads, queueBound, threadFactory(node + "/" + name), faults);
+        new SystemWorkPool(name, threads, queueBound, factory, priorities, faults);
     pools.add(pool);
     return pool;
   }
 
   @Override
   public Executor blocking(String name) {
+    Executor executor = priorities.relaying(virtual);
     return task ->
-        virtual.execute(() -> {
+        executor.execute(() -> {
           Thread.currentThread().setName(node + "/" + name);
           MailboxLoop.runReporting(name, task, faults);
         });
@@ -156,6 +171,7 @@ public final class SystemThreads implements Threads {
     open.forEach(SystemWorkPool::close);
     carriers.shutdown();
     virtual.shutdown();
+    priorities.close();
     try {
       carriers.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS);
       if (!virtual.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS)) {

@@ -1,6 +1,7 @@
 package io.elanus.base.loop;
 
 import io.elanus.base.error.FaultHandler;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -14,16 +15,23 @@ final class SystemWorkPool implements WorkPool {
 
   private final String name;
   private final ThreadPoolExecutor pool;
+  private final Executor submitter;
   private final FaultHandler faults;
 
   SystemWorkPool(
-      String name, int threads, int queueBound, ThreadFactory factory, FaultHandler faults) {
+      String name,
+      int threads,
+      int queueBound,
+      ThreadFactory factory,
+      SystemPriorities priorities,
+      FaultHandler faults) {
     this.name = name;
     this.faults = faults;
     this.pool =
         new ThreadPoolExecutor(
             threads, threads, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(queueBound), factory);
     this.pool.allowCoreThreadTimeOut(true);
+    this.submitter = priorities.relaying(pool);
   }
 
   @Override
@@ -38,7 +46,7 @@ final class SystemWorkPool implements WorkPool {
 
   @Override
   public void execute(Runnable task) {
-    pool.execute(() -> MailboxLoop.runReporting(name, task, faults));
+    submitter.execute(() -> MailboxLoop.runReporting(name, task, faults));
   }
 
   @Override

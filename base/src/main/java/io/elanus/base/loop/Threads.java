@@ -23,6 +23,12 @@ public interface Threads extends AutoCloseable {
   /// @param queueBound the number of queued tasks at which further tasks are rejected
   WorkPool pool(String name, int threads, int queueBound);
 
+  /// Like [#pool], but for work that no request waits for. Where the system supports it, the
+  /// threads have a lower priority than all others.
+  default WorkPool backgroundPool(String name, int threads, int queueBound) {
+    return pool(name, threads, queueBound);
+  }
+
   /// Returns an executor for blocking calls that starts one virtual thread per task.
   Executor blocking(String name);
 

@@ -3,17 +3,24 @@ package io.elanus.base.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /// Tests event loops and timers on real threads.
 class SystemThreadsTest {
@@ -116,5 +123,47 @@ class SystemThreadsTest {
 
     assertThat(later.get(10, TimeUnit.SECONDS)).isTrue();
     assertThat(fault.get()).isNull();
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void backgroundThreadsHaveALowerPriorityAndDoNotPassItOn() throws Exception {
+    int normal = niceness();
+    int lower = Math.min(19, normal + SystemPriorities.BACKGROUND_NICENESS);
+    WorkPool background = threads.backgroundPool("background", 2, 8);
+
+    assertThat(nicenessOf(Runnable::run, background)).isEqualTo(lower);
+    assertThat(nicenessOf(background, threads.backgroundPool("helper", 1, 8))).isEqualTo(lower);
+    assertThat(nicenessOf(background, threads.pool("search", 1, 8))).isEqualTo(normal);
+    assertThat(nicenessOf(background, threads.loop("loop", 8))).isEqualTo(normal);
+  }
+
+  @Test
+  void backgroundThreadSeesARejection() {
+    WorkPool closed = threads.pool("closed", 1, 8);
+    closed.close();
+
+    assertThat(
+            CompletableFuture.runAsync(
+                () -> closed.execute(() -> {}), threads.backgroundPool("background", 1, 8)))
+        .failsWithin(Duration.ofSeconds(10))
+        .withThrowableThat()
+        .withCauseInstanceOf(RejectedExecutionException.class);
+  }
+
+  /// Returns the nice value of the thread that `executor` starts for a task from `submitter`.
+  private static int nicenessOf(Executor submitter, Executor executor) throws Exception {
+    CompletableFuture<Integer> result = new CompletableFuture<>();
+    submitter.execute(() -> executor.execute(() -> result.complete(niceness())));
+    return result.get(10, TimeUnit.SECONDS);
+  }
+
+  private static int niceness() {
+    try {
+      String stat = Files.readString(Path.of("/proc/thread-self/stat"));
+      return Integer.parseInt(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[16]);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

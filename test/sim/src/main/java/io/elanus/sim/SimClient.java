@@ -20,6 +20,7 @@ import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.sim.KeyHistory.Level;
 import io.elanus.sim.KeyHistory.Read;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
@@ -176,7 +177,7 @@ final class SimClient {
       return proxy().flush(context(), DATABASE, COLLECTION);
     }
     if (draw == 92) {
-      return proxy().compact(context(), DATABASE, COLLECTION, /* major= */ true);
+      return proxy().compact(context(), DATABASE, COLLECTION, CompactionOptions.CLUSTERING);
     }
     return draw == 93 && number == 0 && environment.addedFields().size() < MAX_FIELDS
         ? addField()

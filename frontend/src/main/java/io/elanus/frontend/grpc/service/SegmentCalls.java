@@ -60,6 +60,9 @@ final class SegmentCalls {
                     .setPartitionID(segment.location().partitionId().value())
                     .setNumRows(segment.stats().rows())
                     .setStateValue(segment.state().number())
+                    // Clients wait for this flag. Every segment is written with its primary key
+                    // index.
+                    .setIsSorted(true)
                     .setLevel(SegmentLevel.L1));
           }
           return out.build();
@@ -113,7 +116,9 @@ final class SegmentCalls {
   void compact(ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
-    boolean major = request.getMajorCompaction();
+    var options =
+        new DataCoordService.CompactionOptions(
+            request.getMajorCompaction(), request.getTargetSize());
     GrpcResponses.respond(
         observer,
         () ->
@@ -123,8 +128,11 @@ final class SegmentCalls {
                         context, FindCollection.byId(new CollectionId(request.getCollectionID())))
                     .thenCompose(view ->
                         proxy.compact(
-                            context, view.meta().owner().databaseName(), view.meta().name(), major))
-                : proxy.compact(context, database, request.getCollectionName(), major),
+                            context,
+                            view.meta().owner().databaseName(),
+                            view.meta().name(),
+                            options))
+                : proxy.compact(context, database, request.getCollectionName(), options),
         started ->
             ManualCompactionResponse.newBuilder()
                 .setStatus(WireStatus.success())

@@ -10,6 +10,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
@@ -89,7 +90,7 @@ final class SegmentRoutes {
             call.context(),
             call.database(),
             call.collectionName(),
-            call.getBoolean("isClustering", false))
+            new CompactionOptions(call.getBoolean("isClustering", false), /* targetSizeMb= */ 0))
         .thenApply(started -> {
           ObjectNode id = NODES.objectNode();
           id.put("compactionID", started.compactionId());

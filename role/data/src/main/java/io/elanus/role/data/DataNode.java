@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Runs index builds, compactions and imports, each kind on a separate thread pool. Every build has
-/// one dedicated thread and shares helper threads with other builds. A task runs in a [Workspace]
-/// and stops when its call is cancelled.
+/// one dedicated thread and shares helper threads with other builds. Builds and compactions have a
+/// lower priority than searches. A task runs in a [Workspace] and stops when its call is cancelled.
 ///
 /// | error | cause |
 /// | --- | --- |
@@ -74,11 +74,13 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     this.store = store;
     this.buildThreads = config.threadsForBuilds();
     this.builds =
-        threads.pool("data/build", Math.max(MIN_BUILD_SLOTS, buildThreads), config.queueLength());
+        threads.backgroundPool(
+            "data/build", Math.max(MIN_BUILD_SLOTS, buildThreads), config.queueLength());
     this.buildHelpers =
-        threads.pool("data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
+        threads.backgroundPool(
+            "data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
     this.compactions =
-        threads.pool("data/compaction", config.compactionThreads(), config.queueLength());
+        threads.backgroundPool("data/compaction", config.compactionThreads(), config.queueLength());
     this.imports = threads.pool("data/import", /* threads= */ 1, config.queueLength());
     this.importer =
         new FileImporter(

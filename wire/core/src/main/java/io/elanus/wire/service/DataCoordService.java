@@ -44,7 +44,8 @@ public interface DataCoordService {
 
   /// Starts a manual compaction without waiting for it. Fails with `COLLECTION_NOT_FOUND` if the
   /// collection does not exist, or with `COMPACTION_CLUSTERING_UNSUPPORTED` if a clustering
-  /// compaction is requested and there is no clustering key.
+  /// compaction is requested and there is no clustering key. Fails with `PARAMETER_INVALID` if the
+  /// target size is below `dataCoord.segment.maxSize`.
   CompletableFuture<CompactionStarted> compact(CallContext context, CompactCollection request);
 
   /// Returns the progress of a manual compaction. An unknown id is reported as completed.
@@ -160,8 +161,20 @@ public interface DataCoordService {
   /// Requests a manual compaction.
   ///
   /// @param collectionId the collection to compact
-  /// @param major whether to run a clustering compaction
-  record CompactCollection(CollectionId collectionId, boolean major) {}
+  /// @param options the kind of compaction
+  record CompactCollection(CollectionId collectionId, CompactionOptions options) {}
+
+  /// The kind of a manual compaction.
+  ///
+  /// @param clustering whether to sort the rows by the clustering key
+  /// @param targetSizeMb 0, or the segment size of a *force merge*, which merges segments of any
+  ///   size and takes precedence over `clustering`
+  record CompactionOptions(boolean clustering, long targetSizeMb) {
+    /// Merges small segments, and purges deleted and expired rows.
+    public static final CompactionOptions DEFAULT = new CompactionOptions(false, 0);
+
+    public static final CompactionOptions CLUSTERING = new CompactionOptions(true, 0);
+  }
 
   /// A started compaction job.
   ///

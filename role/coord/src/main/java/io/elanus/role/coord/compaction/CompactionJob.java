@@ -55,6 +55,15 @@ record CompactionJob(
     return new CompactionJob(id, collectionId, planned, sortedBy);
   }
 
+  /// Returns a copy with a finished step for each of `segments`, whose output is its input.
+  CompactionJob withUnchanged(List<SegmentId> segments) {
+    List<Step> all = new ArrayList<>(steps);
+    for (SegmentId segment : segments) {
+      all.add(new Step(List.of(segment), List.of(segment), State.DONE, /* reason= */ null));
+    }
+    return new CompactionJob(id, collectionId, all, sortedBy);
+  }
+
   /// Returns a copy in which the step at index `step` has the outputs `target` and a new state.
   CompactionJob with(int step, List<SegmentId> target, State state) {
     return replace(step, new Step(steps.get(step).inputs(), target, state, /* reason= */ null));
@@ -75,8 +84,8 @@ record CompactionJob(
     return new CompactionJob(id, collectionId, changed, sortedBy);
   }
 
-  /// Returns false while a clustering job has only placeholder steps. It is planned once the
-  /// collection's running compactions have finished.
+  /// Returns false while a clustering compaction or a force merge has only placeholder steps. It is
+  /// planned once the collection's running compactions have finished.
   boolean isPlanned() {
     return steps.stream().noneMatch(step -> step.inputs().isEmpty());
   }

@@ -20,8 +20,12 @@ import io.elanus.wire.service.DataCoordService.CompactionStatus;
 import io.elanus.wire.service.DataCoordService.MergedSegments;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Starts manual compactions and reports their status.
 ///
@@ -82,7 +86,7 @@ public final class CompactionJobs {
     for (CompactionJob job : List.copyOf(jobs.values())) {
       CollectionSegments state = segments.of(job.collectionId());
       if (!job.isPlanned()) {
-        scheduler.whenIdle(job.collectionId(), () -> planClustering(job));
+        scheduler.whenIdle(job.collectionId(), () -> planDeferred(job));
         continue;
       }
       for (int i = 0; i < job.steps().size(); i++) {
@@ -117,7 +121,7 @@ public final class CompactionJobs {
   /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
     CompletableFuture<CompactionStarted> response = new CompletableFuture<>();
-    if (scheduler.manualPlans(collection, /* sortedBy= */ null).isEmpty()) {
+    if (scheduler.manualPlans(collection, CompactionPlanner.Mode.MANUAL).isEmpty()) {
       response.complete(NOTHING_TO_DO);
       return response;
     }
@@ -128,7 +132,7 @@ public final class CompactionJobs {
   /// Plans the job again, because the segments may have changed while its id was allocated.
   private void persistNew(
       long id, CollectionId collection, CompletableFuture<CompactionStarted> response) {
-    List<CompactionPlan> plans = scheduler.manualPlans(collection, /* sortedBy= */ null);
+    List<CompactionPlan> plans = scheduler.manualPlans(collection, CompactionPlanner.Mode.MANUAL);
     if (plans.isEmpty()) {
       response.complete(NOTHING_TO_DO);
       return;
@@ -140,7 +144,7 @@ public final class CompactionJobs {
 
   private void persistNew(
       CompactionJob job, CompletableFuture<CompactionStarted> response, Runnable callback) {
-    // Register the job first, so that a concurrent clustering request finds it.
+    // Register the job first, so that a concurrent request finds it.
     jobs.put(job.id(), job);
     loop.whenComplete(
         segments.change(
@@ -174,10 +178,36 @@ public final class CompactionJobs {
   ///   collection has no segments
   public CompletableFuture<CompactionStarted> startClustering(
       CollectionId collection, FieldId clusteringKey) {
+    return startWhenIdle(
+        collection,
+        clusteringKey,
+        job -> job.sortedBy() != null && job.count(CompactionJob.State.EXECUTING) > 0);
+  }
+
+  /// Starts merging the segments of each shard and partition into as few as their maximum size
+  /// allows. Planning waits like that of [#startClustering]. Clients check that the job's steps
+  /// cover every segment, so those that need no change are listed as their own output.
+  ///
+  /// @param targetSizeMb at least the maximum segment size, to which it is lowered
+  /// @return the new job, a force merge that is not planned yet, or id -1 if the collection has no
+  ///   segments
+  /// @throws DbException `PARAMETER_INVALID` if the target size is too small
+  public CompletableFuture<CompactionStarted> startForceMerge(
+      CollectionId collection, long targetSizeMb) {
+    if (targetSizeMb < scheduler.maxSegmentMb()) {
+      throw DbException.invalid(
+          "targetSize %d MB must be at least dataCoord.segment.maxSize, which is %d MB"
+              .formatted(targetSizeMb, scheduler.maxSegmentMb()));
+    }
+    return startWhenIdle(
+        collection, /* sortedBy= */ null, job -> job.sortedBy() == null && !job.isPlanned());
+  }
+
+  /// Starts a job that is planned later, unless the collection has one that `isEquivalent`.
+  private CompletableFuture<CompactionStarted> startWhenIdle(
+      CollectionId collection, @Nullable FieldId sortedBy, Predicate<CompactionJob> isEquivalent) {
     for (CompactionJob job : jobs.values()) {
-      if (job.collectionId().equals(collection)
-          && job.sortedBy() != null
-          && job.count(CompactionJob.State.EXECUTING) > 0) {
+      if (job.collectionId().equals(collection) && isEquivalent.test(job)) {
         return CompletableFuture.completedFuture(
             new CompactionStarted(job.id(), job.steps().size()));
       }
@@ -193,17 +223,23 @@ public final class CompactionJobs {
         id -> {
           List<CompactionJob.Step> steps =
               Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
-          CompactionJob job = new CompactionJob(id, collection, steps, clusteringKey);
-          persistNew(
-              job, response, () -> scheduler.whenIdle(collection, () -> planClustering(job)));
+          CompactionJob job = new CompactionJob(id, collection, steps, sortedBy);
+          persistNew(job, response, () -> scheduler.whenIdle(collection, () -> planDeferred(job)));
         },
         response::completeExceptionally);
     return response;
   }
 
-  private void planClustering(CompactionJob job) {
-    List<CompactionPlan> plans = scheduler.manualPlans(job.collectionId(), job.sortedBy());
-    CompactionJob planned = job.with(plans);
+  private void planDeferred(CompactionJob job) {
+    CollectionId collection = job.collectionId();
+    FieldId clusteringKey = job.sortedBy();
+    List<CompactionPlan> plans =
+        clusteringKey == null
+            ? scheduler.manualPlans(collection, CompactionPlanner.Mode.FORCE_MERGE)
+            : scheduler.clusteringPlans(collection, clusteringKey);
+    Set<SegmentId> unchanged = new TreeSet<>(scheduler.unreservedSegments(collection));
+    plans.forEach(plan -> plan.inputs().forEach(unchanged::remove));
+    CompactionJob planned = job.with(plans).withUnchanged(List.copyOf(unchanged));
     save(planned);
     submit(planned, plans);
   }

@@ -14,6 +14,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,7 +52,10 @@ final class CompactionPlanner {
   /// The trigger of a compaction. Manual compactions use lower thresholds.
   enum Mode {
     AUTO,
-    MANUAL
+    MANUAL,
+
+    /// Like `MANUAL`, but merges segments of any size that fit in one.
+    FORCE_MERGE
   }
 
   private record Group(VChannel vchannel, PartitionId partition, int schemaVersion)
@@ -117,6 +121,14 @@ final class CompactionPlanner {
   /// Returns disjoint plans that exclude the segments in `busy`.
   List<CompactionPlan> plan(Set<SegmentId> busy) {
     affectedRowsByDelta.clear();
+    List<CompactionPlan> plans = new ArrayList<>();
+    for (List<SegmentMeta> group : mergeableGroups(busy)) {
+      planGroup(group, plans);
+    }
+    return plans;
+  }
+
+  private Collection<List<SegmentMeta>> mergeableGroups(Set<SegmentId> busy) {
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
     for (SegmentRecord record : state.live()) {
       SegmentMeta meta = record.meta();
@@ -129,11 +141,7 @@ final class CompactionPlanner {
         groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(meta);
       }
     }
-    List<CompactionPlan> plans = new ArrayList<>();
-    for (List<SegmentMeta> group : groups.values()) {
-      planGroup(group, plans);
-    }
-    return plans;
+    return groups.values();
   }
 
   /// Returns one clustering plan per shard and partition, or several where there are more segments
@@ -158,22 +166,65 @@ final class CompactionPlanner {
   /// Plans merges of the group's small segments, then single-segment rewrites among the rest.
   private void planGroup(List<SegmentMeta> group, List<CompactionPlan> plans) {
     List<SegmentMeta> unmerged = new ArrayList<>(group);
+    for (List<SegmentMeta> bin : mode == Mode.FORCE_MERGE ? packTightly(group) : packTiers(group)) {
+      plans.add(planOf(bin, /* sortedBy= */ null));
+      unmerged.removeAll(bin);
+    }
+    for (SegmentMeta segment : unmerged) {
+      if (lacksFunctionOutput(segment) || needsRewrite(segment)) {
+        plans.add(planOf(List.of(segment), /* sortedBy= */ null));
+      }
+    }
+  }
+
+  private List<List<SegmentMeta>> packTiers(List<SegmentMeta> group) {
     Map<Integer, List<SegmentMeta>> tiers = new TreeMap<>();
     for (SegmentMeta segment : group) {
       if (isSmall(segment)) {
         tiers.computeIfAbsent(tier(segment), _ -> new ArrayList<>()).add(segment);
       }
     }
-    for (List<SegmentMeta> tier : tiers.values()) {
-      for (List<SegmentMeta> bin : binPack(tier)) {
-        plans.add(planOf(bin, /* sortedBy= */ null));
-        unmerged.removeAll(bin);
+    return tiers.values().stream().flatMap(tier -> binPack(tier).stream()).toList();
+  }
+
+  /// Packs by first-fit decreasing, and returns the bins with more than one segment.
+  private List<List<SegmentMeta>> packTightly(List<SegmentMeta> group) {
+    List<SegmentMeta> sorted = new ArrayList<>(group);
+    sorted.sort(Comparator.comparingLong(segment -> -segment.stats().sizeBytes()));
+    List<Bin> bins = new ArrayList<>();
+    for (SegmentMeta segment : sorted) {
+      Bin bin = bins.stream().filter(each -> each.fits(segment)).findFirst().orElse(null);
+      if (bin == null) {
+        bin = new Bin();
+        bins.add(bin);
       }
+      bin.add(segment);
     }
-    for (SegmentMeta segment : unmerged) {
-      if (lacksFunctionOutput(segment) || needsRewrite(segment)) {
-        plans.add(planOf(List.of(segment), /* sortedBy= */ null));
-      }
+    return bins.stream().map(bin -> bin.segments).filter(bin -> bin.size() >= 2).toList();
+  }
+
+  /// The inputs of one merge.
+  private final class Bin {
+    final List<SegmentMeta> segments = new ArrayList<>();
+    long rows;
+    long bytes;
+
+    boolean fits(SegmentMeta segment) {
+      return rows + segment.stats().rows() <= config.targetRows()
+          && bytes + segment.stats().sizeBytes() <= config.targetBytes()
+          && segments.size() < DataCoordConfig.Compaction.MAX_INPUTS;
+    }
+
+    void add(SegmentMeta segment) {
+      segments.add(segment);
+      rows += segment.stats().rows();
+      bytes += segment.stats().sizeBytes();
+    }
+
+    boolean isWorthMerging() {
+      boolean isFull =
+          rows >= FULL_RATIO * config.targetRows() || bytes >= FULL_RATIO * config.targetBytes();
+      return segments.size() >= (isFull || mode != Mode.AUTO ? 2 : config.minInputs());
     }
   }
 
@@ -202,7 +253,7 @@ final class CompactionPlanner {
 
   /// Returns the size tier; tiers differ by a factor of four in rows. Manual mode has one tier.
   private int tier(SegmentMeta segment) {
-    if (mode == Mode.MANUAL) {
+    if (mode != Mode.AUTO) {
       return 0;
     }
     int thousands = Math.max(1, segment.stats().rows() >> 10);
@@ -213,39 +264,21 @@ final class CompactionPlanner {
   /// are worth merging.
   private List<List<SegmentMeta>> binPack(List<SegmentMeta> tier) {
     List<List<SegmentMeta>> bins = new ArrayList<>();
-    List<SegmentMeta> bin = new ArrayList<>();
-    long rows = 0;
-    long bytes = 0;
+    Bin bin = new Bin();
     for (SegmentMeta segment : tier) {
-      boolean fits =
-          rows + segment.stats().rows() <= config.targetRows()
-              && bytes + segment.stats().sizeBytes() <= config.targetBytes()
-              && bin.size() < DataCoordConfig.Compaction.MAX_INPUTS;
-      if (!fits) {
+      if (!bin.fits(segment)) {
         // The bin cannot grow, so waiting for more segments would leave these unmerged for good.
-        if (bin.size() >= 2) {
-          bins.add(bin);
+        if (bin.segments.size() >= 2) {
+          bins.add(bin.segments);
         }
-        bin = new ArrayList<>();
-        rows = 0;
-        bytes = 0;
+        bin = new Bin();
       }
       bin.add(segment);
-      rows += segment.stats().rows();
-      bytes += segment.stats().sizeBytes();
     }
-    addIfWorthMerging(bin, rows, bytes, bins);
+    if (bin.isWorthMerging()) {
+      bins.add(bin.segments);
+    }
     return bins;
-  }
-
-  private void addIfWorthMerging(
-      List<SegmentMeta> bin, long rows, long bytes, List<List<SegmentMeta>> bins) {
-    int minInputs = mode == Mode.MANUAL ? 2 : config.minInputs();
-    boolean isFull =
-        rows >= FULL_RATIO * config.targetRows() || bytes >= FULL_RATIO * config.targetBytes();
-    if (bin.size() >= minInputs || (isFull && bin.size() >= 2)) {
-      bins.add(bin);
-    }
   }
 
   private boolean lacksFunctionOutput(SegmentMeta segment) {
@@ -272,7 +305,7 @@ final class CompactionPlanner {
   /// manual compaction always rewrites.
   private boolean hasExpired(SegmentMeta segment, HybridTs deleteHorizon) {
     long ttlMs = collection == null ? 0 : collection.ttlMs();
-    boolean manual = mode == Mode.MANUAL;
+    boolean manual = mode != Mode.AUTO;
     String ttlField = collection == null ? null : collection.expiryField();
     if (ttlField != null) {
       return manual || hasExpiredByField(segment, ttlField, deleteHorizon);
@@ -310,7 +343,7 @@ final class CompactionPlanner {
           affectedRowsByDelta.computeIfAbsent(delta.id(), _ -> affectedRows.applyAsLong(delta));
       ratio += delta.entries() / (double) Math.max(1, rows);
     }
-    return mode == Mode.MANUAL
+    return mode != Mode.AUTO
         || ratio > config.deletedRatio()
         || (applicable.size() > config.maxDeltas() && ratio > NEGLIGIBLE_DELETE_RATIO)
         || applicable.size() > (long) config.maxDeltas() * config.maxDeltas();

@@ -256,18 +256,33 @@ public final class CompactionScheduler {
     return reserved;
   }
 
-  /// Plans a manual compaction, or a clustering compaction if `sortedBy` is not null.
-  List<CompactionPlan> manualPlans(CollectionId id, @Nullable FieldId sortedBy) {
-    CompactionPlanner planner =
-        new CompactionPlanner(
-            config,
-            segments.of(id),
-            CompactionPlanner.Mode.MANUAL,
-            pins.oldest(id),
-            catalog.collection(id));
-    return sortedBy == null
-        ? planner.plan(reservedSegments())
-        : planner.planClustering(reservedSegments(), sortedBy);
+  /// Plans a manual compaction or a force merge.
+  List<CompactionPlan> manualPlans(CollectionId id, CompactionPlanner.Mode mode) {
+    return manualPlanner(id, mode).plan(reservedSegments());
+  }
+
+  List<CompactionPlan> clusteringPlans(CollectionId id, FieldId clusteringKey) {
+    return manualPlanner(id, CompactionPlanner.Mode.MANUAL)
+        .planClustering(reservedSegments(), clusteringKey);
+  }
+
+  private CompactionPlanner manualPlanner(CollectionId id, CompactionPlanner.Mode mode) {
+    return new CompactionPlanner(
+        config, segments.of(id), mode, pins.oldest(id), catalog.collection(id));
+  }
+
+  /// Returns the collection's live segments that no compaction or other task has reserved.
+  List<SegmentId> unreservedSegments(CollectionId id) {
+    Set<SegmentId> reserved = reservedSegments();
+    return segments.of(id).live().stream()
+        .map(SegmentRecord::id)
+        .filter(segment -> !reserved.contains(segment))
+        .toList();
+  }
+
+  /// Returns the largest size of a compacted segment, in MB.
+  long maxSegmentMb() {
+    return config.targetMb();
   }
 
   /// Runs `task` once the collection has no compactions. No automatic ones start until then.

@@ -422,7 +422,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       CallContext context, CompactCollection request) {
     return serve(() -> {
       CollectionMeta collection = queries.requireCollection(request.collectionId());
-      if (!request.major()) {
+      if (request.options().targetSizeMb() != 0) {
+        return jobs.startForceMerge(collection.id(), request.options().targetSizeMb());
+      }
+      if (!request.options().clustering()) {
         return jobs.start(collection.id());
       }
       for (FieldSchema field : collection.schema().fields()) {

@@ -24,6 +24,7 @@ import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DataCoordService.CompactionStarted;
 import io.elanus.wire.service.DataCoordService.CompactionStatus;
 import io.elanus.wire.service.DataCoordService.FindCompaction;
@@ -218,7 +219,7 @@ class CompactionTest {
 
     fixture.await(
         fixture.dataCoord.compact(
-            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
+            CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)));
     fixture.threads.advance(Duration.ofSeconds(10));
 
     assertThat(fixture.rows(/* partition= */ null)).isEqualTo(3500);
@@ -259,7 +260,7 @@ class CompactionTest {
     var started =
         fixture.await(
             fixture.dataCoord.compact(
-                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
+                CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)));
     fixture.threads.pump();
 
     assertThat(started.plans()).isOne();
@@ -290,7 +291,7 @@ class CompactionTest {
     var started =
         fixture.await(
             fixture.dataCoord.compact(
-                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
+                CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)));
     fixture.threads.pump();
 
     fixture.meta.hold();
@@ -318,7 +319,7 @@ class CompactionTest {
     var started =
         fixture.await(
             fixture.dataCoord.compact(
-                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
+                CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)));
 
     assertThat(started.compactionId()).isEqualTo(-1);
     assertThat(started.plans()).isZero();
@@ -413,21 +414,72 @@ class CompactionTest {
     assertThat(
             fixture.await(
                 fixture.dataCoord.compact(
-                    CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false))))
+                    CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT))))
         .satisfies(started -> assertThat(started.plans()).isZero());
 
     fixture.checkpoint(SHARD_0, HybridTs.of(60_000, 0).value());
     assertThat(
             fixture.await(
                 fixture.dataCoord.compact(
-                    CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false))))
+                    CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT))))
         .satisfies(started -> assertThat(started.plans()).isOne());
+  }
+
+  private CompactionStarted startForceMerge(long targetSizeMb) {
+    var options = new CompactionOptions(/* clustering= */ false, targetSizeMb);
+    return fixture.await(
+        fixture.dataCoord.compact(CONTEXT, new CompactCollection(COLLECTION_ID, options)));
+  }
+
+  @Test
+  void forceMergePacksLargeSegmentsAndListsTheOthersAsUnchanged() {
+    fixture.clusterBy(/* rows= */ 3000);
+    fixture.flush(1, PARTITION_1, SHARD_0, /* rows= */ 2000);
+    fixture.flush(2, PARTITION_1, SHARD_0, /* rows= */ 2500);
+    fixture.flush(3, PARTITION_1, SHARD_0, /* rows= */ 900);
+    fixture.flush(4, PARTITION_2, SHARD_0, /* rows= */ 100);
+
+    long job = startForceMerge(Long.MAX_VALUE).compactionId();
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(status(job).completed()).isTrue();
+    assertThat(status(job).merges())
+        .extracting(merge -> merge.sources().stream().map(SegmentId::value).toList())
+        .containsExactly(List.of(1L, 3L), List.of(2L), List.of(4L));
+    assertThat(status(job).merges().getLast().targets()).containsExactly(new SegmentId(4));
+    assertThat(fixture.liveSegments())
+        .extracting(s -> s.stats().rows())
+        .containsExactlyInAnyOrder(2900, 2500, 100);
+  }
+
+  @Test
+  void forceMergeWaitsForRunningCompactionsAndIncludesTheirOutputs() {
+    fixture.dataNode.autoComplete = false;
+    fixture.flushFourSmallSegments();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    fixture.flush(9, PARTITION_1, SHARD_0, /* rows= */ 100);
+
+    long job = startForceMerge(1024).compactionId();
+    assertThat(startForceMerge(2048).compactionId()).as("id of the waiting job").isEqualTo(job);
+    fixture.dataNode.autoComplete = true;
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(status(job).completed()).isTrue();
+    assertThat(fixture.liveSegments()).hasSize(1);
+  }
+
+  @Test
+  void rejectsForceMergeBelowTheMaximumSegmentSize() {
+    assertThatThrownBy(() -> startForceMerge(512))
+        .hasMessageContaining("targetSize 512 MB must be at least dataCoord.segment.maxSize");
+    assertThatThrownBy(() -> startForceMerge(-1)).hasMessageContaining("targetSize -1 MB");
   }
 
   private CompactionStarted startClustering() {
     return fixture.await(
         fixture.dataCoord.compact(
-            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true)));
+            CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.CLUSTERING)));
   }
 
   @Test
@@ -512,7 +564,7 @@ class CompactionTest {
     assertThatThrownBy(() ->
             fixture.await(
                 fixture.dataCoord.compact(
-                    CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true))))
+                    CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.CLUSTERING))))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.COMPACTION_CLUSTERING_UNSUPPORTED));

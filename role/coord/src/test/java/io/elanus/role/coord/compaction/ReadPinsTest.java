@@ -9,6 +9,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DataCoordService.PinReads;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,7 +31,7 @@ final class ReadPinsTest {
   private void compact() {
     fixture.await(
         fixture.dataCoord.compact(
-            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)));
+            CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)));
     fixture.threads.advance(Duration.ofSeconds(1));
   }
 

@@ -31,6 +31,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService.FindShards;
@@ -164,7 +165,7 @@ class LoadSimulationTest {
         case 23 -> {
           var _ =
               fixture.dataCoord.compact(
-                  CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true));
+                  CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.CLUSTERING));
         }
         case 24 -> reassignReplicas();
         default -> throw new AssertionError();

@@ -28,6 +28,7 @@ import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.QueryCoordService.FindLoad;
 import io.elanus.wire.service.QueryCoordService.ListLoadedSegments;
 import io.elanus.wire.service.QueryCoordService.LoadState;
@@ -542,7 +543,7 @@ class QueryCoordTest {
     fixture.dataNode.autoComplete = false;
     fixture.await(
         fixture.dataCoord.compact(
-            CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ true)));
+            CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.CLUSTERING)));
     fixture.threads.pump();
     fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
     fixture.threads.pump();

@@ -18,6 +18,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DataCoordService.FindCompaction;
 import java.time.Duration;
 import java.util.List;
@@ -184,7 +185,7 @@ class TaskAttemptsTest {
     return fixture
         .await(
             fixture.dataCoord.compact(
-                CONTEXT, new CompactCollection(COLLECTION_ID, /* major= */ false)))
+                CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.DEFAULT)))
         .compactionId();
   }
 

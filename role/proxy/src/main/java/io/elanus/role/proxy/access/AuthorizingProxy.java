@@ -372,10 +372,13 @@ final class AuthorizingProxy implements ProxyApi {
 
   @Override
   public CompletableFuture<DataCoordService.CompactionStarted> compact(
-      CallContext context, String database, String collection, boolean major) {
+      CallContext context,
+      String database,
+      String collection,
+      DataCoordService.CompactionOptions options) {
     return authorizer
         .requireCollection(context, database, collection)
-        .thenCompose(_ -> delegate.compact(context, database, collection, major));
+        .thenCompose(_ -> delegate.compact(context, database, collection, options));
   }
 
   @Override

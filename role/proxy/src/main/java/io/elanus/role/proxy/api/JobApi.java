@@ -36,12 +36,14 @@ public interface JobApi {
 
   /// Starts a manual compaction.
   ///
-  /// @param major whether to run a clustering compaction, which fails with
-  ///   COMPACTION_CLUSTERING_UNSUPPORTED if the collection has no clustering key
+  /// @param options the kind of compaction; see [DataCoordService#compact] for its errors
   /// @return the id to pass to [#compactionStatus] and the number of plans; the id is -1 if there
   ///   is nothing to compact
   CompletableFuture<DataCoordService.CompactionStarted> compact(
-      CallContext context, String database, String collection, boolean major);
+      CallContext context,
+      String database,
+      String collection,
+      DataCoordService.CompactionOptions options);
 
   /// Returns the progress of a compaction. For an unknown id, the status has no collection.
   CompletableFuture<DataCoordService.CompactionStatus> compactionStatus(

@@ -438,7 +438,10 @@ final class RequestDispatcher implements ProxyApi {
 
   @Override
   public CompletableFuture<DataCoordService.CompactionStarted> compact(
-      CallContext context, String database, String collection, boolean major) {
+      CallContext context,
+      String database,
+      String collection,
+      DataCoordService.CompactionOptions options) {
     return onCollection(
         Operation.MANUAL_COMPACTION,
         context,
@@ -451,7 +454,7 @@ final class RequestDispatcher implements ProxyApi {
                 () ->
                     services
                         .data()
-                        .compact(context, new DataCoordService.CompactCollection(id, major))));
+                        .compact(context, new DataCoordService.CompactCollection(id, options))));
   }
 
   @Override
