@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.rabitq.RaBitQQuery;
 import io.elanus.engine.index.vector.util.CandidatePool;
@@ -28,9 +29,16 @@ import org.jspecify.annotations.Nullable;
 final class QuantizedGraphSearcher {
   static final int NO_ROW = -1;
 
+  private static final ArrayKernels KERNELS = ArrayKernels.BEST;
+
   /// The number of candidates that are expanded together. Java cannot prefetch, so this is how the
   /// cache misses of several nodes overlap.
   private static final int BEAM = 4;
+
+  /// The number of nodes per search whose worse neighbors may be deferred; see [#expand].
+  private static final int MAX_DEFERRED = 32;
+
+  private static final int MIN_DEFERRED_LANES = 6;
 
   private static final int CACHE_LINE_BYTES = 64;
 
@@ -65,7 +73,14 @@ final class QuantizedGraphSearcher {
   private final int[] beam = new int[BEAM];
   private final float[] beamSimilarities = new float[BEAM];
   private final int[] neighbors = new int[QuantizedGraph.DEGREE];
-  private final float[] estimates = new float[QuantizedGraph.DEGREE];
+  private final float[] neighborSimilarities = new float[QuantizedGraph.DEGREE];
+
+  /// The estimates of each deferred node's neighbors, followed by those of the current node.
+  private final float[] estimates = new float[QuantizedGraph.DEGREE * (MAX_DEFERRED + 1)];
+
+  private final long[] deferredBlocks = new long[MAX_DEFERRED];
+  private final int[] deferredLanes = new int[MAX_DEFERRED];
+  private int deferredCount;
 
   /// A bit set of the expanded nodes.
   private long[] isVisited = new long[0];
@@ -141,6 +156,7 @@ final class QuantizedGraphSearcher {
       Arrays.fill(isVisited, 0, words, 0);
     }
     visitedCount = 0;
+    deferredCount = 0;
     candidates.clear();
     hits.clear();
     floor = Float.NEGATIVE_INFINITY;
@@ -173,7 +189,14 @@ final class QuantizedGraphSearcher {
     int n = 0;
     while (n < BEAM && !candidates.isEmpty() && ScoredId.similarity(candidates.peek()) > floor) {
       int node = ScoredId.id(candidates.pop());
-      if (!hasVisited(node)) {
+      if (node > Integer.MAX_VALUE - MAX_DEFERRED) {
+        int slot = Integer.MAX_VALUE - node;
+        int pos = slot * QuantizedGraph.DEGREE;
+        push(
+            deferredBlocks[slot],
+            deferredLanes[slot] & KERNELS.atLeast(estimates, pos, floor),
+            pos);
+      } else if (!hasVisited(node)) {
         markVisited(node);
         beam[n++] = node;
       }
@@ -211,18 +234,38 @@ final class QuantizedGraphSearcher {
     }
   }
 
+  /// Makes candidates of a node's neighbors. Early in a search, the floor admits most of them, and
+  /// pushing them all would cost a fifth of the search. Those that are worse than the node are
+  /// therefore deferred: one key with the node's similarity stands for them, and its id is the
+  /// number of its slot, counted down from `Integer.MAX_VALUE`. By the time that key is the best,
+  /// the floor has risen.
   private void expand(long block, VectorRows rows, float similarity) {
     float anchor = query.toEstimate(similarity);
     if (query.isTooCloseToEstimate(anchor)) {
       expandExactly(block, rows);
       return;
     }
-    int lanes = query.estimate(QuantizedGraph.codesOf(block), anchor, floor, estimates, 0);
+    int pos = deferredCount * QuantizedGraph.DEGREE;
+    int lanes = query.estimate(QuantizedGraph.codesOf(block), anchor, floor, estimates, pos);
+    if (deferredCount < MAX_DEFERRED
+        && anchor > floor
+        && Integer.bitCount(lanes) >= MIN_DEFERRED_LANES) {
+      int better = KERNELS.atLeast(estimates, pos, anchor);
+      deferredBlocks[deferredCount] = block;
+      deferredLanes[deferredCount] = lanes & ~better;
+      candidates.push(ScoredId.pack(anchor, Integer.MAX_VALUE - deferredCount++));
+      lanes &= better;
+    }
+    push(block, lanes, pos);
+  }
+
+  /// Makes candidates of the unvisited neighbors in `lanes`, whose estimates start at `pos`.
+  private void push(long block, int lanes, int pos) {
     for (; lanes != 0; lanes &= lanes - 1) {
       int lane = Integer.numberOfTrailingZeros(lanes);
       int row = QuantizedGraph.linkAt(block, lane);
       if (!hasVisited(row)) {
-        candidates.push(ScoredId.pack(estimates[lane], row));
+        candidates.push(ScoredId.pack(estimates[pos + lane], row));
       }
     }
   }
@@ -235,10 +278,10 @@ final class QuantizedGraphSearcher {
         neighbors[n++] = row;
       }
     }
-    rows.scoreRows(queryAddress, queryFactor, neighbors, n, estimates);
+    rows.scoreRows(queryAddress, queryFactor, neighbors, n, neighborSimilarities);
     for (int i = 0; i < n; i++) {
-      if (query.toEstimate(estimates[i]) > floor) {
-        candidates.push(ScoredId.pack(query.toEstimate(estimates[i]), neighbors[i]));
+      if (query.toEstimate(neighborSimilarities[i]) > floor) {
+        candidates.push(ScoredId.pack(query.toEstimate(neighborSimilarities[i]), neighbors[i]));
       }
     }
   }
