@@ -16,6 +16,7 @@ import io.elanus.role.query.reduce.HitSource;
 import io.elanus.role.query.reduce.MergedHits;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,10 +27,14 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentSearch implements SegmentWork {
   private static final int MAX_QUERIES_IN_UNIT = 64;
 
-  /// Below this number of distance computations, extra threads cost more than they save.
-  private static final long MIN_PARALLEL_ROWS = 20_000;
+  /// Extra threads save time if they can take over this many vector components, which take about as
+  /// long to score as a thread takes to wake up.
+  private static final long MIN_PARALLEL_VALUES = 1_500_000;
 
-  /// The assumed number of distance computations per query in an indexed segment.
+  /// A distance costs at least as much as one of this dimension, and sparse vectors have none.
+  private static final int MIN_COSTED_DIM = 100;
+
+  /// The assumed number of distance computations per query in a segment with an index or codes.
   private static final int INDEX_VISITED_ROWS = 3_000;
 
   private final SearchSpec spec;
@@ -37,6 +42,10 @@ public final class SegmentSearch implements SegmentWork {
   private final @Nullable SegmentFilter filter;
   private final Span span;
   private final SegmentState[] states;
+
+  /// The order of the units, so that the longest do not start last.
+  private final SegmentState[] largestFirst;
+
   private final int nq;
   private final int queriesPerUnit;
   private final int unitsPerSegment;
@@ -44,6 +53,10 @@ public final class SegmentSearch implements SegmentWork {
   /// The selection and the hits of one segment, which its units share.
   private final class SegmentState {
     final SegmentTarget target;
+
+    /// Read once, because a growing segment gains rows while the states are sorted.
+    final int rows;
+
     TopK[] topKs = {};
     int selected;
     private @Nullable Selection selection;
@@ -51,6 +64,7 @@ public final class SegmentSearch implements SegmentWork {
 
     SegmentState(SegmentTarget target) {
       this.target = target;
+      this.rows = target.segment().rows();
     }
 
     synchronized Selection select() {
@@ -100,6 +114,8 @@ public final class SegmentSearch implements SegmentWork {
     for (int i = 0; i < states.length; i++) {
       states[i] = new SegmentState(targets.get(i));
     }
+    this.largestFirst = states.clone();
+    Arrays.sort(largestFirst, Comparator.comparingInt(state -> -state.rows));
     // Aims for two units per thread and segment, to even out the load.
     this.queriesPerUnit =
         Math.clamp((nq + 2L * threads - 1) / (2L * threads), 1, MAX_QUERIES_IN_UNIT);
@@ -116,11 +132,14 @@ public final class SegmentSearch implements SegmentWork {
     if (unitCount() < 2) {
       return 0;
     }
-    long work = 0;
+    long rows = 0;
     for (SegmentState state : states) {
-      work += (long) scoredRows(state.target.segment()) * nq;
+      rows += (long) scoredRows(state.target.segment()) * nq;
     }
-    return work < MIN_PARALLEL_ROWS ? 0 : unitCount() - 1;
+    // The calling thread runs the first unit in any case.
+    rows -= (long) scoredRows(largestFirst[0].target.segment()) * queriesPerUnit;
+    long values = rows * Math.max(MIN_COSTED_DIM, spec.queries().dim());
+    return values < MIN_PARALLEL_VALUES ? 0 : unitCount() - 1;
   }
 
   static boolean isIndexed(Segment segment, FieldId field) {
@@ -128,14 +147,16 @@ public final class SegmentSearch implements SegmentWork {
   }
 
   private int scoredRows(Segment segment) {
-    return isIndexed(segment, spec.field())
+    boolean hasCodes =
+        segment instanceof GrowingSegment growing && growing.indexedRows(spec.field()) > 0;
+    return hasCodes || isIndexed(segment, spec.field())
         ? Math.min(INDEX_VISITED_ROWS, segment.rows())
         : segment.rows();
   }
 
   @Override
   public void runUnit(int unit) {
-    SegmentState state = states[unit / unitsPerSegment];
+    SegmentState state = largestFirst[unit / unitsPerSegment];
     int from = unit % unitsPerSegment * queriesPerUnit;
     int to = Math.min(nq, from + queriesPerUnit);
     Segment segment = state.target.segment();
