@@ -1,6 +1,9 @@
 package io.elanus.base.loop;
 
+import io.elanus.base.time.Timers;
+import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /// An event loop that runs tasks one at a time in submission order. State that is confined to a
 /// loop needs no locks, although successive tasks may run on different threads.
@@ -15,8 +18,7 @@ public interface Loop extends Executor, AutoCloseable {
 
   /// Queues `task`.
   ///
-  /// @throws java.util.concurrent.RejectedExecutionException if the mailbox is full or the loop is
-  ///   closed
+  /// @throws RejectedExecutionException if the mailbox is full or the loop is closed
   @Override
   void execute(Runnable task);
 
@@ -36,4 +38,16 @@ public interface Loop extends Executor, AutoCloseable {
   /// Idempotent.
   @Override
   void close();
+
+  /// Runs an event that has no caller to retry it. While the mailbox is full, it is retried through
+  /// `timers`, so it may be overtaken. It is discarded if the loop is closed.
+  default void post(Runnable event, Timers timers) {
+    try {
+      execute(event);
+    } catch (RejectedExecutionException e) {
+      if (!isClosed()) {
+        timers.after(Duration.ofMillis(20), Runnable::run, () -> post(event, timers));
+      }
+    }
+  }
 }

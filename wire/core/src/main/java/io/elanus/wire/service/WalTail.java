@@ -58,7 +58,8 @@ public interface WalTail {
     /// Ends the subscription. If called on its event loop, no batch arrives afterwards. Idempotent.
     void cancel();
 
-    /// Holds back further batches until [#resume]. Must be called from [Listener#onBatch].
+    /// Holds back further batches until [#resume]. Must be called from [Listener#onBatch], or while
+    /// the subscription is paused already.
     void pause();
 
     /// Continues the delivery of batches. Must be called on the subscription's event loop.

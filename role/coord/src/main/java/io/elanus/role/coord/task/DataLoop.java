@@ -23,7 +23,6 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 public final class DataLoop {
-  private static final Duration MAILBOX_RETRY_DELAY = Duration.ofMillis(20);
 
   private final Loop loop;
   private final Timers timers;
@@ -96,14 +95,7 @@ public final class DataLoop {
 
   /// Runs `event` on the loop, retrying while the mailbox is full. Discards it after [#close].
   public void post(Runnable event) {
-    try {
-      loop.execute(event);
-    } catch (RejectedExecutionException e) {
-      if (!closed) {
-        // Unlike a request, an event has no caller that could retry it.
-        timers.after(MAILBOX_RETRY_DELAY, Runnable::run, () -> post(event));
-      }
-    }
+    loop.post(event, timers);
   }
 
   /// Runs `task` on the loop after `delay`.

@@ -5,9 +5,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
 import io.elanus.role.query.delegator.DeleteBuffer.Chunk;
 import io.elanus.role.query.delegator.DeleteBuffer.Entry;
-import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.wire.service.Done;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -17,15 +15,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Applies a shard's deletes to its sealed segments. Event loops share a few threads, so all but
-/// small amounts of that work run on a worker pool.
+/// Applies a shard's deletes to its segments. Event loops share a few threads, so all but small
+/// amounts of that work run on a worker pool.
 ///
 /// Confined to the delegator's event loop, on which the callbacks run. None runs after [#close].
 final class DeleteApplier {
   /// The largest number of key lookups, keys times segments, that a batch may take on the loop.
   private static final long MAX_LOOKUPS_ON_LOOP = 4096;
-
-  private static final Duration MAILBOX_RETRY_DELAY = Duration.ofMillis(20);
 
   private final Loop loop;
   private final Timers timers;
@@ -41,7 +37,7 @@ final class DeleteApplier {
   }
 
   /// Applies deletes to local segments at once if they are few, and returns whether it did.
-  boolean tryApplyNow(List<Entry> deletes, List<LoadedSegment> segments) {
+  boolean tryApplyNow(List<Entry> deletes, List<ShardSegment> segments) {
     long keys = deletes.stream().mapToLong(delete -> delete.keys().size()).sum();
     if (keys * segments.size() > MAX_LOOKUPS_ON_LOOP) {
       return false;
@@ -50,23 +46,14 @@ final class DeleteApplier {
     return true;
   }
 
-  /// Applies deletes to local segments on a worker. ServiceTime waits for them, and stops for good
-  /// if they fail.
+  /// Applies deletes to local segments on a worker. A growing segment has one writer at a time, so
+  /// the caller must not write to it until a callback has run.
   void applyInBackground(
       List<Entry> deletes,
-      List<LoadedSegment> segments,
+      List<ShardSegment> segments,
       Runnable onApplied,
       Consumer<Throwable> onFailure) {
-    CompletableFuture<Done> ack = new CompletableFuture<>();
-    forwarder.alsoAwait(ack);
-    submit(
-        () -> deletes,
-        segments,
-        _ -> {
-          ack.complete(Done.INSTANCE);
-          onApplied.run();
-        },
-        onFailure);
+    submit(() -> deletes, segments, _ -> onApplied.run(), onFailure);
   }
 
   /// Applies buffered deletes to the copies that join a view, one chunk at a time. The buffer must
@@ -83,7 +70,7 @@ final class DeleteApplier {
     // The worker gets a copy, because closing the shard frees the buffer.
     submit(
         chunks.next().copy()::decode,
-        joining.local(),
+        joining.local().stream().map(ShardSegment::of).toList(),
         deletes -> {
           List<CompletableFuture<Done>> acks = new ArrayList<>();
           joining
@@ -99,11 +86,11 @@ final class DeleteApplier {
 
   private void submit(
       Supplier<List<Entry>> source,
-      List<LoadedSegment> segments,
+      List<ShardSegment> segments,
       Consumer<List<Entry>> onApplied,
       Consumer<Throwable> onFailure) {
     // The segments may leave the view while the worker uses them.
-    for (LoadedSegment segment : segments) {
+    for (ShardSegment segment : segments) {
       Invariant.check(segment.segment().retain(), "segment %s is freed", segment.id());
     }
     Runnable release = () -> segments.forEach(segment -> segment.segment().release());
@@ -125,10 +112,10 @@ final class DeleteApplier {
     }
   }
 
-  private void apply(List<Entry> deletes, List<LoadedSegment> segments) {
+  private void apply(List<Entry> deletes, List<ShardSegment> segments) {
     for (Entry delete : deletes) {
       long[] ticks = delete.ticks();
-      for (LoadedSegment segment : segments) {
+      for (ShardSegment segment : segments) {
         if (closed) {
           return;
         }
@@ -140,18 +127,13 @@ final class DeleteApplier {
   }
 
   private void onLoop(Runnable callback) {
-    try {
-      loop.execute(() -> {
-        if (!closed) {
-          callback.run();
-        }
-      });
-    } catch (RejectedExecutionException e) {
-      if (!closed) {
-        // Dropping the callback would stall the shard, so wait for room in the mailbox.
-        timers.after(MAILBOX_RETRY_DELAY, Runnable::run, () -> onLoop(callback));
-      }
-    }
+    loop.post(
+        () -> {
+          if (!closed) {
+            callback.run();
+          }
+        },
+        timers);
   }
 
   /// Stops the work in progress.

@@ -80,11 +80,6 @@ final class DeleteForwarder {
     return ack;
   }
 
-  /// Makes the next [#advanceWhenAcked] also wait for `ack`, which must not complete exceptionally.
-  void alsoAwait(CompletableFuture<Done> ack) {
-    inFlight.add(ack);
-  }
-
   private void attempt(NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack) {
     CompletableFuture<Done> call;
     try {

@@ -64,14 +64,6 @@ final class GrowingSegmentSet {
     return entry == null ? null : entry.segment;
   }
 
-  void delete(DeleteBuffer.Entry delete, long[] ticks) {
-    for (Growing entry : growing.values()) {
-      if (delete.appliesTo(entry.partition)) {
-        entry.segment.applyDeletes(delete.keys(), ticks);
-      }
-    }
-  }
-
   boolean isDropped(PartitionId partition) {
     return droppedPartitions.contains(partition);
   }
@@ -114,8 +106,11 @@ final class GrowingSegmentSet {
     retire(new ArrayList<>(growing.keySet()));
   }
 
-  void addTo(List<ShardSegment> segments) {
+  /// Returns a new list of the segments.
+  List<ShardSegment> segments() {
+    List<ShardSegment> segments = new ArrayList<>(growing.size());
     growing.forEach((id, entry) ->
         segments.add(new ShardSegment(id, entry.partition, entry.segment, /* isGrowing= */ true)));
+    return segments;
   }
 }

@@ -70,6 +70,9 @@ final class ShardDelegator implements WalTail.Listener {
   /// The deletes of the current WAL batch that the local sealed segments have yet to receive.
   private final List<DeleteBuffer.Entry> batchDeletes = new ArrayList<>();
 
+  /// The delete at which a batch was interrupted, which the growing segments have yet to receive.
+  private DeleteBuffer.@Nullable Entry bulkDelete;
+
   /// The query view updates in arrival order. Only the first can be in progress.
   private final List<PendingUpdate> updates = new ArrayList<>();
 
@@ -191,12 +194,10 @@ final class ShardDelegator implements WalTail.Listener {
     List<ShardSegment> local = new ArrayList<>();
     for (LoadedSegment segment : sealed.local().values()) {
       if (!growing.isDropped(segment.partition())) {
-        local.add(
-            new ShardSegment(
-                segment.id(), segment.partition(), segment.segment(), /* isGrowing= */ false));
+        local.add(ShardSegment.of(segment));
       }
     }
-    growing.addTo(local);
+    local.addAll(growing.segments());
     ShardReadView previousView = view;
     CompletableFuture<Void> drained =
         previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained();
@@ -212,13 +213,21 @@ final class ShardDelegator implements WalTail.Listener {
 
   @Override
   public void onBatch(TailBatch batch) {
+    consume(batch, /* from= */ 0);
+  }
+
+  /// Applies the messages of a batch from index `from`. Large deletes interrupt it: while a worker
+  /// applies them, the loop serves reads at the previous ServiceTime, and the WAL waits.
+  private void consume(TailBatch batch, int from) {
     if (closed) {
       return;
     }
     try {
+      List<WalMessage> messages = batch.messages();
       boolean changed = false;
-      for (WalMessage message : batch.messages()) {
-        changed |= !closed && apply(message);
+      int next = from;
+      while (next < messages.size() && !closed && bulkDelete == null) {
+        changed |= apply(messages.get(next++));
       }
       if (closed) {
         return;
@@ -226,9 +235,16 @@ final class ShardDelegator implements WalTail.Listener {
       if (changed) {
         publishView();
       }
-      applyBatchDeletes();
-      deps.metrics().recordConsumed(batch.messages().size());
+      int resumeAt = next;
+      if (startBackgroundDeletes(() -> consume(batch, resumeAt))) {
+        Objects.requireNonNull(subscription).pause();
+        return;
+      }
+      deps.metrics().recordConsumed(messages.size());
       forwarder.advanceWhenAcked(batch.tick());
+      if (from > 0) {
+        Objects.requireNonNull(subscription).resume();
+      }
     } catch (RuntimeException e) {
       onBatchFailed(e);
     }
@@ -291,7 +307,9 @@ final class ShardDelegator implements WalTail.Listener {
   }
 
   private void delete(DeleteBuffer.Entry delete) {
-    growing.delete(delete, delete.ticks());
+    if (!applier.tryApplyNow(List.of(delete), growing.segments())) {
+      bulkDelete = delete;
+    }
     if (queryView.deltaTick().isAtLeast(delete.tick())) {
       return; // Replayed delete: every sealed segment already has it from the delta logs.
     }
@@ -309,23 +327,32 @@ final class ShardDelegator implements WalTail.Listener {
         .forEach((node, segments) -> forwarder.send(node, delete.toRequest(segments)));
   }
 
-  /// Applies the batch's deletes to the local copies of the current and the next view. While that
-  /// takes place in the background, no further batch is read.
-  private void applyBatchDeletes() {
+  /// Applies `bulkDelete` to the growing segments, or else `batchDeletes` to the local copies of
+  /// the current and the next view.
+  ///
+  /// @return whether that takes place in the background, after which `continuation` runs
+  private boolean startBackgroundDeletes(Runnable continuation) {
+    if (bulkDelete != null) {
+      List<DeleteBuffer.Entry> bulk = List.of(bulkDelete);
+      bulkDelete = null;
+      applier.applyInBackground(bulk, growing.segments(), continuation, this::onBatchFailed);
+      return true;
+    }
     if (batchDeletes.isEmpty()) {
-      return;
+      return false;
     }
     List<DeleteBuffer.Entry> batch = List.copyOf(batchDeletes);
     batchDeletes.clear();
-    List<LoadedSegment> segments = new ArrayList<>(sealed.local().values());
+    List<LoadedSegment> copies = new ArrayList<>(sealed.local().values());
     if (incoming != null) {
-      segments.addAll(incoming.without(sealed).local());
+      copies.addAll(incoming.without(sealed).local());
     }
-    if (!applier.tryApplyNow(batch, segments)) {
-      WalTail.Subscription tail = Objects.requireNonNull(subscription);
-      tail.pause();
-      applier.applyInBackground(batch, segments, tail::resume, this::onBatchFailed);
+    List<ShardSegment> segments = copies.stream().map(ShardSegment::of).toList();
+    if (applier.tryApplyNow(batch, segments)) {
+      return false;
     }
+    applier.applyInBackground(batch, segments, continuation, this::onBatchFailed);
+    return true;
   }
 
   private boolean isNeeded(NodeId node, SegmentId segment) {

@@ -140,6 +140,35 @@ class BulkDeleteTest {
   }
 
   @Test
+  void appliesLargeDeleteToGrowingSegmentsOnAWorkerBeforeTheRestOfItsTransaction() {
+    HybridTs before = shard.tail.lastTick();
+    List<Long> keys = LongStream.range(2, 10_000).boxed().toList();
+
+    CompletableFuture<ReadResponse> read = shard.query(shard.append(keys, 2, new Row(2, 2, 0)));
+
+    assertThat(rowsAt(before)).containsExactly("1:1", "2:1", "3:1");
+    assertThat(heldTasks).hasSize(1);
+    assertThat(read).isNotDone();
+    runWorkers();
+    assertThat(TestShard.rowsOf(threads.await(read))).containsExactly("1:1", "2:2");
+  }
+
+  @Test
+  void handoffDuringLargeDeleteOfGrowingRowsLosesNoDelete() {
+    shard.append(LongStream.range(2, 10_000).boxed().toList(), 2, new Row(2, 2, 0));
+    threads.pump();
+    Runnable growingDelete = heldTasks.remove();
+
+    CompletableFuture<Done> update = shard.updateView();
+    runWorkers();
+    assertThat(update).isCompleted();
+    growingDelete.run();
+    runWorkers();
+
+    assertThat(rowsAt(shard.tail.lastTick())).containsExactly("1:1", "2:2");
+  }
+
+  @Test
   void closingDuringReplayFailsUpdateAndFreesSegment() {
     shard.delete(1);
     threads.pump();
