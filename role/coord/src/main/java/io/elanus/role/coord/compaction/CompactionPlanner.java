@@ -83,6 +83,7 @@ final class CompactionPlanner {
   private final Map<Long, Long> affectedRowsByDelta = new TreeMap<>();
 
   private boolean hasDeferredWork;
+  private boolean awaitsCheckpoint;
 
   /// Creates a planner.
   ///
@@ -116,6 +117,12 @@ final class CompactionPlanner {
   /// Returns whether [#plan] skipped segments that may become eligible as the horizon advances.
   boolean hasDeferredWork() {
     return hasDeferredWork;
+  }
+
+  /// Returns whether [#plan] skipped a rewrite only because a shard's checkpoint is behind the
+  /// deletes. A small growing segment can hold it back for a day.
+  boolean awaitsCheckpoint() {
+    return awaitsCheckpoint;
   }
 
   /// Returns disjoint plans that exclude the segments in `busy`.
@@ -294,9 +301,10 @@ final class CompactionPlanner {
     if (needsRewrite(segment, deleteHorizon) || hasExpired(segment, deleteHorizon)) {
       return true;
     }
-    hasDeferredWork =
-        hasDeferredWork
-            || needsRewrite(segment, state.checkpointTick(segment.location().vchannel()));
+    if (needsRewrite(segment, HybridTs.MAX)) {
+      hasDeferredWork = true;
+      awaitsCheckpoint = awaitsCheckpoint || needsRewrite(segment, horizon);
+    }
     return false;
   }
 

@@ -70,6 +70,10 @@ public final class CompactionScheduler {
 
     /// Called for an output directory that will not be used and can be deleted.
     void discard(String path);
+
+    /// Called at each check while a rewrite waits for the collection's growing segments to be
+    /// flushed.
+    void requestFlush(CollectionMeta collection);
   }
 
   /// A queued or running plan.
@@ -205,6 +209,9 @@ public final class CompactionScheduler {
         if (tasks.size() < MAX_TASKS) {
           submit(plan, CompletionHook.NONE);
         }
+      }
+      if (planner.awaitsCheckpoint()) {
+        observer.requestFlush(collection);
       }
       if (awaitsRetry || planner.hasDeferredWork()) {
         toCheck.add(id);

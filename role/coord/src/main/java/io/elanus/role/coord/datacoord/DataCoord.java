@@ -37,6 +37,7 @@ import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.Done;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -252,6 +253,16 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     @Override
     public void discard(String path) {
       gc.discard(path);
+    }
+
+    /// The outcome is ignored, because the next check repeats the request.
+    @Override
+    public void requestFlush(CollectionMeta collection) {
+      loop.call(
+          "flush collection " + collection.id() + " for a compaction",
+          Duration.ofSeconds(10),
+          context -> sealer.seal(context, collection),
+          _ -> {});
     }
   }
 

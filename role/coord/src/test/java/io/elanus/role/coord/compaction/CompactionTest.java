@@ -210,6 +210,40 @@ class CompactionTest {
   }
 
   @Test
+  void flushesGrowingSegmentThatBlocksARewriteOnceRetentionHasExpired() {
+    Duration retention = DataCoordConfig.Compaction.DEFAULT.retention();
+    long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.wal.growing.put(SHARD_0, List.of(new SegmentId(2)));
+    fixture.checkpoint(SHARD_0, now - 2);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 1500, now - 1, now);
+    fixture.dataNode.compactedRows = 3500;
+
+    fixture.threads.advance(retention.minusSeconds(30));
+    assertThat(fixture.wal.growing).isNotEmpty();
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.wal.growing).isEmpty();
+
+    fixture.checkpoint(SHARD_0, now + 1);
+    long lastFlush = fixture.wal.lastTick;
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(fixture.rows(/* partition= */ null)).isEqualTo(3500);
+    assertThat(fixture.wal.lastTick).isEqualTo(lastFlush);
+  }
+
+  @Test
+  void fewDeletesCauseNoFlush() {
+    fixture.flush(1, /* rows= */ 5000);
+    fixture.wal.growing.put(SHARD_0, List.of(new SegmentId(2)));
+    fixture.checkpoint(SHARD_0, /* tick= */ 40);
+    fixture.flushDeltaLog(1, SHARD_0, /* entries= */ 10, /* minTs= */ 50, /* maxTs= */ 90);
+
+    fixture.threads.advance(Duration.ofMinutes(30));
+
+    assertThat(fixture.wal.growing).isNotEmpty();
+  }
+
+  @Test
   void manualCompactionIgnoresRetention() {
     long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
     fixture.flush(1, /* rows= */ 5000);
