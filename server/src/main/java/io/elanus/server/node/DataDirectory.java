@@ -51,6 +51,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     FileChannel channel;
     try {
+      rejectForeignDirectory(root); // Before the lock file is left in it.
       channel =
           FileChannel.open(
               root.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -91,12 +92,6 @@ public final class DataDirectory implements AutoCloseable {
     Path file = root.resolve("FORMAT");
     try {
       if (!Files.exists(file)) {
-        if (containsForeignFiles(root)) {
-          throw new StartupException(
-              root
-                  + " is not empty and was not created by Elanus; choose an empty directory with --data",
-              null);
-        }
         Path temporary = root.resolve("FORMAT.tmp");
         // Without the sync, a power failure could leave an empty file that prevents startup.
         Files.writeString(
@@ -127,6 +122,16 @@ public final class DataDirectory implements AutoCloseable {
           file + " is corrupt: expected a number; restore it from a backup", e);
     } catch (IOException e) {
       throw unwritable(root, e);
+    }
+  }
+
+  private static void rejectForeignDirectory(Path root) throws IOException, StartupException {
+    // In this order, because a concurrent first start writes FORMAT before any other file.
+    if (containsForeignFiles(root) && !Files.exists(root.resolve("FORMAT"))) {
+      throw new StartupException(
+          root
+              + " is not empty and was not created by Elanus; choose an empty directory with --data",
+          null);
     }
   }
 

@@ -137,6 +137,7 @@ class EmbeddedIT {
         .isInstanceOf(IOException.class)
         .hasMessageContaining("was not created by Elanus");
     assertThat(directory.resolve("thesis.txt")).hasContent("chapter one");
+    assertThat(directory.resolve("LOCK")).doesNotExist();
   }
 
   @Test
