@@ -17,6 +17,7 @@ import tempfile
 from pathlib import Path
 
 import numpy as np
+import psycopg
 import pyarrow as pa
 import pyarrow.parquet as pq
 
@@ -86,6 +87,8 @@ def running_postgres(programs, directory):
     run("initdb", "--username=bench", "--auth=trust")
     run("pg_ctl", "start", "-l", "log", "-o", f"-p {port} -k {directory} -c shared_buffers=2GB")
     try:
+        with psycopg.connect(host="127.0.0.1", port=port, user="bench", dbname="postgres") as connection:
+            connection.execute("CREATE EXTENSION vector")
         yield port
     finally:
         run("pg_ctl", "stop")
