@@ -102,14 +102,34 @@ public final class GraphRepair {
     }
   }
 
+  /// Returns the neighbor in a slot of a list, or -1.
+  private int linkAt(int row, int slot) {
+    if (slot >= graph.degree() || !nodes.contains(row)) {
+      return -1;
+    }
+    // The slots after the end of a list are undefined.
+    int neighbor = 0;
+    for (int i = 0; i <= slot && neighbor >= 0; i++) {
+      neighbor = NativeMemory.intAt(graph.links(row) + 4L * i);
+    }
+    return neighbor;
+  }
+
   private void markMissed(IntArray isMissed) {
+    try (Workspace temporary = context.workspace().phase()) {
+      markMissed(DepthFirstOrder.of(nodes.rows(), this::linkAt, temporary), isMissed);
+    }
+  }
+
+  private void markMissed(IntArray order, IntArray isMissed) {
     ParallelRows.run(
         0,
         nodes.rows(),
         context,
         () -> {
           Prober prober = graph.newProber();
-          return row -> {
+          return i -> {
+            int row = order.get(i);
             isMissed.set(
                 row, nodes.contains(row) && prober.probe(row, PROBE_WIDTH) != null ? 1 : 0);
           };

@@ -74,14 +74,18 @@ final class NeighborCandidates {
     int count = own;
     for (int rank = 0; rank < MIN_CANDIDATES && count < MIN_CANDIDATES; rank++) {
       for (int i = 0; i < own && count < MIN_CANDIDATES; i++) {
-        int other =
-            rank < counts.get(out[i]) ? NativeMemory.intAt(idsOf(out[i]) + 4L * rank) : node;
-        if (other != node && !contains(out, count, other)) {
+        int other = candidateAt(out[i], rank);
+        if (other >= 0 && other != node && !contains(out, count, other)) {
           out[count++] = other;
         }
       }
     }
     return count;
+  }
+
+  /// Returns the candidate of a node with the given rank, nearest first, or -1.
+  int candidateAt(int node, int rank) {
+    return rank < counts.get(node) ? NativeMemory.intAt(idsOf(node) + 4L * rank) : -1;
   }
 
   private static boolean contains(int[] ids, int count, int id) {

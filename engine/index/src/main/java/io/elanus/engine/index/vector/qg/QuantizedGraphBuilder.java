@@ -6,6 +6,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.graph.DepthFirstOrder;
 import io.elanus.engine.index.vector.graph.GraphRepair;
 import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
@@ -71,7 +72,10 @@ final class QuantizedGraphBuilder implements GraphRepair.Graph {
               duplicates);
       builder = new QuantizedGraphBuilder(rows, graph, entryPoints);
       builder.writeEntryBlocks();
-      builder.writeBlocks(candidates, context);
+      builder.writeBlocks(
+          candidates,
+          DepthFirstOrder.of(rows.count(), candidates::candidateAt, temporary),
+          context);
     }
     GraphRepair.repair(builder, nodes, rows.metric() != MetricType.IP, context);
     return builder.graph;
@@ -98,7 +102,7 @@ final class QuantizedGraphBuilder implements GraphRepair.Graph {
     }
   }
 
-  private void writeBlocks(NeighborCandidates candidates, BuildContext context) {
+  private void writeBlocks(NeighborCandidates candidates, IntArray order, BuildContext context) {
     ParallelRows.run(
         0,
         rows.count(),
@@ -107,7 +111,8 @@ final class QuantizedGraphBuilder implements GraphRepair.Graph {
           NeighborPruner pruner = new NeighborPruner(rows);
           BlockWriter writer = new BlockWriter();
           int[] ids = new int[NeighborCandidates.CAPACITY];
-          return row -> {
+          return i -> {
+            int row = order.get(i);
             pruner.select(row, ids, candidates.copy(row, ids), writer.neighbors);
             writer.write(row);
           };
