@@ -42,6 +42,8 @@ import io.elanus.engine.segment.memory.SegmentRefCount;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +63,7 @@ public final class SealedSegment implements Segment {
   private final DeletedRows deletes;
   private final SegmentRefCount refCount;
   private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
+  private volatile @Nullable InterimIndexes interimIndexes;
 
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
@@ -182,6 +185,15 @@ public final class SealedSegment implements Segment {
   /// Attaches or replaces the vector index of a field. Searches in flight keep the previous one.
   public void attachIndex(FieldId field, LazyIndex<VectorIndex> index) {
     indexes.attachVector(field, index);
+  }
+
+  /// Lets searches quantize the vectors of fields that are waiting for an index, after which they
+  /// are approximate.
+  ///
+  /// @param indexedFields the fields that have their index, or need none
+  /// @param executor runs a task while it retains this segment, or not at all
+  public void enableInterimIndexes(Set<FieldId> indexedFields, Executor executor) {
+    interimIndexes = new InterimIndexes(indexedFields, columns.allocator(), executor);
   }
 
   /// Attaches or replaces the scalar index with this name. A field can have several.
@@ -330,6 +342,10 @@ public final class SealedSegment implements Segment {
     VectorIndex index = indexes.forSearch(spec.field(), spec.metric(), column.vectors());
     spec.checkQueries(index.vectors().type(), index.dim());
     SearchParams params = spec.paramsFor(index.type());
+    InterimIndexes interim = interimIndexes;
+    if (interim != null && !isIndexed(spec.field())) {
+      index = interim.replace(spec.field(), index);
+    }
     RowSet set = selection.asSet();
     // The index of a nullable field numbers only the non-null vectors, so the filter is converted
     // to those ordinals and the hits back to rows.

@@ -9,6 +9,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.time.Clock;
 import io.elanus.role.query.QueryMetrics;
+import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -131,6 +133,13 @@ final class SealedSegmentManager implements AutoCloseable {
       return toResponse(existing);
     }
     LoadedSegment created = loader.load(request);
+    created
+        .segment()
+        .enableInterimIndexes(
+            request.segment().indexes().stream()
+                .map(SegmentIndexMeta::fieldId)
+                .collect(Collectors.toSet()),
+            task -> runInBackground(created, List.of(task)));
     created.reportedBytes = created.segment().memoryBytes();
     segments.put(id, created);
     warmUp(created);
@@ -148,7 +157,10 @@ final class SealedSegmentManager implements AutoCloseable {
   /// Schedules the segment's asynchronous warm-up. If the queue is full, files are read on first
   /// use instead.
   private void warmUp(LoadedSegment segment) {
-    List<Runnable> reads = segment.takeWarmups();
+    runInBackground(segment, segment.takeWarmups());
+  }
+
+  private void runInBackground(LoadedSegment segment, List<Runnable> reads) {
     if (reads.isEmpty()) {
       return;
     }

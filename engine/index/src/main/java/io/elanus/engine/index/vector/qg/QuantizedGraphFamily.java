@@ -16,6 +16,7 @@ import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFamily;
 import io.elanus.engine.index.vector.util.ParallelRows;
+import java.lang.foreign.SegmentAllocator;
 import java.util.Map;
 
 /// Builds the AUTOINDEX of float32, float16, bfloat16 and int8 vectors of 32 or more dimensions. It
@@ -46,8 +47,8 @@ public final class QuantizedGraphFamily extends DenseIndexFamily {
     if (rows.count() == 0) {
       return new FlatIndex(rows);
     }
-    ScanCodes codes = encode(rows, context);
-    QuantizedGraphIndex scan = new QuantizedGraphIndex(rows, codes, null, /* defaultEf= */ 0);
+    QuantizedGraphIndex scan = encode(rows, (bytes, _) -> context.allocate(bytes), context);
+    ScanCodes codes = scan.codes();
     if (rows.count() < MIN_GRAPH_ROWS) {
       return scan;
     }
@@ -68,10 +69,15 @@ public final class QuantizedGraphFamily extends DenseIndexFamily {
     }
   }
 
-  private static ScanCodes encode(VectorRows rows, BuildContext context) {
+  /// Returns an index of `rows` that has codes but no graph, however many they are.
+  ///
+  /// @param rows not empty, and of a type that [ScanCodes#suits]
+  /// @param allocator supplies the native memory of the codes
+  public static QuantizedGraphIndex encode(
+      VectorRows rows, SegmentAllocator allocator, BuildContext context) {
     RaBitQSpace space = RaBitQSpace.of(rows);
-    ScanCodes codes =
-        new ScanCodes(space, context.allocate(ScanCodes.sizeBytes(rows.count(), rows.dim())));
+    long sizeBytes = ScanCodes.sizeBytes(rows.count(), rows.dim());
+    ScanCodes codes = new ScanCodes(space, allocator.allocate(sizeBytes, /* byteAlignment= */ 64));
     ParallelRows.run(
         0,
         Math.ceilDiv(rows.count(), ScanCodes.GROUP),
@@ -80,7 +86,7 @@ public final class QuantizedGraphFamily extends DenseIndexFamily {
           RaBitQEncoder encoder = new RaBitQEncoder(space, rows);
           return group -> codes.encode(encoder, group, rows.count());
         });
-    return codes;
+    return new QuantizedGraphIndex(rows, codes, /* graph= */ null, /* defaultEf= */ 0);
   }
 
   @Override
