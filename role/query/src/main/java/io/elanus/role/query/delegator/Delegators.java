@@ -34,6 +34,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
+  private final KernelWarmer warmer;
   private final Map<VChannel, ShardDelegator> shards = new ConcurrentHashMap<>();
   private final Map<PChannel, Served> pchannels = new ConcurrentHashMap<>();
 
@@ -45,6 +46,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     this.deleteWorkers =
         deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
     this.encoder = new GrowingEncoder(deps.threads());
+    this.warmer = new KernelWarmer(deps.threads());
     deps.metrics().gauge("read_task_ready_len", deps.pool(), pool -> pool.queued());
     deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
   }
@@ -111,6 +113,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
       if (existing == null) {
         deps.metrics().addShards(1);
         addToLagGauge(created);
+        warmer.onWatched(created.initialSchema());
         created.start(request);
         return created.caughtUp().copy();
       }
@@ -192,6 +195,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     for (ShardDelegator shard : List.copyOf(shards.values())) {
       shard.stop();
     }
+    warmer.close();
     encoder.close();
     deleteWorkers.close();
   }

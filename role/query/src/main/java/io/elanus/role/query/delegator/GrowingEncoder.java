@@ -56,7 +56,7 @@ final class GrowingEncoder implements AutoCloseable {
   }
 
   /// Returns the metrics of the vector fields whose index is not required to be exact.
-  private static Map<FieldId, MetricType> approximateFields(ShardSchema schema) {
+  static Map<FieldId, MetricType> approximateFields(ShardSchema schema) {
     Map<FieldId, MetricType> metrics = new TreeMap<>();
     for (FieldSchema field : schema.schema().fields()) {
       IndexMeta index = schema.index(field.id());

@@ -170,6 +170,11 @@ final class ShardDelegator implements WalTail.Listener {
     });
   }
 
+  /// Returns the schema. Must be called before [#start], which confines it to the loop.
+  ShardSchema initialSchema() {
+    return schema;
+  }
+
   private void initialize(WatchShard request) {
     sealed = SealedSegmentSet.acquire(request.view(), deps.nodes());
     retireGrowing(request.view());
