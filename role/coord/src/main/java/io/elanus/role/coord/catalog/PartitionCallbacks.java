@@ -72,15 +72,15 @@ final class PartitionCallbacks {
         partition.id(), partition.name(), acked.orControlTick(partition.createdTs()));
   }
 
-  /// Returns `load` with the new partition if the whole collection is loaded, or null if the load
-  /// does not change.
+  /// Returns `load` with the new partition, or null if the load does not change. As in Milvus, the
+  /// partition is loaded even if others are not; otherwise reads would silently skip its rows.
   private static @Nullable LoadMeta addToLoad(@Nullable LoadMeta load, PartitionId added) {
-    if (load == null || !load.wholeCollection() || load.partitions().contains(added)) {
+    if (load == null || load.partitions().contains(added)) {
       return null;
     }
     List<PartitionId> partitions = new ArrayList<>(load.partitions());
     partitions.add(added);
-    return load.withPartitions(/* whole= */ true, partitions);
+    return load.withPartitions(load.wholeCollection(), partitions);
   }
 
   private Effect dropPartition(CollectionId id, PartitionId partitionId) {

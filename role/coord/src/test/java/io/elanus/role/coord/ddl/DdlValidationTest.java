@@ -805,6 +805,23 @@ class DdlValidationTest {
   }
 
   @Test
+  void newPartitionIsLoadedAfterAnotherWasReleased() {
+    instance.ddl(newCollection("c"));
+    instance.ddl(partition("c", "old"));
+    instance.ddl(index("c", "vec", ""));
+    instance.ddl(load("c"));
+    instance.ddl(release("c", "old"));
+
+    instance.ddl(partition("c", "new"));
+
+    CollectionMeta meta = instance.collection("c");
+    assertLoad(
+        meta,
+        /* wholeCollection= */ false,
+        List.of(requireNonNull(meta.partition("_default")), requireNonNull(meta.partition("new"))));
+  }
+
+  @Test
   void loadsAndReleasesIndividualPartitions() {
     instance.ddl(newCollection("c"));
     instance.ddl(partition("c", "p"));
