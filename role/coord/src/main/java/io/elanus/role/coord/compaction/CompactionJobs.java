@@ -18,7 +18,9 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.DataCoordService.CompactionStarted;
 import io.elanus.wire.service.DataCoordService.CompactionStatus;
 import io.elanus.wire.service.DataCoordService.MergedSegments;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -83,7 +85,10 @@ public final class CompactionJobs {
 
   /// Resubmits the unfinished steps. A step fails if one of its inputs is no longer live.
   public void resume() {
-    for (CompactionJob job : List.copyOf(jobs.values())) {
+    List<CompactionJob> ordered = new ArrayList<>(jobs.values());
+    // Planned jobs come first, so that the others do not take their segments.
+    ordered.sort(Comparator.comparing(job -> !job.isPlanned()));
+    for (CompactionJob job : ordered) {
       CollectionSegments state = segments.of(job.collectionId());
       if (!job.isPlanned()) {
         scheduler.whenIdle(job.collectionId(), () -> planDeferred(job));

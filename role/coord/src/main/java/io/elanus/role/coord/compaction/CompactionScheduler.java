@@ -299,10 +299,15 @@ public final class CompactionScheduler {
   }
 
   private void runIfIdle(CollectionId id) {
-    List<Runnable> due = idleWaiters.get(id);
-    if (due != null && tasks.stream().noneMatch(task -> task.plan.collection().equals(id))) {
-      idleWaiters.remove(id);
-      due.forEach(Runnable::run);
+    // One at a time, because each reserves the segments that the next one needs.
+    while (idleWaiters.containsKey(id)
+        && tasks.stream().noneMatch(task -> task.plan.collection().equals(id))) {
+      List<Runnable> waiters = idleWaiters.get(id);
+      Runnable next = waiters.removeFirst();
+      if (waiters.isEmpty()) {
+        idleWaiters.remove(id);
+      }
+      next.run();
       requestCheck(id);
     }
   }

@@ -28,6 +28,7 @@ import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DataCoordService.CompactionStarted;
 import io.elanus.wire.service.DataCoordService.CompactionStatus;
 import io.elanus.wire.service.DataCoordService.FindCompaction;
+import io.elanus.wire.service.DataCoordService.MergedSegments;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -501,6 +502,25 @@ class CompactionTest {
 
     assertThat(status(job).completed()).isTrue();
     assertThat(fixture.liveSegments()).hasSize(1);
+  }
+
+  @Test
+  void waitingJobsRunOneAfterTheOther() {
+    fixture.clusterBy(/* rows= */ 3000);
+    fixture.dataNode.autoComplete = false;
+    fixture.flushFourSmallSegments();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    fixture.flush(9, PARTITION_1, SHARD_0, /* rows= */ 100);
+
+    long merge = startForceMerge(1024).compactionId();
+    long clustering = startClustering().compactionId();
+    fixture.dataNode.autoComplete = true;
+    fixture.dataNode.finish(fixture.dataNode.compactions.getFirst());
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(status(clustering).merges())
+        .extracting(MergedSegments::sources)
+        .containsExactly(status(merge).merges().getFirst().targets());
   }
 
   @Test
