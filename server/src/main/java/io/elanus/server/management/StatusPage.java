@@ -71,7 +71,8 @@ final class StatusPage {
 
   private static void appendCollections(StringBuilder html, List<Collection> collections) {
     beginTable(html, "Collections (" + collections.size() + ")");
-    html.append("<tr><th>name</th><th>load</th><th>rows</th><th>indexes</th><th>fields</th>")
+    html.append(
+            "<tr><th>name</th><th>load</th><th>flushed rows</th><th>indexes</th><th>fields</th>")
         .append("<th>partitions</th><th>shards</th></tr>\n");
     for (Collection collection :
         collections.subList(0, Math.min(MAX_COLLECTIONS, collections.size()))) {

@@ -104,6 +104,7 @@ final class SegmentCalls {
                       .setNumRows(copy.rows())
                       .setNodeID(copy.node().value())
                       .setState(SegmentState.Sealed)
+                      .setIsSorted(true)
                       .setLevel(SegmentLevel.L1))
           .addNodeIds(copy.node().value());
     }
