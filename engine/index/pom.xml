@@ -35,4 +35,37 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- Most kernels use the machine's widest vectors, so their tests are repeated with narrower ones. -->
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>kernels-128-bit</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <test>*KernelsTest</test>
+                  <argLine>${test.jvm.flags} -XX:MaxVectorSize=16</argLine>
+                  <reportNameSuffix>128-bit</reportNameSuffix>
+                </configuration>
+              </execution>
+              <execution>
+                <id>kernels-256-bit</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <test>*KernelsTest</test>
+                  <argLine>${test.jvm.flags} -XX:MaxVectorSize=32</argLine>
+                  <reportNameSuffix>256-bit</reportNameSuffix>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
