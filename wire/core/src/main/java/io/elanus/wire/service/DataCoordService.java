@@ -161,8 +161,13 @@ public interface DataCoordService {
   /// Requests a manual compaction.
   ///
   /// @param collectionId the collection to compact
-  /// @param options the kind of compaction
-  record CompactCollection(CollectionId collectionId, CompactionOptions options) {}
+  /// @param major whether to run a clustering compaction
+  /// @param targetSizeMb see [CompactionOptions]; earlier builds omit it, which is read as 0
+  record CompactCollection(CollectionId collectionId, boolean major, long targetSizeMb) {
+    public CompactCollection(CollectionId collectionId, CompactionOptions options) {
+      this(collectionId, options.clustering(), options.targetSizeMb());
+    }
+  }
 
   /// The kind of a manual compaction.
   ///

@@ -433,10 +433,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       CallContext context, CompactCollection request) {
     return serve(() -> {
       CollectionMeta collection = queries.requireCollection(request.collectionId());
-      if (request.options().targetSizeMb() != 0) {
-        return jobs.startForceMerge(collection.id(), request.options().targetSizeMb());
+      if (request.targetSizeMb() != 0) {
+        return jobs.startForceMerge(collection.id(), request.targetSizeMb());
       }
-      if (!request.options().clustering()) {
+      if (!request.major()) {
         return jobs.start(collection.id());
       }
       for (FieldSchema field : collection.schema().fields()) {
