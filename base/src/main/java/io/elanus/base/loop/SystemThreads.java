@@ -7,6 +7,8 @@ import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -32,6 +34,7 @@ public final class SystemThreads implements Threads {
   private final ExecutorService virtual;
   private final ScheduledThreadPoolExecutor timer;
   private final SystemPriorities priorities;
+  private final Set<Thread> platformThreads = ConcurrentHashMap.newKeySet();
   private final List<SystemWorkPool> pools = new ArrayList<>();
   private boolean closed;
 
@@ -63,11 +66,13 @@ public final class SystemThreads implements Threads {
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  private static ThreadFactory threadFactory(String prefix) {
+  private ThreadFactory threadFactory(String prefix) {
     AtomicInteger next = new AtomicInteger();
     return task -> {
       Thread thread = new Thread(task, prefix + "-" + next.getAndIncrement());
       thread.setDaemon(true);
+      platformThreads.removeIf(each -> each.getState() == Thread.State.TERMINATED);
+      platformThreads.add(thread);
       return thread;
     };
   }
@@ -177,8 +182,20 @@ public final class SystemThreads implements Threads {
       if (!virtual.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS)) {
         virtual.shutdownNow();
       }
+      joinPlatformThreads();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /// An executor terminates slightly before its threads do. The wait is short, because a thread
+  /// that is still busy has already had its time.
+  private void joinPlatformThreads() throws InterruptedException {
+    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    for (Thread thread : platformThreads) {
+      if (!thread.equals(Thread.currentThread())) {
+        TimeUnit.NANOSECONDS.timedJoin(thread, endNanos - System.nanoTime());
+      }
     }
   }
 }
