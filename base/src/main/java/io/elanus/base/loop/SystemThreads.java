@@ -2,6 +2,7 @@ package io.elanus.base.loop;
 
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
@@ -191,10 +192,10 @@ public final class SystemThreads implements Threads {
   /// An executor terminates slightly before its threads do. The wait is short, because a thread
   /// that is still busy has already had its time.
   private void joinPlatformThreads() throws InterruptedException {
-    long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    Deadline deadline = Deadline.after(clock(), Duration.ofSeconds(1));
     for (Thread thread : platformThreads) {
       if (!thread.equals(Thread.currentThread())) {
-        TimeUnit.NANOSECONDS.timedJoin(thread, endNanos - System.nanoTime());
+        TimeUnit.NANOSECONDS.timedJoin(thread, deadline.remaining(clock()).toNanos());
       }
     }
   }

@@ -1,19 +1,10 @@
 package io.elanus.role.query.delegator;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
-import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.schema.IndexParamKeys;
-import io.elanus.base.schema.MetricType;
-import io.elanus.engine.index.IndexFamilies;
-import io.elanus.engine.index.vector.IndexType;
-import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.engine.segment.growing.GrowingSegment;
-import io.elanus.wire.meta.IndexMeta;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +32,7 @@ final class GrowingEncoder implements AutoCloseable {
     try {
       pool.execute(() -> {
         try {
-          segment.encode(approximateFields(schema));
+          segment.encode(schema.approximateFields());
         } catch (DbException e) {
           // The segment was released, or there is no room. Rows without codes are all scored.
           log.debug("stopped encoding a growing segment", e);
@@ -53,23 +44,6 @@ final class GrowingEncoder implements AutoCloseable {
       segment.encode(Map.of()); // Only gives up the claim, so that the next append retries.
       segment.release();
     }
-  }
-
-  /// Returns the metrics of the vector fields whose index is not required to be exact.
-  static Map<FieldId, MetricType> approximateFields(ShardSchema schema) {
-    Map<FieldId, MetricType> metrics = new TreeMap<>();
-    for (FieldSchema field : schema.schema().fields()) {
-      IndexMeta index = schema.index(field.id());
-      IndexType type = schema.indexType(field.id());
-      String metric = index == null ? null : index.buildParams().get(IndexParamKeys.METRIC_TYPE);
-      if (ScanCodes.suits(field.type(), field.dim())
-          && metric != null
-          && type != null
-          && !IndexFamilies.of(type).isBruteForce()) {
-        metrics.put(field.id(), MetricType.ofName(metric));
-      }
-    }
-    return metrics;
   }
 
   /// Stops the thread once the queued tasks have run, because each holds a reference to its

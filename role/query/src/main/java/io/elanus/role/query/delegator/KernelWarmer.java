@@ -5,6 +5,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
@@ -16,7 +17,6 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -39,12 +39,12 @@ final class KernelWarmer implements AutoCloseable {
   private volatile boolean closed;
 
   KernelWarmer(Threads threads) {
-    pool = threads.backgroundPool("query/warm-up", 1, MetricType.values().length);
+    pool = threads.backgroundPool("query/kernel-warmer", 1, MetricType.values().length);
   }
 
   /// Starts a warm-up for each float32 field of a shard whose metric has had none.
   void onWatched(ShardSchema schema) {
-    Map<FieldId, MetricType> metrics = GrowingEncoder.approximateFields(schema);
+    Map<FieldId, MetricType> metrics = schema.approximateFields();
     for (FieldSchema field : schema.schema().fields()) {
       MetricType metric = metrics.get(field.id());
       if (metric != null && field.type() == DataType.FLOAT_VECTOR && warmed.add(metric)) {
@@ -73,12 +73,12 @@ final class KernelWarmer implements AutoCloseable {
 
   /// Returns clusters of 16 rows, so that a search scores few rows, as it does in real data.
   private static Column randomVectors(int dim) {
-    SplittableRandom random = new SplittableRandom(1);
+    Rng rng = new Rng(1);
     ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, ROWS);
     float[] vector = new float[dim];
     for (int row = 0; row < ROWS; row++) {
       for (int i = 0; i < dim; i++) {
-        float value = random.nextFloat() - 0.5f;
+        float value = (float) rng.nextDouble() - 0.5f;
         vector[i] = row % 16 == 0 ? value : vector[i] + value / 8;
       }
       builder.addFloatVector(vector, 0);

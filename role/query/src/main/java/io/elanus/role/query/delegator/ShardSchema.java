@@ -5,16 +5,22 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.index.IndexFamilies;
 import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.rabitq.ScanCodes;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The collection metadata that the reads of a shard depend on.
@@ -91,6 +97,23 @@ record ShardSchema(
   boolean releasesPartitionOf(ShardSchema previous) {
     return !load.wholeCollection()
         && !Set.copyOf(load.partitions()).containsAll(previous.load.partitions());
+  }
+
+  /// Returns the metrics of the vector fields whose index is not required to be exact.
+  Map<FieldId, MetricType> approximateFields() {
+    Map<FieldId, MetricType> metrics = new TreeMap<>();
+    for (FieldSchema field : schema.fields()) {
+      IndexMeta index = index(field.id());
+      IndexType type = indexType(field.id());
+      String metric = index == null ? null : index.buildParams().get(IndexParamKeys.METRIC_TYPE);
+      if (ScanCodes.suits(field.type(), field.dim())
+          && metric != null
+          && type != null
+          && !IndexFamilies.of(type).isBruteForce()) {
+        metrics.put(field.id(), MetricType.ofName(metric));
+      }
+    }
+    return metrics;
   }
 
   /// Returns the index defined on a field, or null if there is none.
