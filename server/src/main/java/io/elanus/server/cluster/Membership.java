@@ -11,9 +11,12 @@ import io.elanus.server.cluster.Session.Member;
 import io.elanus.wire.service.ServiceRegistry;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Tracks the live members of the cluster by watching their sessions, and caches clients for their
@@ -25,6 +28,8 @@ public final class Membership implements AutoCloseable {
   private final Connector connector;
   private final PrefixWatcher watcher;
   private volatile Map<NodeId, Member> alive = Map.of();
+  private volatile Set<NodeId> stopping = Set.of();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable Session localSession;
 
   public Membership(MetaStore meta, Threads threads, Loop loop, Connector connector) {
@@ -54,12 +59,20 @@ public final class Membership implements AutoCloseable {
       Session.memberOf(entry).ifPresent(member -> updated.put(member.node(), member));
     }
     Map<NodeId, Member> before = alive;
+    Set<NodeId> stoppingBefore = stopping;
+    stopping =
+        updated.keySet().stream()
+            .filter(node -> entries.containsKey(Session.PREFIX + node + Session.STOPPING_SUFFIX))
+            .collect(Collectors.toSet());
     alive = updated;
     before.forEach((node, member) -> {
       if (!updated.containsKey(node)) {
         connector.disconnect(member);
       }
     });
+    if (!updated.equals(before) || !stopping.equals(stoppingBefore)) {
+      listeners.forEach(Runnable::run);
+    }
   }
 
   /// Returns the live members with `role`, ordered by node id.
@@ -85,6 +98,16 @@ public final class Membership implements AutoCloseable {
     @Override
     public List<NodeId> nodes() {
       return withRole(role).stream().map(Member::node).toList();
+    }
+
+    @Override
+    public boolean isStopping(NodeId id) {
+      return stopping.contains(id);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+      listeners.add(listener);
     }
 
     @Override

@@ -29,6 +29,9 @@ public final class Session implements AutoCloseable {
   /// Suffix of the key that requests a member's eviction. The key shares the member's lease.
   private static final String EVICTION_SUFFIX = "/dismissed";
 
+  /// Suffix of the key that marks a member as draining. The key shares the member's lease.
+  static final String STOPPING_SUFFIX = "/stopping";
+
   private static final String LAST_ID_KEY = "session/last-id";
 
   /// The stored description of a cluster member.
@@ -40,10 +43,12 @@ public final class Session implements AutoCloseable {
     }
   }
 
+  private final MetaStore meta;
   private final Member member;
   private final LeaseKeeper lease;
 
-  private Session(Member member, LeaseKeeper lease) {
+  private Session(MetaStore meta, Member member, LeaseKeeper lease) {
+    this.meta = meta;
     this.member = member;
     this.lease = lease;
   }
@@ -82,7 +87,7 @@ public final class Session implements AutoCloseable {
                     Txn.builder()
                         .put(PREFIX + member.node(), WireJson.write(member), lease.id())
                         .build())
-                .thenApply(_ -> new Session(member, lease))
+                .thenApply(_ -> new Session(meta, member, lease))
                 .whenComplete((_, failure) -> {
                   if (failure != null) {
                     lease.close();
@@ -92,6 +97,12 @@ public final class Session implements AutoCloseable {
 
   public Member member() {
     return member;
+  }
+
+  /// Asks the coordinator to move this member's work to other nodes.
+  public CompletableFuture<?> markStopping() {
+    String key = PREFIX + member.node() + STOPPING_SUFFIX;
+    return meta.txn(Txn.builder().put(key, new byte[0], lease.id()).build());
   }
 
   /// Requests that a member close its session and exit. Does nothing if it has already left.
@@ -130,9 +141,9 @@ public final class Session implements AutoCloseable {
     lease.close();
   }
 
-  /// Decodes an entry under [#PREFIX]. Returns empty for an eviction request or a corrupt entry.
+  /// Decodes an entry under [#PREFIX]. Returns empty for a marker key or a corrupt entry.
   static Optional<Member> memberOf(KeyValue entry) {
-    if (entry.key().endsWith(EVICTION_SUFFIX)) {
+    if (entry.key().endsWith(EVICTION_SUFFIX) || entry.key().endsWith(STOPPING_SUFFIX)) {
       return Optional.empty();
     }
     try {

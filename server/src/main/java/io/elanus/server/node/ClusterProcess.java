@@ -361,6 +361,12 @@ public final class ClusterProcess implements AutoCloseable {
     return lost;
   }
 
+  /// Asks the coordinator to move this process's work to other nodes.
+  public CompletableFuture<?> markStopping() {
+    Session registered = session;
+    return registered == null ? CompletableFuture.completedFuture(null) : registered.markStopping();
+  }
+
   /// Revokes the session and the leadership, so that failover starts immediately. Idempotent.
   public void leave() {
     leaving = true;

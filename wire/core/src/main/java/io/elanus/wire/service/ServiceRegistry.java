@@ -15,6 +15,17 @@ public interface ServiceRegistry<S> {
   /// [#refresh] completes.
   List<NodeId> nodes();
 
+  /// Returns whether a live node is draining before it stops. It still serves what it holds, but
+  /// its work should move to other nodes and it should get no new work while another node can take
+  /// it. A node never leaves this state.
+  default boolean isStopping(NodeId id) {
+    return false;
+  }
+
+  /// Adds a listener that runs after any node has joined, left or started to stop. It runs on an
+  /// arbitrary thread and must not block.
+  default void onChange(Runnable listener) {}
+
   /// Updates the membership.
   ///
   /// @return completes once [#nodes] includes every node that was live at the time of this call
