@@ -5,15 +5,11 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
-/// Runs one cluster role, such as `elanus proxy`, until SIGTERM or session loss.
+/// Runs one cluster role, such as `elanus proxy`, until SIGTERM, on which it drains.
 ///
 /// Confined to the main thread.
 final class RoleCommand {
-  /// The process lost its session or leadership and must be restarted to rejoin the cluster.
-  static final int EXIT_SESSION_LOST = 3;
-
   private RoleCommand() {}
 
   /// Blocks until the server stops and returns the exit code.
@@ -30,17 +26,16 @@ final class RoleCommand {
       Main.printMessage(String.valueOf(e.getMessage()));
       return 1;
     }
-    ShutdownSignal signal = ShutdownSignal.closing(node);
+    ShutdownSignal signal = ShutdownSignal.closing(() -> stop(node));
     System.out.println(readyLine(kind, node));
-    CompletableFuture<Void> ended = signal.closed();
-    node.lost()
-        .whenComplete((_, cause) -> {
-          Main.printMessage(
-              "lost the cluster session or leadership (" + cause.getMessage() + "): stopping");
-          ended.completeExceptionally(cause);
-        });
-    HeapTrimmer.forThisJvm().runUntil(ended);
-    return ended.handle((_, lost) -> lost == null ? 0 : EXIT_SESSION_LOST).join();
+    HeapTrimmer.forThisJvm().runUntil(signal.closed());
+    return 0;
+  }
+
+  private static void stop(ClusterNode node) {
+    try (node) {
+      node.drain();
+    }
   }
 
   private static ClusterNode start(ServerKind kind, ServerOptions options) throws StartupException {

@@ -3,6 +3,7 @@ package io.elanus.server.cluster;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
@@ -116,7 +117,7 @@ public final class LeaderElection implements Leadership, AutoCloseable {
           if (failure == null && result.succeeded()) {
             return candidate;
           }
-          candidate.close();
+          candidate.release();
           if (failure != null) {
             throw WireStatus.classify(failure);
           }
@@ -125,12 +126,15 @@ public final class LeaderElection implements Leadership, AutoCloseable {
   }
 
   private void becomeLeader(LeaseKeeper acquired) {
+    lease = acquired;
     if (closed) {
-      acquired.close();
+      acquired.release();
       return;
     }
-    lease = acquired;
-    acquired.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
+    // A leader does not wait for an unconfirmed lease to be renewed: if it has a successor, its
+    // background work would run on stale state.
+    CompletableFuture.anyOf(acquired.lost(), acquired.unconfirmed())
+        .whenComplete((_, cause) -> lost.completeExceptionally(Futures.unwrap(cause)));
     elected.complete(null);
   }
 
@@ -152,7 +156,7 @@ public final class LeaderElection implements Leadership, AutoCloseable {
     watcher.close();
     LeaseKeeper held = lease;
     if (held != null) {
-      held.close();
+      held.release();
     }
     elected.completeExceptionally(
         DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "the election is closed"));

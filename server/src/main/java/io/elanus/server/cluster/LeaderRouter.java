@@ -11,11 +11,13 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ServiceRegistry;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -24,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Routes calls to the active coordinator. A call is retried, within its deadline and
 /// [#MAX_LEADER_WAIT], while there is no leader, the leader returns `SERVICE_NOT_READY`, or no
-/// connection can be established. Other failures are not retried, because the call may have been
-/// executed.
+/// connection can be established. If the connection breaks, the call may have been executed, so it
+/// is retried only if it [is idempotent][#isIdempotent].
 ///
 /// Thread-safe: the leader is published through a volatile future.
 public final class LeaderRouter implements AutoCloseable {
@@ -42,6 +44,9 @@ public final class LeaderRouter implements AutoCloseable {
   /// Incomplete while there is no leader, so that calls can wait on it. Replaced when the leader
   /// changes.
   private volatile CompletableFuture<NodeId> leader = new CompletableFuture<>();
+
+  /// The clock reading at which the last leader disappeared; null until there has been a leader.
+  private volatile @Nullable Long vacatedNanos;
 
   public LeaderRouter(MetaStore meta, Threads threads, Loop loop, Membership members) {
     this.threads = threads;
@@ -61,6 +66,7 @@ public final class LeaderRouter implements AutoCloseable {
     KeyValue entry = entries.get(LeaderElection.LEADER_KEY);
     if (entry == null) {
       if (leader.isDone()) {
+        vacatedNanos = threads.clock().nanoTime();
         leader = new CompletableFuture<>();
       }
       return;
@@ -125,7 +131,7 @@ public final class LeaderRouter implements AutoCloseable {
         .exceptionallyCompose(failure -> {
           Throwable cause = Futures.unwrap(failure);
           boolean retry =
-              isSafeToRetry(cause)
+              isSafeToRetry(cause, arguments)
                   && !context.deadline().earlier(waitDeadline).hasPassed(threads.clock());
           return retry
               ? retryDelay()
@@ -134,11 +140,28 @@ public final class LeaderRouter implements AutoCloseable {
         });
   }
 
-  /// Returns whether the failure proves that the call was not executed.
-  private static boolean isSafeToRetry(Throwable cause) {
+  private static boolean isSafeToRetry(Throwable cause, Object[] arguments) {
     return cause instanceof DbException rejected
         && (rejected.code() == ErrorCode.SERVICE_NOT_READY
-            || rejected.getCause() instanceof ConnectException);
+            || rejected.getCause() instanceof ConnectException
+            || (rejected.getCause() instanceof SocketException && isIdempotent(arguments)));
+  }
+
+  /// Returns whether a call to the coordinator may be executed twice. That holds for all calls but
+  /// DDL requests without an idempotency key.
+  public static boolean isIdempotent(Object[] arguments) {
+    return !(arguments[1] instanceof DdlRequest)
+        || !((CallContext) arguments[0]).idempotencyKey().isEmpty();
+  }
+
+  /// Returns whether there is an active coordinator, or was one less than `duration` ago.
+  public boolean hadLeaderWithin(Duration duration) {
+    if (leader.isDone()) {
+      return true;
+    }
+    Long vacated = vacatedNanos;
+    return vacated != null
+        && Duration.ofNanos(threads.clock().nanoTime() - vacated).compareTo(duration) < 0;
   }
 
   /// Throws `SERVICE_NOT_READY` if the node has left: nothing was sent, so the call can be retried.

@@ -1,5 +1,6 @@
 package io.elanus.server.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
@@ -11,22 +12,34 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Renews a lease and tracks its validity on the local monotonic clock. The store expires a lease
 /// `ttl` after it receives the last keepalive, which is later than the time it was sent. The lease
 /// is therefore valid until `sent + ttl`, minus a margin for clock drift (rule T-02).
 ///
+/// After that time the lease is *unconfirmed*, and keepalives continue. One that succeeds proves
+/// that the lease never expired, because the store does not revive leases.
+///
 /// Thread-safe: updates are serialized by the executor and published through volatile fields.
-final class LeaseKeeper implements AutoCloseable {
+final class LeaseKeeper {
+  private static final Logger log = LoggerFactory.getLogger(LeaseKeeper.class);
+
   private final MetaStore meta;
   private final Threads threads;
   private final Executor executor;
   private final Duration ttl;
   private final LeaseId id;
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
+  private final CompletableFuture<Void> unconfirmed = new CompletableFuture<>();
   private volatile long heldUntilNanos;
+  private boolean wasHeld = true;
   private volatile Timers.@Nullable Cancellable keepAliveTimer;
   private volatile boolean closed;
+
+  @GuardedBy("this")
+  private CompletableFuture<Void> released = CompletableFuture.completedFuture(null);
 
   private LeaseKeeper(
       MetaStore meta,
@@ -70,19 +83,30 @@ final class LeaseKeeper implements AutoCloseable {
     return !closed && !lost.isDone() && heldUntilNanos - threads.clock().nanoTime() > 0;
   }
 
-  /// Returns a future that fails when the lease may have expired and never completes normally.
+  /// Returns a future that fails when the lease is known to have ended. It never completes
+  /// normally.
   CompletableFuture<Void> lost() {
     return lost;
   }
 
+  /// Returns a future that fails the first time that the lease may have expired. It never completes
+  /// normally.
+  CompletableFuture<Void> unconfirmed() {
+    return unconfirmed;
+  }
+
   private void sendKeepAlive() {
-    if (closed || lost.isDone()) {
+    if (closed) {
       return;
     }
-    if (!isHeld()) {
-      markLost(
-          DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
-      return;
+    if (wasHeld && !isHeld()) {
+      wasHeld = false;
+      log.atWarn()
+          .addKeyValue("lease", id)
+          .log("lease was not renewed in time; rejecting calls until the metadata store responds");
+      unconfirmed.completeExceptionally(
+          DbException.withMessageSuffix(
+              ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " was not renewed in time"));
     }
     long sentAtNanos = threads.clock().nanoTime();
     meta.keepAlive(id)
@@ -90,22 +114,28 @@ final class LeaseKeeper implements AutoCloseable {
             (_, failure) -> {
               if (failure == null) {
                 heldUntilNanos = Math.max(heldUntilNanos, sentAtNanos + safeTtlNanos(ttl));
+                onRenewed();
               } else if (WireStatus.classify(failure).code() == ErrorCode.IO_KEY_NOT_FOUND) {
-                markLost(failure);
+                stop();
+                lost.completeExceptionally(
+                    DbException.withMessageSuffix(
+                        ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
               }
-              // Other failures are retried by the next keepalive, until the lease expires.
+              // Other failures are retried by the next keepalive.
             },
             executor);
   }
 
-  /// Revokes the lease and reports it as lost.
-  void revoke(Throwable cause) {
-    close();
-    lost.completeExceptionally(cause);
+  private void onRenewed() {
+    if (!wasHeld && isHeld()) {
+      wasHeld = true;
+      log.atInfo().addKeyValue("lease", id).log("lease was renewed before it expired");
+    }
   }
 
-  private void markLost(Throwable cause) {
-    stop();
+  /// Revokes the lease and reports it as lost.
+  void revoke(Throwable cause) {
+    release();
     lost.completeExceptionally(cause);
   }
 
@@ -117,12 +147,13 @@ final class LeaseKeeper implements AutoCloseable {
     }
   }
 
-  /// Stops renewing the lease and revokes it on a best-effort basis.
-  @Override
-  public void close() {
+  /// Stops renewing the lease and revokes it on a best-effort basis. The future completes when the
+  /// store has responded, and never fails.
+  synchronized CompletableFuture<Void> release() {
     if (!closed) {
       stop();
-      meta.revokeLease(id);
+      released = meta.revokeLease(id).exceptionally(_ -> null);
     }
+    return released;
   }
 }

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,22 @@ public final class Membership implements AutoCloseable {
     }
   }
 
+  /// Returns all live members, ordered by node id.
+  public List<Member> all() {
+    return List.copyOf(alive.values());
+  }
+
+  /// Returns whether a live member has `role` and is not draining.
+  public boolean hasActive(Role role) {
+    return alive.values().stream()
+        .anyMatch(member -> member.roles().contains(role) && !stopping.contains(member.node()));
+  }
+
+  /// Returns a client for a service of `member`.
+  public <S> S connect(Member member, Class<S> service) {
+    return connector.connect(member, service);
+  }
+
   /// Returns the live members with `role`, ordered by node id.
   public List<Member> withRole(Role role) {
     return alive.values().stream().filter(member -> member.roles().contains(role)).toList();
@@ -82,15 +99,23 @@ public final class Membership implements AutoCloseable {
 
   /// Returns a live view of the members with `role`, with a `service` client for each.
   public <S> ServiceRegistry<S> registry(Role role, Class<S> service) {
-    return new RemoteServiceRegistry<>(role, service);
+    return registry(role, service, client -> client);
+  }
+
+  /// Like [#registry(Role, Class)], but passes each new client through `decorator`.
+  public <S> ServiceRegistry<S> registry(Role role, Class<S> service, UnaryOperator<S> decorator) {
+    return new RemoteServiceRegistry<>(role, service, decorator);
   }
 
   private final class RemoteServiceRegistry<S> implements ServiceRegistry<S> {
     private final Role role;
     private final Class<S> service;
+    private final UnaryOperator<S> decorator;
     private final ConcurrentSkipListMap<NodeId, S> clients = new ConcurrentSkipListMap<>();
 
-    RemoteServiceRegistry(Role role, Class<S> service) {
+    RemoteServiceRegistry(Role role, Class<S> service, UnaryOperator<S> decorator) {
+      this.decorator = decorator;
+      listeners.add(() -> clients.keySet().retainAll(alive.keySet()));
       this.role = role;
       this.service = service;
     }
@@ -124,10 +149,9 @@ public final class Membership implements AutoCloseable {
     public S node(NodeId id) {
       Member member = alive.get(id);
       if (member == null || !member.roles().contains(role)) {
-        clients.remove(id);
         throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
       }
-      return clients.computeIfAbsent(id, _ -> connector.connect(member, service));
+      return clients.computeIfAbsent(id, _ -> decorator.apply(connect(member, service)));
     }
   }
 

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class PrefixWatcher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PrefixWatcher.class);
   private static final ExponentialBackoff BACKOFF =
-      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(2));
+      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(500));
 
   private final MetaStore meta;
   private final Threads threads;

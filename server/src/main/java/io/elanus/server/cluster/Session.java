@@ -10,7 +10,6 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.wire.codec.WireJson;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +17,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// The registration of this process in the cluster: a metadata entry bound to a lease. Every start
-/// allocates a new node id, so a restarted process is never mistaken for its predecessor. A process
-/// that loses its session must exit, because its work is reassigned.
+/// The registration of this process in the cluster: a metadata entry bound to a lease. Every
+/// session has a new node id, so a process that restarts or [rejoins][SessionKeeper] is never
+/// mistaken for its predecessor, whose work has been reassigned.
 ///
 /// Thread-safe.
-public final class Session implements AutoCloseable {
+public final class Session {
   static final String PREFIX = "session/node/";
 
   /// Suffix of the key that requests a member's eviction. The key shares the member's lease.
@@ -32,7 +31,7 @@ public final class Session implements AutoCloseable {
   /// Suffix of the key that marks a member as draining. The key shares the member's lease.
   static final String STOPPING_SUFFIX = "/stopping";
 
-  private static final String LAST_ID_KEY = "session/last-id";
+  private static final String ID_KEY = "session/id-allocation";
 
   /// The stored description of a cluster member.
   ///
@@ -46,6 +45,7 @@ public final class Session implements AutoCloseable {
   private final MetaStore meta;
   private final Member member;
   private final LeaseKeeper lease;
+  private volatile boolean evicted;
 
   private Session(MetaStore meta, Member member, LeaseKeeper lease) {
     this.meta = meta;
@@ -53,26 +53,10 @@ public final class Session implements AutoCloseable {
     this.lease = lease;
   }
 
-  /// Allocates a node id that is unique over the lifetime of the cluster.
+  /// Allocates a node id that is unique over the lifetime of the cluster. The id is the revision of
+  /// a write, so processes that join at the same time do not contend for a counter.
   public static CompletableFuture<NodeId> newNodeId(MetaStore meta) {
-    return meta.get(LAST_ID_KEY)
-        .thenCompose(last -> {
-          long next = last.map(Session::parseLong).orElse(0L) + 1;
-          Txn.Builder txn =
-              Txn.builder().put(LAST_ID_KEY, Long.toString(next).getBytes(StandardCharsets.UTF_8));
-          last.ifPresentOrElse(
-              entry -> txn.ifModRevision(LAST_ID_KEY, entry.modRevision()),
-              () -> txn.ifAbsent(LAST_ID_KEY));
-          return meta.txn(txn.build())
-              .thenCompose(result ->
-                  result.succeeded()
-                      ? CompletableFuture.completedFuture(new NodeId(next))
-                      : newNodeId(meta));
-        });
-  }
-
-  private static long parseLong(KeyValue entry) {
-    return Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8));
+    return meta.txn(Txn.put(ID_KEY, new byte[0])).thenApply(put -> new NodeId(put.revision()));
   }
 
   /// Registers `member` and keeps its lease alive on `loop`.
@@ -90,7 +74,7 @@ public final class Session implements AutoCloseable {
                 .thenApply(_ -> new Session(meta, member, lease))
                 .whenComplete((_, failure) -> {
                   if (failure != null) {
-                    lease.close();
+                    lease.release();
                   }
                 }));
   }
@@ -105,7 +89,7 @@ public final class Session implements AutoCloseable {
     return meta.txn(Txn.builder().put(key, new byte[0], lease.id()).build());
   }
 
-  /// Requests that a member close its session and exit. Does nothing if it has already left.
+  /// Requests that a member close its session. Does nothing if it has already left.
   static void requestEviction(MetaStore meta, NodeId node) {
     String key = PREFIX + node;
     meta.get(key)
@@ -118,10 +102,15 @@ public final class Session implements AutoCloseable {
   /// Revokes the session if `entries` contain an eviction request for this process.
   void checkEviction(Map<String, KeyValue> entries) {
     if (entries.containsKey(PREFIX + member.node() + EVICTION_SUFFIX)) {
+      evicted = true;
       lease.revoke(
           DbException.withMessageSuffix(
               ErrorCode.SERVICE_UNAVAILABLE, "this process was evicted because it is unreachable"));
     }
+  }
+
+  boolean wasEvicted() {
+    return evicted;
   }
 
   /// Returns whether the session is guaranteed not to have expired.
@@ -129,16 +118,16 @@ public final class Session implements AutoCloseable {
     return lease.isHeld();
   }
 
-  /// Returns a future that fails when the session may have expired or was evicted, and never
-  /// completes normally.
+  /// Returns a future that fails when the session has expired or was evicted, and never completes
+  /// normally.
   public CompletableFuture<Void> lost() {
     return lease.lost();
   }
 
-  /// Deregisters this process without waiting for the lease to expire.
-  @Override
-  public void close() {
-    lease.close();
+  /// Deregisters this process without waiting for the lease to expire. The future completes when
+  /// the store has responded, and never fails.
+  public CompletableFuture<Void> close() {
+    return lease.release();
   }
 
   /// Decodes an entry under [#PREFIX]. Returns empty for a marker key or a corrupt entry.

@@ -36,12 +36,31 @@ public record ClusterConfig(
     @Key(
             value = "common.session.ttl",
             min = "1s",
-            defaultValue = "10s",
+            defaultValue = "3s",
             unit = "s",
             doc =
                 "Time without a keepalive after which a process's session expires and its"
-                    + " work fails over.")
-        Duration sessionTtl) {
+                    + " work fails over. The process then rejoins the cluster. Raise it if"
+                    + " garbage collections or etcd's leader elections take longer.")
+        Duration sessionTtl,
+    @Key(
+            value = "elanus.cluster.drainDelay",
+            min = "0",
+            defaultValue = "5s",
+            unit = "s",
+            doc =
+                "Time for which a proxy keeps serving after SIGTERM while `/readyz` fails. It must"
+                    + " exceed the time that the load balancer needs to notice.")
+        Duration drainDelay,
+    @Key(
+            value = "common.gracefulStopTimeout",
+            min = "0",
+            defaultValue = "120s",
+            unit = "s",
+            doc =
+                "Maximum time that a cluster process spends after SIGTERM on finishing requests and"
+                    + " handing over its channels, segments and leadership.")
+        Duration gracefulStopTimeout) {
 
   /// Returns the host that this process publishes in its session.
   public String advertisedHost() {

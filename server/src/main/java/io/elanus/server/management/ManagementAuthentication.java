@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe.
 public final class ManagementAuthentication implements HttpHandler {
   private static final Set<String> OPEN_PATHS =
-      Set.of("/healthz", "/livez", "/metrics", "/metrics_default");
+      Set.of("/healthz", "/livez", "/readyz", "/metrics", "/metrics_default");
 
   /// The challenge makes a browser prompt for a user name and password.
   private static final HttpReply UNAUTHENTICATED =

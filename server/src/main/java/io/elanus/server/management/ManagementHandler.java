@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | Path | Content |
 /// | --- | --- |
-/// | `/healthz`, `/livez` | readiness and liveness |
+/// | `/livez` | whether the process responds |
+/// | `/readyz` | whether it should receive requests |
+/// | `/healthz` | whether it is ready and the roles that it depends on are running |
 /// | `/metrics` | Prometheus metrics |
 /// | `/`, `/webui/` | status page |
 /// | `/explain` | execution steps of a read |
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class ManagementHandler implements HttpHandler {
-  /// A role's health. `code` is one of Milvus's state codes: `Healthy`, `StandBy` or `Abnormal`.
+  /// A role's health. `code` is one of Milvus's state codes: `Healthy`, `StandBy`, `Stopping` or
+  /// `Abnormal`.
   public record ComponentHealth(String name, String code) {
     boolean isHealthy() {
       return code.equals("Healthy") || code.equals("StandBy");
@@ -46,6 +49,12 @@ public final class ManagementHandler implements HttpHandler {
   public interface Sources {
     /// Returns the health of each role of this process without blocking.
     List<ComponentHealth> health();
+
+    /// Returns the reasons for which the process should not receive requests, without blocking.
+    List<String> readinessProblems();
+
+    /// Returns [#readinessProblems] and the outages of other roles, without blocking.
+    List<String> healthProblems();
 
     /// Collects the full node state. May block, so it is called off the event loop.
     CompletableFuture<NodeState> status();
@@ -98,6 +107,7 @@ public final class ManagementHandler implements HttpHandler {
     }
     return switch (call.path()) {
       case "/healthz" -> completed(() -> health(call));
+      case "/readyz" -> completed(this::readiness);
       case "/livez" -> completed(() -> HttpReply.text(200, "OK"));
       case "/metrics", "/metrics_default" -> CompletableFuture.supplyAsync(this::scrape, blocking);
       case "/", "/webui", "/webui/" -> status().thenApply(StatusPage::render);
@@ -127,6 +137,13 @@ public final class ManagementHandler implements HttpHandler {
     return CompletableFuture.completedFuture(response.get());
   }
 
+  private HttpReply readiness() {
+    List<String> problems = sources.readinessProblems();
+    return problems.isEmpty()
+        ? HttpReply.text(200, "OK")
+        : HttpReply.text(503, "not ready: " + String.join("; ", problems));
+  }
+
   private HttpReply health(HttpCall call) {
     List<ComponentHealth> components = sources.health();
     boolean healthy = components.stream().allMatch(ComponentHealth::isHealthy);
@@ -138,7 +155,9 @@ public final class ManagementHandler implements HttpHandler {
       body.put("detail", components);
       return HttpReply.json(status, WireJson.write(body));
     }
-    return HttpReply.text(status, healthy ? "OK" : "component unhealthy: " + components);
+    return HttpReply.text(
+        status,
+        healthy ? "OK" : "component unhealthy: " + String.join("; ", sources.healthProblems()));
   }
 
   private HttpReply scrape() {

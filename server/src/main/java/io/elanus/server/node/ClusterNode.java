@@ -7,11 +7,9 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
-import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
-import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.ClusterConfig;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
@@ -19,13 +17,17 @@ import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
 import io.elanus.server.rpc.InternalAuthConfig;
 import io.elanus.server.rpc.InternalServer;
+import io.elanus.server.rpc.TargetNode;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.service.NodeService;
 import io.elanus.wire.status.WireStatus;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,15 +35,17 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A cluster member on the real network. Adds the internal RPC, client and management ports to a
 /// [ClusterProcess].
 ///
-/// When [#lost] fails, the node must be closed and restarted, because its work is reassigned.
-///
 /// Thread-safe.
 public final class ClusterNode implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
+  private static final long LEAVE_TIMEOUT_SECONDS = 1;
 
   /// The time allowed for winning the election before a coordinator runs the [StandbyWarmup].
   private static final Duration WARMUP_DELAY = Duration.ofSeconds(3);
@@ -56,9 +60,8 @@ public final class ClusterNode implements AutoCloseable {
   private final List<Role> roles;
   private final NodeSettings settings;
   private final ServerRuntime runtime;
-  private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private @Nullable ClusterProcess process;
-  private String internalAddress = "";
+  private volatile String internalAddress = "";
   private long startupMs;
 
   private ClusterNode(List<Role> roles, NodeSettings settings, Tracer tracer) {
@@ -99,8 +102,7 @@ public final class ClusterNode implements AutoCloseable {
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =
         runtime.register(
-            new GrpcConnector(
-                id, runtime.loops(), threads.clock(), cluster.maxMessageBytes(), auth));
+            new GrpcConnector(runtime.loops(), threads.clock(), cluster.maxMessageBytes(), auth));
     ClusterProcess process =
         runtime.register(
             new ClusterProcess(
@@ -118,11 +120,14 @@ public final class ClusterNode implements AutoCloseable {
                 connector,
                 cluster.sessionTtl()));
     this.process = process;
-    connector.setLocalServices(process.services());
-    int port = openInternalPort(cluster, auth, threads, process);
-    internalAddress = cluster.advertisedHost() + ":" + port;
-    runtime.register(process::leave);
-    process.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
+    NodeStatus status = new ClusterStatus(process, runtime);
+    Map<Class<?>, Object> services = new HashMap<>(process.services());
+    services.put(
+        NodeService.class,
+        new NodeReporter(status, roles, this::internalAddress, threads.blocking("server/report")));
+    connector.setLocalServices(process::id, services);
+    internalAddress = cluster.advertisedHost() + ":" + openInternalPort(cluster, auth, services);
+    runtime.register(this::leave);
     if (roles.contains(Role.STREAMING_NODE)) {
       WalBackend wal = storage.wal();
       await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
@@ -134,18 +139,22 @@ public final class ClusterNode implements AutoCloseable {
     }
     ProxyNode proxy = process.proxyNode();
     if (proxy != null) {
-      runtime.openClientPort(
-          SessionGuard.guard(ProxyApi.class, proxy.clientApi(), process::isAlive),
-          "DISTRIBUTED",
-          id.value());
+      MemberSurvey survey = new MemberSurvey(process.members(), threads.clock());
+      runtime.openClientPort(process.clientApi(), "DISTRIBUTED", status, survey::run);
     }
     runtime.openManagementPort(
         new NodeStateCollector(
-            new NodeStateCollector.NodeDescriptor(runtime, id, roles, stores),
-            threads.clock(),
-            process.coordinatorOrNull(),
-            process::isLeader),
+            new NodeStateCollector.NodeDescriptor(runtime, roles, stores), status, threads.clock()),
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
+  }
+
+  /// Waits briefly for the revocation, which closing the store's client would cancel.
+  private void leave() throws InterruptedException, ExecutionException {
+    try {
+      process().leave().get(LEAVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException e) {
+      log.atWarn().log("the metadata store does not respond; the session will expire instead");
+    }
   }
 
   /// Skips the warm-up on a leader, where it would only compete with real work.
@@ -198,7 +207,7 @@ public final class ClusterNode implements AutoCloseable {
 
   /// Opens the internal RPC port and returns its number.
   private int openInternalPort(
-      ClusterConfig cluster, InternalAuth auth, SystemThreads threads, ClusterProcess process)
+      ClusterConfig cluster, InternalAuth auth, Map<Class<?>, Object> services)
       throws StartupException {
     PortConfig clients = settings.frontend().port();
     PortConfig config =
@@ -209,6 +218,9 @@ public final class ClusterNode implements AutoCloseable {
             clients.httpTimeout(),
             clients.netThreads());
     HttpReply notFound = HttpReply.text(404, "this port serves only internal RPC");
+    InternalServer rpc =
+        new InternalServer(
+            runtime.threads().clock(), runtime.tracer(), runtime.memory(), runtime.loops());
     try {
       PortServer server =
           runtime.register(
@@ -216,10 +228,7 @@ public final class ClusterNode implements AutoCloseable {
                   config,
                   auth.serverTls(),
                   runtime.loops(),
-                  auth.protect(
-                      new InternalServer(
-                              threads.clock(), runtime.tracer(), runtime.memory(), runtime.loops())
-                          .serveAll(process.services())),
+                  auth.protect(new TargetNode(process()::id).protect(rpc.serveAll(services))),
                   _ -> CompletableFuture.completedFuture(notFound),
                   runtime.admission(Runnable::run),
                   /* callTimeout= */ null));
@@ -245,10 +254,18 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /// Returns a future that fails when the session or the leadership is lost, and never completes
-  /// normally.
-  public CompletableFuture<Void> lost() {
-    return lost;
+  /// Prepares to [#close] without interrupting clients: fails the readiness check, finishes client
+  /// requests, and hands the leadership, channels and segments over to other nodes. Blocks for at
+  /// most `common.gracefulStopTimeout`.
+  public void drain() {
+    ClusterConfig cluster = settings.frontend().cluster();
+    Drain drain = process().newDrain(cluster.gracefulStopTimeout());
+    log.atInfo().log("draining");
+    process().markStopping();
+    runtime
+        .drainClientPort(drain, cluster.drainDelay())
+        .thenCompose(_ -> process().drain(drain))
+        .join();
   }
 
   /// Returns the roles of this node, for tests.

@@ -1,6 +1,5 @@
 package io.elanus.server.node;
 
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
@@ -13,9 +12,9 @@ import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
-import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
 import io.elanus.role.proxy.access.PollingAuthenticator;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyServices;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.role.query.QueryMetrics;
@@ -28,20 +27,21 @@ import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.cluster.ChannelRouter;
 import io.elanus.server.cluster.Connector;
-import io.elanus.server.cluster.LeaderElection;
 import io.elanus.server.cluster.LeaderRouter;
 import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
-import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.cluster.SessionGuard;
+import io.elanus.server.cluster.SessionKeeper;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.service.BroadcastService;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.StreamingService;
@@ -52,20 +52,38 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Wires a set of roles to the rest of the cluster. Membership, leadership and channel ownership
 /// come from the metadata store, and remote services from a [Connector]. The class opens no ports,
 /// so the simulator runs it too.
 ///
-/// A coordinator is on standby until it is elected. When [#lost] fails, the process must exit,
-/// because its work is reassigned.
+/// A coordinator is on standby until it is elected. A process that loses its session or the
+/// leadership [rejoins][SessionKeeper] under a new node id, after each role has discarded what
+/// other nodes may have taken over:
+///
+/// | Role | Discards | Keeps |
+/// | --- | --- | --- |
+/// | coordinator | everything | |
+/// | StreamingNode | its channels and their delegators | |
+/// | proxy | its caches | client connections |
+/// | QueryNode | | loaded segments, which catch up on deletes when they are assigned again |
+/// | DataNode | | running tasks, which end with their calls |
 ///
 /// Thread-safe.
 public final class ClusterProcess implements AutoCloseable {
   private static final int SEARCH_QUEUE_CAPACITY = 16_384;
   private static final int MAILBOX_CAPACITY = 65_536;
+
+  /// The time for which a drained process keeps rejecting calls before it leaves. Peers cancel
+  /// their calls to a member that has left, and could not tell whether those were executed.
+  private static final Duration LINGER = Duration.ofMillis(500);
+
+  /// The time that a coordinator handover waits for running DDL, during which new DDL is held up.
+  private static final Duration MAX_DDL_WAIT = Duration.ofSeconds(5);
 
   /// The process-wide services that are injected into the roles.
   public record Host(
@@ -84,31 +102,26 @@ public final class ClusterProcess implements AutoCloseable {
   private final Host host;
   private final StorageBackends storage;
   private final NodeSettings settings;
-  private final NodeId id;
   private final List<Role> roles;
+  private final Connector connector;
   private final Duration ttl;
   private final Loop loop;
+  private final Executor waits;
   private final Membership members;
   private final ChannelRouter router;
   private final LeaderRouter leader;
+  private final SessionKeeper session;
   private final Map<Class<?>, Object> services = new LinkedHashMap<>();
   private final List<AutoCloseable> resources = new ArrayList<>();
-  private final CompletableFuture<Void> lost = new CompletableFuture<>();
-  private volatile @Nullable Session session;
-
-  /// Whether the coordinator has won the election and finished recovery.
-  private volatile boolean serving;
-
-  /// Set by [#leave], so that a session whose registration completes afterwards is closed at once.
-  private volatile boolean leaving;
-
-  private final @Nullable LeaderElection election;
-  private final @Nullable Coordinator coordinator;
   private final @Nullable ProxyNode proxy;
+  private @Nullable StreamingNode streamingNode;
+  private @Nullable Delegators shardDelegators;
+  private @Nullable QueryNode queryNode;
+  private volatile @Nullable CoordinatorCandidate candidate;
 
   /// Creates the roles without starting them.
   ///
-  /// @param id a node id from [Session#newNodeId]
+  /// @param id the first node id, from [Session#newNodeId]
   /// @param ttl the TTL of the session and leadership leases
   public ClusterProcess(
       Host host,
@@ -121,11 +134,12 @@ public final class ClusterProcess implements AutoCloseable {
     this.host = host;
     this.storage = storage;
     this.settings = settings;
-    this.id = id;
+    this.connector = connector;
     this.roles = List.copyOf(roles);
     this.ttl = ttl;
     Threads threads = host.threads();
     this.loop = threads.loop("cluster", MAILBOX_CAPACITY);
+    this.waits = threads.blocking("cluster/wait");
     this.members = register(new Membership(storage.meta(), threads, loop, connector));
     this.router =
         register(
@@ -135,11 +149,12 @@ public final class ClusterProcess implements AutoCloseable {
                 loop,
                 members.registry(Role.STREAMING_NODE, StreamingService.class)));
     this.leader = register(new LeaderRouter(storage.meta(), threads, loop, members));
-    this.election =
-        roles.contains(Role.COORDINATOR)
-            ? register(new LeaderElection(storage.meta(), threads, loop, id, ttl))
-            : null;
-    this.coordinator = election == null ? null : createCoordinator(election);
+    this.session = new SessionKeeper(storage.meta(), threads, ttl, id, roles, new Rejoiner());
+    if (roles.contains(Role.COORDINATOR)) {
+      candidate = newCandidate();
+      register(() -> candidate().close());
+      CoordinatorCandidate.SERVICES.keySet().forEach(this::serveAsLeader);
+    }
     if (!roles.equals(List.of(Role.PROXY))) {
       register(FileResourceCache.register(storage.objects()::get));
     }
@@ -168,48 +183,24 @@ public final class ClusterProcess implements AutoCloseable {
     services.put(service, SessionGuard.guard(service, implementation, this::isAlive));
   }
 
-  /// Rejects calls with `SERVICE_NOT_READY` after session loss, so that callers retry on the next
-  /// leader.
-  private <S> void serveAsLeader(Class<S> service, S implementation) {
+  private <S> void serveAsLeader(Class<S> service) {
     services.put(
         service,
-        SessionGuard.guard(service, implementation, this::isAlive, ErrorCode.SERVICE_NOT_READY));
+        SessionGuard.intercept(
+            service, this, (arguments, call) -> candidate().serve(service, arguments, call)));
   }
 
   /// Returns whether the session is registered and guaranteed not to have expired.
   public boolean isAlive() {
-    Session registered = session;
-    return registered != null && registered.isAlive();
+    return session.isAlive();
   }
 
-  private Coordinator createCoordinator(LeaderElection leadership) {
-    Coordinator built =
-        register(
-            new Coordinator(
-                new CoordinatorDeps(
-                    new CoordinatorDeps.Environment(
-                        host.threads(),
-                        host.threads().clock(),
-                        host.rng(),
-                        host.metrics(),
-                        host.tracer()),
-                    new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
-                    new CoordinatorDeps.Nodes(
-                        members.registry(Role.STREAMING_NODE, StreamingService.class),
-                        members.registry(Role.STREAMING_NODE, DelegatorService.class),
-                        members.registry(Role.QUERY_NODE, QueryNodeService.class),
-                        members.registry(Role.DATA_NODE, DataNodeService.class),
-                        members.registry(Role.PROXY, ProxyCacheService.class)),
-                    router,
-                    leadership,
-                    settings.coord().coord()),
-                settings.coord().options().withMemoryBudget(host.memory())));
-    serveAsLeader(TsoService.class, built.tso());
-    serveAsLeader(CatalogService.class, built.catalog());
-    serveAsLeader(DataCoordService.class, built.dataCoord());
-    serveAsLeader(BroadcastService.class, built.acks());
-    serveAsLeader(QueryCoordService.class, built.queryCoord());
-    return built;
+  private CoordinatorCandidate newCandidate() {
+    return new CoordinatorCandidate(host, storage, settings, connector, loop, router);
+  }
+
+  private CoordinatorCandidate candidate() {
+    return Objects.requireNonNull(candidate);
   }
 
   /// Creates whichever of the two roles this process has. They share a search pool and a filter
@@ -229,6 +220,7 @@ public final class ClusterProcess implements AutoCloseable {
           settings.workers().segmentLoader(storage.objects(), host.memory(), metrics);
       QueryNode node = register(new QueryNode(loader, threads, pool, filters, metrics));
       serve(QueryNodeService.class, node);
+      queryNode = node;
     }
     if (!roles.contains(Role.STREAMING_NODE)) {
       return;
@@ -260,6 +252,8 @@ public final class ClusterProcess implements AutoCloseable {
                     metrics,
                     growingRows)));
     serve(DelegatorService.class, delegators);
+    streamingNode = streaming;
+    shardDelegators = delegators;
   }
 
   private ProxyNode createProxy(InferenceRuntime models) {
@@ -291,6 +285,13 @@ public final class ClusterProcess implements AutoCloseable {
     return proxy;
   }
 
+  /// Returns the API to serve to clients. A request that arrives while the process is not
+  /// [alive][#isAlive] waits for up to one session TTL and then fails with `NODE_NOT_AVAILABLE`.
+  public ProxyApi clientApi() {
+    ProxyApi api = Objects.requireNonNull(proxy, "this process has no proxy").clientApi();
+    return new ClientGate(session, host.threads(), waits, ttl).protect(api);
+  }
+
   /// Creates an authenticator for a process without a proxy. The caller closes it.
   PollingAuthenticator newAuthenticator() {
     return new PollingAuthenticator(
@@ -302,81 +303,140 @@ public final class ClusterProcess implements AutoCloseable {
 
   /// Returns the active or standby coordinator, or null without that role.
   public @Nullable Coordinator coordinatorOrNull() {
-    return coordinator;
+    CoordinatorCandidate current = candidate;
+    return current == null ? null : current.coordinator();
   }
 
+  /// Returns the node id, which changes when the process rejoins.
   public NodeId id() {
-    return id;
+    return session.id();
   }
 
   /// Returns whether this process is the active coordinator and has finished recovery.
   public boolean isLeader() {
-    LeaderElection leaderElection = election;
-    return serving && leaderElection != null && leaderElection.isHeld();
+    CoordinatorCandidate current = candidate;
+    return current != null && current.isActive();
   }
 
-  /// Registers the session. The future completes once it is stored; a coordinator then joins the
-  /// election.
+  /// Returns whether the process is draining or has left.
+  public boolean isStopping() {
+    return session.isStopping();
+  }
+
+  Membership members() {
+    return members;
+  }
+
+  LeaderRouter leader() {
+    return leader;
+  }
+
+  /// Joins the cluster. The future completes once the session is stored; a coordinator then joins
+  /// the election.
   ///
   /// @param address the `host:port` at which [#services] are reachable
   public CompletableFuture<Void> start(String address) {
-    Member member = new Member(id, roles, address);
     return CompletableFuture.allOf(members.start(), router.start(), leader.start())
-        .thenCompose(_ -> Session.open(storage.meta(), host.threads(), loop, member, ttl))
-        .thenAcceptAsync(this::onRegistered, loop);
+        .thenCompose(_ -> session.start(address));
   }
 
-  /// Forwards the loss of the new session to `lost`. A coordinator also joins the election and
-  /// starts once it has won.
-  private void onRegistered(Session registered) {
-    session = registered;
-    if (leaving) {
-      registered.close();
-      return;
+  private final class Rejoiner implements SessionKeeper.Listener {
+    @Override
+    public void onJoined(Session joined) {
+      members.setLocalSession(joined);
+      // Only now: the coordinator invalidates the caches of the proxies whose session is stored.
+      if (proxy != null) {
+        proxy.invalidate(CallContext.background("join"), InvalidateCache.EVERYTHING);
+      }
+      CoordinatorCandidate current = candidate;
+      if (current != null) {
+        current
+            .campaign(joined.member().node(), ttl)
+            .whenComplete((_, cause) -> session.abandon(joined, cause));
+      }
     }
-    members.setLocalSession(registered);
-    registered.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
-    LeaderElection leaderElection = election;
-    Coordinator candidate = coordinator;
-    if (leaderElection == null || candidate == null) {
-      return;
+
+    @Override
+    public CompletableFuture<?> fence() {
+      CompletableFuture<?> channelsClosed =
+          streamingNode == null
+              ? CompletableFuture.completedFuture(null)
+              : streamingNode.closeChannels("this node has lost its session");
+      CoordinatorCandidate deposed = candidate;
+      if (deposed == null) {
+        return channelsClosed;
+      }
+      deposed.resign();
+      return channelsClosed.thenRunAsync(
+          () -> {
+            deposed.close();
+            if (!isStopping()) {
+              candidate = newCandidate();
+            }
+          },
+          waits);
     }
-    leaderElection.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
-    candidate.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
-    leaderElection
-        .campaign()
-        .thenCompose(_ -> candidate.start())
-        .whenComplete((_, failure) -> {
-          if (failure == null) {
-            serving = true;
-          } else {
-            lost.completeExceptionally(failure);
-          }
-        });
   }
 
-  /// Returns a future that fails when the session or the leadership is lost, and never completes
-  /// normally.
-  public CompletableFuture<Void> lost() {
-    return lost;
-  }
-
-  /// Asks the coordinator to move this process's work to other nodes.
+  /// Announces that this process is about to stop, so that its work is moved to other nodes.
   public CompletableFuture<?> markStopping() {
-    Session registered = session;
-    return registered == null ? CompletableFuture.completedFuture(null) : registered.markStopping();
+    return session.markStopping();
+  }
+
+  /// Hands the leadership, the channels and the segments over to other nodes, while serving what
+  /// has not moved yet. It does not wait for work that no other node can take.
+  ///
+  /// @return completes, never exceptionally, when the process can [#leave] without interrupting
+  ///   clients, or after `timeout`
+  public CompletableFuture<Void> drain(Duration timeout) {
+    return drain(newDrain(timeout));
+  }
+
+  Drain newDrain(Duration timeout) {
+    return new Drain(host.threads(), waits, timeout);
+  }
+
+  CompletableFuture<Void> drain(Drain drain) {
+    CompletableFuture<?> announced = markStopping();
+    return drain
+        .await("the metadata store", announced::isDone, ttl)
+        .thenCompose(_ -> handOverLeadership(drain))
+        .thenCompose(_ -> drain.await("channels to move", this::holdsNoChannels))
+        .thenCompose(_ -> drain.await("segments to move", this::holdsNoSegments))
+        .thenCompose(_ -> drain.pause(isAlive() ? LINGER : Duration.ZERO));
+  }
+
+  private CompletableFuture<Void> handOverLeadership(Drain drain) {
+    CoordinatorCandidate current = candidate;
+    return current == null
+        ? CompletableFuture.completedFuture(null)
+        : drain
+            .await("running DDL requests", current::finishDdl, MAX_DDL_WAIT)
+            .thenRun(current::resign);
+  }
+
+  private boolean holdsNoChannels() {
+    return streamingNode == null || !canHandOver(Role.STREAMING_NODE) || true /*SI*/;
+  }
+
+  private boolean holdsNoSegments() {
+    return queryNode == null || !canHandOver(Role.QUERY_NODE) || true /*QI*/;
+  }
+
+  /// Returns whether another node can take over the work of `role`, and a coordinator can move it.
+  private boolean canHandOver(Role role) {
+    return isAlive() && members.hasActive(role) && members.hasActive(Role.COORDINATOR);
   }
 
   /// Revokes the session and the leadership, so that failover starts immediately. Idempotent.
-  public void leave() {
-    leaving = true;
-    Session registered = session;
-    if (registered != null) {
-      registered.close();
+  ///
+  /// @return completes when the metadata store has responded, and never fails
+  public CompletableFuture<Void> leave() {
+    CoordinatorCandidate current = candidate;
+    if (current != null) {
+      current.resign();
     }
-    if (election != null) {
-      election.close();
-    }
+    return session.leave();
   }
 
   /// Leaves the cluster and stops the roles in reverse order of creation.

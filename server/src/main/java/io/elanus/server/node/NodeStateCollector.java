@@ -2,11 +2,9 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.id.NodeId;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
-import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.management.ManagementHandler;
@@ -33,7 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the state that the management port reports. Only the active coordinator includes
@@ -46,50 +44,56 @@ final class NodeStateCollector implements ManagementHandler.Sources {
 
   private final NodeDescriptor node;
   private final Clock clock;
-  private final @Nullable Coordinator coordinator;
-  private final BooleanSupplier isLeader;
+  private final NodeStatus status;
   private final long startedNanos;
 
   /// Identifies the process.
   ///
   /// @param data a description of the storage location
-  record NodeDescriptor(ServerRuntime runtime, NodeId id, List<Role> roles, String data) {
+  record NodeDescriptor(ServerRuntime runtime, List<Role> roles, String data) {
     NodeDescriptor {
       roles = List.copyOf(roles);
     }
   }
 
-  NodeStateCollector(
-      NodeDescriptor node,
-      Clock clock,
-      @Nullable Coordinator coordinator,
-      BooleanSupplier isLeader) {
+  NodeStateCollector(NodeDescriptor node, NodeStatus status, Clock clock) {
     this.node = node;
+    this.status = status;
     this.clock = clock;
-    this.coordinator = coordinator;
-    this.isLeader = isLeader;
     this.startedNanos = clock.nanoTime();
   }
 
   @Override
   public List<ComponentHealth> health() {
-    boolean healthy = node.runtime().health().healthy();
     return node.roles().stream()
-        .map(role -> new ComponentHealth(role.label(), healthCode(role, healthy)))
+        .map(role -> new ComponentHealth(role.label(), healthCode(role)))
         .toList();
   }
 
-  private String healthCode(Role role, boolean healthy) {
-    if (!healthy) {
+  private String healthCode(Role role) {
+    if (status.isStopping()) {
+      return "Stopping";
+    }
+    if (!healthProblems().isEmpty()) {
       return "Abnormal";
     }
-    return role == Role.COORDINATOR && !isLeader.getAsBoolean() ? "StandBy" : "Healthy";
+    return role == Role.COORDINATOR && status.activeCoordinator() == null ? "StandBy" : "Healthy";
+  }
+
+  @Override
+  public List<String> readinessProblems() {
+    return status.isStopping() ? List.of("the process is stopping") : status.problems();
+  }
+
+  @Override
+  public List<String> healthProblems() {
+    return Stream.concat(readinessProblems().stream(), status.outages().stream()).toList();
   }
 
   @Override
   public CompletableFuture<NodeState> status() {
-    Coordinator active = coordinator;
-    if (active == null || !isLeader.getAsBoolean()) {
+    Coordinator active = status.activeCoordinator();
+    if (active == null) {
       return CompletableFuture.completedFuture(
           new NodeState(
               server(/* term= */ 0), List.of(), List.of(), List.of(), List.of(), List.of()));
@@ -122,16 +126,16 @@ final class NodeStateCollector implements ManagementHandler.Sources {
 
   @Override
   public ManagementHandler.@Nullable Cluster cluster() {
-    Coordinator active = coordinator;
-    return active == null || !isLeader.getAsBoolean() ? null : new ClusterView(active, clock);
+    Coordinator active = status.activeCoordinator();
+    return active == null ? null : new ClusterView(active, clock);
   }
 
   private Server server(long term) {
     ServerRuntime runtime = node.runtime();
-    ProxyInfo.Health health = runtime.health();
+    List<String> problems = healthProblems();
     return new Server(
-        health.healthy() ? "healthy" : "abnormal: " + String.join(", ", health.reasons()),
-        node.id().value(),
+        problems.isEmpty() ? "healthy" : "abnormal: " + String.join(", ", problems),
+        status.id().value(),
         node.roles().stream().map(Role::label).toList(),
         BuildVersion.PRODUCT,
         BuildVersion.MILVUS_API,
@@ -149,7 +153,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   }
 
   /// Returns the resident set size in bytes, parsed from a line such as `VmRSS: 123456 kB`.
-  private static @Nullable Long residentBytes() {
+  static @Nullable Long residentBytes() {
     try {
       for (String line : Files.readAllLines(PROCESS_STATUS)) {
         if (line.startsWith("VmRSS:")) {

@@ -30,10 +30,10 @@ import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.PortServer;
 import io.elanus.server.transport.TlsIdentity;
 import io.elanus.wire.http.HttpHandler;
+import io.elanus.wire.service.NodeService.NodeReport;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -42,9 +42,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -88,6 +91,8 @@ final class ServerRuntime implements AutoCloseable {
   private @Nullable EventLoops loops;
   private @Nullable RestHandler rest;
   private @Nullable TlsIdentity tls;
+  private @Nullable HealthStatusManager grpcHealth;
+  private @Nullable PortServer clientPort;
   private int port = -1;
   private int managementPort = -1;
   private @Nullable String dataLocation;
@@ -213,21 +218,27 @@ final class ServerRuntime implements AutoCloseable {
   /// Opens the port for gRPC and REST clients.
   ///
   /// @param deployMode `STANDALONE` or `DISTRIBUTED`, as reported to clients
-  void openClientPort(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
+  /// @param reports describes all processes of the deployment
+  void openClientPort(
+      ProxyApi proxy,
+      String deployMode,
+      NodeStatus status,
+      Supplier<CompletableFuture<List<NodeReport>>> reports)
+      throws StartupException {
     PortConfig config = settings.frontend().port();
     EventLoops network = loops();
     Executor largeRequestExecutor =
         threads().pool("proxy/large", /* threads= */ 2, /* queueBound= */ 1024);
-    HealthStatusManager health = new HealthStatusManager();
-    health.setStatus("", ServingStatus.SERVING);
+    grpcHealth = new HealthStatusManager();
     ProxyInfo info =
         new ProxyInfo(
             CONTRACT_VERSION,
             BuildVersion.PRODUCT,
             deployMode,
-            nodeId,
+            status::id,
             config.bind(),
-            this::health);
+            status::problems,
+            reports);
     AccessLog accessLog = accessLog();
     ServerServiceDefinition milvus =
         ServerInterceptors.interceptForward(
@@ -264,14 +275,31 @@ final class ServerRuntime implements AutoCloseable {
                   config,
                   identity,
                   network,
-                  List.of(milvus, health.getHealthService().bindService()),
+                  List.of(milvus, grpcHealth.getHealthService().bindService()),
                   withBrowserGuard(clients, restHandler),
                   admission(largeRequestExecutor),
                   settings.frontend().proxy().timing().defaultTimeout()));
       port = server.port();
+      clientPort = server;
     } catch (IOException e) {
       throw clients.bindFailure(e);
     }
+  }
+
+  /// Moves clients away and finishes their requests.
+  ///
+  /// @param delay the time for which the port keeps serving while load balancers notice
+  CompletableFuture<Void> drainClientPort(Drain drain, Duration delay) {
+    PortServer server = clientPort;
+    if (server == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Objects.requireNonNull(grpcHealth).enterTerminalState();
+    server.stopKeepAlive();
+    return drain
+        .pause(delay)
+        .thenRun(server::shutdown)
+        .thenCompose(_ -> drain.await("client requests to finish", server::isTerminated));
   }
 
   /// Opens the management port unless it is disabled. Call this after [#openClientPort], whose REST
@@ -313,7 +341,7 @@ final class ServerRuntime implements AutoCloseable {
     log.atError().setCause(thrown).addKeyValue("component", component).log("component failed");
   }
 
-  /// Probes the WAL periodically and reports the result through [#health].
+  /// Probes the WAL periodically and reports the result through [#faults].
   void monitorWal(WalBackend wal) {
     SystemThreads running = threads();
     wal.checkReachable(WAL_PROBE_INTERVAL)
@@ -326,14 +354,11 @@ final class ServerRuntime implements AutoCloseable {
         });
   }
 
-  /// Reports the process as unhealthy permanently after a component fails, and temporarily while
-  /// the WAL is unreachable.
-  ProxyInfo.Health health() {
+  /// Describes the failure of a component, which is permanent, or else that the WAL is unreachable.
+  List<String> faults() {
     Throwable failure = fault.get();
     failure = failure == null ? walFailure : failure;
-    return failure == null
-        ? new ProxyInfo.Health(true, List.of())
-        : new ProxyInfo.Health(false, List.of(String.valueOf(failure.getMessage())));
+    return failure == null ? List.of() : List.of(String.valueOf(failure.getMessage()));
   }
 
   /// Returns the address that the client port listens on.

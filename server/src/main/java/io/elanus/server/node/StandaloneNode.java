@@ -1,14 +1,20 @@
 package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
+import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.NodeService.DescribeNode;
+import io.elanus.wire.service.NodeService.NodeReport;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -110,15 +116,56 @@ public final class StandaloneNode implements AutoCloseable {
                 storage,
                 settings));
     await(roles);
-    runtime.openClientPort(roles.proxy().clientApi(), "STANDALONE", StandaloneRoles.NODE.value());
+    NodeStatus status = new Status(roles.coordinator(), runtime);
+    NodeReporter reporter =
+        new NodeReporter(
+            status,
+            List.of(Role.values()),
+            () -> address() + ":" + port(),
+            threads.blocking("server/report"));
+    runtime.openClientPort(
+        roles.proxy().clientApi(),
+        "STANDALONE",
+        status,
+        () ->
+            reporter
+                .describe(CallContext.background("report"), new DescribeNode())
+                .thenApply(this::withAdditionalQueryNodes));
     runtime.openManagementPort(
         new NodeStateCollector(
-            new NodeStateCollector.NodeDescriptor(
-                runtime, StandaloneRoles.NODE, List.of(Role.values()), data),
-            threads.clock(),
-            roles.coordinator(),
-            () -> true),
+            new NodeStateCollector.NodeDescriptor(runtime, List.of(Role.values()), data),
+            status,
+            threads.clock()),
         roles.proxy().authenticator());
+  }
+
+  private record Status(Coordinator activeCoordinator, ServerRuntime runtime)
+      implements NodeStatus {
+    @Override
+    public NodeId id() {
+      return StandaloneRoles.NODE;
+    }
+
+    @Override
+    public List<String> problems() {
+      return runtime.faults();
+    }
+  }
+
+  private List<NodeReport> withAdditionalQueryNodes(NodeReport server) {
+    List<NodeReport> reports = new ArrayList<>(List.of(server));
+    for (int i = 1; i < settings.frontend().server().queryNodes(); i++) {
+      reports.add(
+          new NodeReport(
+              new NodeId(server.id().value() + i),
+              List.of(Role.QUERY_NODE.label()),
+              server.address(),
+              /* leader= */ false,
+              List.of(),
+              List.of(),
+              server.resources()));
+    }
+    return reports;
   }
 
   private static void await(StandaloneRoles roles) throws StartupException {

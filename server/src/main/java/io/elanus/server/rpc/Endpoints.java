@@ -11,6 +11,7 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
@@ -360,19 +361,28 @@ final class Endpoints {
               QueryNodeService.FetchedRows.class,
               QueryNodeService::fetch));
 
+  private static final List<Endpoint<NodeService, ?, ?>> NODE =
+      List.of(
+          new Endpoint<>(
+              "NodeService/describe",
+              NodeService.DescribeNode.class,
+              NodeService.NodeReport.class,
+              NodeService::describe));
+
   /// The endpoints of each `wire.service` interface.
   static final Map<Class<?>, List<? extends Endpoint<?, ?, ?>>> ALL =
-      Map.of(
-          TsoService.class, TSO,
-          CatalogService.class, CATALOG,
-          BroadcastService.class, BROADCAST,
-          QueryCoordService.class, QUERYCOORD,
-          StreamingService.class, STREAMING,
-          DelegatorService.class, DELEGATOR,
-          DataNodeService.class, DATANODE,
-          ProxyCacheService.class, PROXYCACHE,
-          DataCoordService.class, DATACOORD,
-          QueryNodeService.class, QUERYNODE);
+      Map.ofEntries(
+          Map.entry(TsoService.class, TSO),
+          Map.entry(CatalogService.class, CATALOG),
+          Map.entry(BroadcastService.class, BROADCAST),
+          Map.entry(QueryCoordService.class, QUERYCOORD),
+          Map.entry(StreamingService.class, STREAMING),
+          Map.entry(DelegatorService.class, DELEGATOR),
+          Map.entry(DataNodeService.class, DATANODE),
+          Map.entry(ProxyCacheService.class, PROXYCACHE),
+          Map.entry(DataCoordService.class, DATACOORD),
+          Map.entry(QueryNodeService.class, QUERYNODE),
+          Map.entry(NodeService.class, NODE));
 
   private Endpoints() {}
 

@@ -5,13 +5,16 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadResponse;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientStreamTracer;
+import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -19,6 +22,8 @@ import io.grpc.Status;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
+import java.net.SocketException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 /// | oversized request or response | `PARAMETER_TOO_LARGE` |
 /// | unknown method | `UNIMPLEMENTED` |
 ///
-/// `NODE_NOT_AVAILABLE` has a [ConnectException] as its cause if the request was never sent.
+/// `NODE_NOT_AVAILABLE` has a [SocketException] as its cause, and more precisely a
+/// [ConnectException] if the request was not executed.
 ///
 /// Thread-safe.
 public final class RpcConnection implements AutoCloseable {
@@ -44,7 +50,10 @@ public final class RpcConnection implements AutoCloseable {
   /// copies of its values.
   private static final long DECODING_FACTOR = 3;
 
+  private static final Duration RECONNECT_INTERVAL = Duration.ofMillis(250);
+
   private final ManagedChannel channel;
+  private volatile Deadline nextReconnect;
   private final Clock clock;
   private final Executor executor;
 
@@ -57,11 +66,14 @@ public final class RpcConnection implements AutoCloseable {
       EventLoops loops,
       Clock clock,
       int maxReceiveBytes,
-      InternalAuth auth) {
+      InternalAuth auth,
+      ClientInterceptor... interceptors) {
     this.clock = clock;
     this.executor = loops.group();
+    this.nextReconnect = Deadline.after(clock, Duration.ZERO);
     this.channel =
         auth.channel(host, port)
+            .intercept(interceptors)
             .directExecutor()
             .eventLoopGroup(loops.group())
             .channelType(NioSocketChannel.class)
@@ -99,6 +111,7 @@ public final class RpcConnection implements AutoCloseable {
       return CompletableFuture.failedFuture(
           DbException.unexpected(endpoint.name() + ": cannot serialize the request: " + e, e));
     }
+    reconnectIfFailed();
     SendTracker tracker = new SendTracker();
     CallOptions options = CallOptions.DEFAULT.withStreamTracerFactory(tracker);
     if (!context.deadline().isNone()) {
@@ -138,6 +151,16 @@ public final class RpcConnection implements AutoCloseable {
       responseFrame.whenComplete((_, _) -> registration.close());
     }
     return decoded;
+  }
+
+  /// gRPC's own backoff grows to two minutes, which would prolong a partition long after it has
+  /// healed.
+  private void reconnectIfFailed() {
+    if (channel.getState(/* requestConnection= */ false) == ConnectivityState.TRANSIENT_FAILURE
+        && nextReconnect.hasPassed(clock)) {
+      nextReconnect = Deadline.after(clock, RECONNECT_INTERVAL);
+      channel.resetConnectBackoff();
+    }
   }
 
   /// Decodes the result of a read once memory for decoding is available. Afterwards, only the size
@@ -253,9 +276,13 @@ public final class RpcConnection implements AutoCloseable {
               description == null || code == ErrorCode.DEADLINE_EXCEEDED
                   ? endpoint.name()
                   : endpoint.name() + ": " + description);
-      return tracker.streamCreated || code != ErrorCode.NODE_NOT_AVAILABLE
-          ? error
-          : error.causedBy(new ConnectException(description));
+      if (code != ErrorCode.NODE_NOT_AVAILABLE || status.getCode() == Status.Code.UNAUTHENTICATED) {
+        return error;
+      }
+      return error.causedBy(
+          tracker.streamCreated && status.getCode() != TargetNode.REJECTED
+              ? new SocketException(description)
+              : new ConnectException(description));
     }
   }
 

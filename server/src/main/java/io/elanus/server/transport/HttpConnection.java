@@ -3,9 +3,10 @@ package io.elanus.server.transport;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.wire.http.HttpHandler;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObject;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /// Otherwise it keeps reading, which is how a disconnect is noticed.
 ///
 /// Confined to its channel's event loop.
-final class HttpConnection extends ChannelInboundHandlerAdapter {
+final class HttpConnection extends ChannelDuplexHandler {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
   private static final int IDLE_TIMEOUT_SECONDS = 300;
 
@@ -43,6 +44,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private final Reservation pipelinedMemory;
   private @Nullable HttpExchange current;
+  private boolean closesAfterExchange;
 
   private HttpConnection(Shared shared) {
     this.shared = shared;
@@ -103,6 +105,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void advance(ChannelHandlerContext context) {
     if (current != null && current.isDone()) {
       current = null;
+      if (closesAfterExchange) {
+        context.close();
+      }
     }
     while (!pipelined.isEmpty() && acceptsInput() && context.channel().isActive()) {
       HttpObject part = pipelined.remove();
@@ -113,6 +118,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         .channel()
         .config()
         .setAutoRead(pipelined.isEmpty() && (current == null || !current.isPaused()));
+  }
+
+  /// Lets the running exchange finish when the port shuts down. Handlers close the connection
+  /// through their own context, which bypasses this method.
+  @Override
+  public void close(ChannelHandlerContext context, ChannelPromise promise) {
+    if (current == null) {
+      context.close(promise);
+    } else {
+      closesAfterExchange = true;
+      context.channel().closeFuture().addListener(_ -> promise.trySuccess());
+    }
   }
 
   @Override

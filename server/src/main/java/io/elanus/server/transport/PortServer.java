@@ -4,11 +4,17 @@ import io.elanus.wire.http.HttpHandler;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +25,11 @@ public final class PortServer implements AutoCloseable {
   /// Effectively disables gRPC's handshake timeout, which would close REST connections.
   private static final long NO_HANDSHAKE_LIMIT_DAYS = 3_650;
 
+  private static final Map<String, String> CLOSE = Map.of("connection", "close");
+
   private final Server server;
+  private final Set<Channel> httpConnections = ConcurrentHashMap.newKeySet();
+  private volatile boolean keepsAlive = true;
 
   /// Binds the port and starts serving.
   ///
@@ -36,8 +46,11 @@ public final class PortServer implements AutoCloseable {
       Admission admission,
       @Nullable Duration callTimeout)
       throws IOException {
+    HttpHandler handler =
+        call -> rest.handle(call).thenApply(reply -> keepsAlive ? reply : reply.withHeaders(CLOSE));
     HttpConnection.Shared http =
-        new HttpConnection.Shared(rest, admission, config.httpTimeout(), config.maxReceiveBytes());
+        new HttpConnection.Shared(
+            handler, admission, config.httpTimeout(), config.maxReceiveBytes());
     ConnectionLimiter connections = new ConnectionLimiter(admission.budget());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(config.bind(), config.port()))
@@ -57,7 +70,7 @@ public final class PortServer implements AutoCloseable {
                 new SniffingNegotiator(
                     connections,
                     callTimeout == null ? _ -> {} : GrpcConnection::install,
-                    pipeline -> HttpConnection.install(pipeline, http),
+                    pipeline -> installHttp(pipeline, http),
                     tls));
     if (callTimeout != null) {
       builder
@@ -67,6 +80,29 @@ public final class PortServer implements AutoCloseable {
     }
     services.forEach(builder::addService);
     server = builder.build().start();
+  }
+
+  private void installHttp(ChannelPipeline pipeline, HttpConnection.Shared http) {
+    Channel channel = pipeline.channel();
+    httpConnections.add(channel);
+    channel.closeFuture().addListener(_ -> httpConnections.remove(channel));
+    HttpConnection.install(pipeline, http);
+  }
+
+  /// Closes each HTTP/1.1 connection after its next response, so that its client reconnects through
+  /// the load balancer before the port shuts down.
+  public void stopKeepAlive() {
+    keepsAlive = false;
+  }
+
+  /// Stops accepting connections and calls. Calls in flight continue.
+  public void shutdown() {
+    server.shutdown();
+  }
+
+  /// Returns whether the port has shut down and all calls have finished.
+  public boolean isTerminated() {
+    return server.isTerminated();
   }
 
   /// Returns the bound port.
@@ -80,12 +116,22 @@ public final class PortServer implements AutoCloseable {
     server.shutdown();
     try {
       if (!server.awaitTermination(1, TimeUnit.SECONDS)) {
-        server.shutdownNow();
+        cancelCalls();
         server.awaitTermination(1, TimeUnit.SECONDS);
       }
     } catch (InterruptedException e) {
-      server.shutdownNow();
+      cancelCalls();
       Thread.currentThread().interrupt();
     }
+  }
+
+  private void cancelCalls() {
+    for (Channel channel : httpConnections) {
+      ChannelHandlerContext first = channel.pipeline().firstContext();
+      if (first != null) {
+        first.close(); // Unlike Channel.close(), this does not wait for the running exchange.
+      }
+    }
+    server.shutdownNow();
   }
 }

@@ -8,6 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.LeaseId;
 import io.elanus.engine.storage.meta.Txn;
@@ -15,11 +16,14 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.ServiceRegistry;
 import java.net.ConnectException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +47,7 @@ final class MembershipAndElectionTest {
       new InvalidateCache("default", List.of(), new CollectionId(1));
 
   private final List<Member> disconnected = new ArrayList<>();
+  private final List<Member> dropsConnections = new ArrayList<>();
   private final List<Member> unreachable = new ArrayList<>();
   private final Connector connector = new RecordingConnector();
 
@@ -51,14 +56,18 @@ final class MembershipAndElectionTest {
   private final class RecordingConnector implements Connector {
     @Override
     public <S> S connect(Member member, Class<S> service) {
-      ProxyCacheService client =
-          (_, _) ->
-              CompletableFuture.failedFuture(
-                  unreachable.contains(member)
-                      ? DbException.of(ErrorCode.NODE_NOT_AVAILABLE)
-                          .causedBy(new ConnectException("refused"))
-                      : new IllegalStateException(member.address()));
-      return service.cast(client);
+      return SessionGuard.intercept(
+          service, this, (_, _) -> CompletableFuture.failedFuture(failure(member)));
+    }
+
+    private RuntimeException failure(Member member) {
+      DbException transport = DbException.of(ErrorCode.NODE_NOT_AVAILABLE);
+      if (dropsConnections.contains(member)) {
+        return transport.causedBy(new SocketException("reset"));
+      }
+      return unreachable.contains(member)
+          ? transport.causedBy(new ConnectException("refused"))
+          : new IllegalStateException(member.address());
     }
 
     @Override
@@ -83,8 +92,8 @@ final class MembershipAndElectionTest {
     CompletableFuture<NodeId> first = Session.newNodeId(meta);
     CompletableFuture<NodeId> second = Session.newNodeId(meta);
 
-    assertThat(List.of(threads.await(first), threads.await(second)))
-        .containsExactlyInAnyOrder(new NodeId(1), new NodeId(2));
+    assertThat(threads.await(first)).isNotEqualTo(threads.await(second));
+    assertThat(meta.txnCount()).as("no contention").isEqualTo(2);
   }
 
   @Test
@@ -204,6 +213,31 @@ final class MembershipAndElectionTest {
     threads.advance(Duration.ofSeconds(1));
     assertThat(call).isCompletedExceptionally();
     assertThat(call.exceptionNow()).hasMessageContaining("host:8");
+  }
+
+  @Test
+  void resendsOnlyIdempotentCallsAfterBrokenConnection() {
+    Membership members = new Membership(meta, threads, loop, connector);
+    LeaderRouter leader = new LeaderRouter(meta, threads, loop, members);
+    threads.await(members.start());
+    threads.await(leader.start());
+    dropsConnections.add(register(7, Role.COORDINATOR).member());
+    threads.await(candidate(7).campaign());
+    threads.pump();
+    CatalogService catalog = leader.client(CatalogService.class);
+    DdlRequest drop = new DdlRequest.DropCollection("default", "c");
+
+    CompletableFuture<?> plain = catalog.ddl(CallContext.background("test"), drop);
+    CompletableFuture<?> keyed = catalog.ddl(new CallContext(Deadline.NONE, "test", "key"), drop);
+    CompletableFuture<?> lookup =
+        catalog.access(CallContext.background("test"), new CatalogService.FindAccess());
+    threads.advance(Duration.ofSeconds(1));
+    dropsConnections.clear();
+    threads.advance(Duration.ofSeconds(1));
+
+    assertThat(plain.exceptionNow()).extracting("code").isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
+    assertThat(keyed.exceptionNow()).hasMessageContaining("host:7");
+    assertThat(lookup.exceptionNow()).hasMessageContaining("host:7");
   }
 
   @Test

@@ -14,32 +14,48 @@ import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.NodeState.Channel;
 import io.elanus.server.rpc.LoopbackNetwork;
 import io.elanus.testkit.RecordedTraces;
+import io.elanus.wire.proto.milvus.CheckHealthRequest;
+import io.elanus.wire.proto.milvus.GetMetricsRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.QueryCoordService;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -131,6 +147,7 @@ class ClusterNodeIT {
   }
 
   private @Nullable ClusterNode active;
+  private @Nullable ClusterNode standby;
   private @Nullable ClusterNode queryNode;
 
   private ClusterNode activeCoordinator() {
@@ -140,7 +157,7 @@ class ClusterNodeIT {
   @BeforeEach
   void startCluster() throws StartupException {
     active = start(Role.COORDINATOR);
-    start(Role.COORDINATOR);
+    standby = start(Role.COORDINATOR);
     start(Role.STREAMING_NODE);
     queryNode = start(Role.QUERY_NODE);
     start(Role.DATA_NODE);
@@ -408,6 +425,141 @@ class ClusterNodeIT {
     assertThat(count("")).isEqualTo(20);
   }
 
+  private ClusterNode startManagedProxy() throws StartupException {
+    Settings settings =
+        Settings.of(SETTINGS)
+            .with(Map.of("common.http.managementPort", "0", "elanus.cluster.drainDelay", "0s"));
+    ClusterNode proxy =
+        register(
+            ClusterNode.start(
+                List.of(Role.PROXY), settings, traces, "memory", _ -> new SharedStorage(wal)));
+    baseUri = baseUri(proxy.port());
+    return proxy;
+  }
+
+  private HttpResponse<String> probe(ClusterNode node, String path) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + node.managementPort() + path);
+    return client.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  /// Polls until `condition` holds. The test's timeout bounds the wait.
+  private static void await(Callable<Boolean> condition) throws Exception {
+    while (!condition.call()) {
+      LockSupport.parkNanos(10_000_000);
+      assertThat(Thread.interrupted()).as("timed out").isFalse();
+    }
+  }
+
+  private MilvusServiceBlockingStub grpc(ClusterNode proxy) {
+    ManagedChannel channel =
+        ManagedChannelBuilder.forAddress("127.0.0.1", proxy.port()).usePlaintext().build();
+    register(channel::shutdownNow);
+    return MilvusServiceGrpc.newBlockingStub(channel);
+  }
+
+  private static List<String> nodeTypes(MilvusServiceBlockingStub milvus) {
+    GetMetricsRequest request =
+        GetMetricsRequest.newBuilder().setRequest("{\"metric_type\":\"system_info\"}").build();
+    return JSON.readTree(milvus.getMetrics(request).getResponse())
+        .get("nodes_info")
+        .valueStream()
+        .map(node -> node.get("infos"))
+        .filter(infos -> infos.get("hardware_infos").get("memory_usage").asLong() > 0)
+        .map(infos -> infos.get("type").asString())
+        .toList();
+  }
+
+  @Test
+  void servesReadsAndReportsTheOutageWithoutCoordinator() throws Exception {
+    ClusterNode proxy = startManagedProxy();
+    MilvusServiceBlockingStub milvus = grpc(proxy);
+    CheckHealthRequest check = CheckHealthRequest.getDefaultInstance();
+    create();
+    ok("entities/insert", rows(0, 10, 0));
+    assertThat(count("")).isEqualTo(10);
+    await(() -> milvus.checkHealth(check).getIsHealthy());
+    assertThat(nodeTypes(milvus))
+        .startsWith("proxy")
+        .contains(
+            "rootcoord",
+            "datacoord",
+            "querycoord",
+            "standby",
+            "streamingnode",
+            "querynode",
+            "datanode");
+    assertThat(probe(proxy, "/healthz").statusCode()).isEqualTo(200);
+
+    ok("entities/insert", rows(10, 20, 0));
+    Objects.requireNonNull(standby).close();
+    activeCoordinator().close();
+    await(() -> probe(proxy, "/healthz").body().contains("no coordinator is active"));
+
+    JsonNode rows =
+        ok(
+            "entities/query",
+            "{\"collectionName\":\"c\",\"filter\":\"id >= 0\",\"consistencyLevel\":\"Bounded\"}");
+    assertThat(rows).hasSize(20);
+    assertThat(probe(proxy, "/readyz").statusCode()).isEqualTo(200);
+    assertThat(milvus.checkHealth(check).getReasonsList()).contains("no coordinator is active");
+    assertThat(nodeTypes(milvus)).contains("querynode").doesNotContain("rootcoord");
+  }
+
+  @Test
+  void allNodesRejoinAfterTheirSessionsExpire() throws Exception {
+    create();
+    ok("entities/insert", rows(0, ROWS, 0));
+    ok("collections/flush", "{\"collectionName\":\"c\"}");
+    awaitIndexed(ROWS);
+    awaitHandoff(ROWS);
+    ClusterNode worker = Objects.requireNonNull(queryNode);
+    Member former = new Member(worker.process().id(), List.of(), worker.internalAddress());
+
+    List<KeyValue> sessions = meta.range(KeyRange.prefix("session/node/")).join().entries();
+    sessions.forEach(session -> meta.revokeLease(session.lease()).join());
+    await(() -> meta.range(KeyRange.prefix("session/node/")).join().entries().size() == 6);
+
+    ok("entities/delete", "{\"collectionName\":\"c\",\"filter\":\"id in [1, 2]\"}");
+    assertThat(count("")).isEqualTo(ROWS - 2);
+    NodeService stale = worker.process().members().connect(former, NodeService.class);
+    assertThatThrownBy(() ->
+            stale.describe(CallContext.background("test"), new NodeService.DescribeNode()).join())
+        .hasMessageContaining("node " + former.node() + " has left");
+  }
+
+  @Test
+  void drainingProxyFailsReadinessAndFinishesItsRequests() throws Exception {
+    ClusterNode proxy = startManagedProxy();
+    await(() -> probe(proxy, "/readyz").statusCode() == 200);
+    byte[] body = "{}".getBytes(StandardCharsets.UTF_8);
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), proxy.port())) {
+      String head =
+          "POST /v2/vectordb/collections/list HTTP/1.1\r\nHost: localhost\r\n"
+              + "Expect: 100-continue\r\nContent-Length: 2\r\n\r\n";
+      socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+      assertThat(socket.getInputStream().read()).as("the request has started").isEqualTo('H');
+
+      CompletableFuture<Void> drained =
+          CompletableFuture.runAsync(proxy::drain, storeThreads.blocking("drain"));
+      await(() -> !isListening(proxy.port()));
+      assertThat(probe(proxy, "/readyz").statusCode()).isEqualTo(503);
+      assertThat(drained).isNotDone();
+
+      socket.getOutputStream().write(body);
+      assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .contains("connection: close", "\"code\":0");
+      drained.get();
+    }
+  }
+
+  private static boolean isListening(int port) {
+    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /// A WAL backend that becomes unreachable after the first probe.
   private static final class UnreachableWal implements WalBackend {
     private final AtomicInteger probes = new AtomicInteger();
@@ -446,6 +598,7 @@ class ClusterNodeIT {
     HttpResponse<String> response =
         client.send(HttpRequest.newBuilder(health).build(), HttpResponse.BodyHandlers.ofString());
     assertThat(response.statusCode()).isEqualTo(500);
+    assertThat(response.body()).contains("broker unreachable");
     assertThatThrownBy(
             () -> ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> storage))
         .isInstanceOf(StartupException.class)

@@ -9,18 +9,24 @@ import io.elanus.base.random.Rng;
 import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.Watch;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.TsoService.AllocId;
+import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -28,15 +34,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/// Tests how a [ClusterProcess] stops after fencing and during registration.
+/// Tests how a [ClusterProcess] rejoins after losing its session or leadership, and how it stops.
 final class ClusterProcessTest {
-  /// Long enough that no lease expires during a test.
-  private static final Duration TTL = Duration.ofDays(1);
+  private static final Duration TTL = Duration.ofSeconds(2);
+
+  private static final CallContext CONTEXT = CallContext.background("test");
 
   private final TestThreads threads = new TestThreads();
   private final MemoryMetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
+  private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   private final List<Throwable> faults = new ArrayList<>();
 
   private static final class NoNetwork implements Connector {
@@ -51,11 +60,10 @@ final class ClusterProcessTest {
 
   private ClusterProcess process(MetaStore store, Role... roles) {
     return new ClusterProcess(
-        new ClusterProcess.Host(
-            threads, new Rng(1), (_, fault) -> faults.add(fault), new SimpleMeterRegistry()),
+        new ClusterProcess.Host(threads, new Rng(1), (_, fault) -> faults.add(fault), metrics),
         new OpenStorageBackends(store, new MemoryWal(), new MemoryObjectStore()),
         NodeSettings.bind(Settings.EMPTY),
-        new NodeId(1),
+        threads.await(Session.newNodeId(meta)),
         List.of(roles),
         new NoNetwork(),
         TTL);
@@ -64,7 +72,7 @@ final class ClusterProcessTest {
   /// After a pause, the lease can still appear valid although a newer term has been stored.
   /// Allocating a million ids forces a metadata write, which discovers that term.
   @Test
-  void fencedCoordinatorStopsWithoutReportingFault() {
+  void fencedCoordinatorRejoinsWithoutReportingFault() {
     ClusterProcess process = process(meta, Role.COORDINATOR);
     threads.await(process.start("here"));
     threads.pump();
@@ -74,10 +82,121 @@ final class ClusterProcessTest {
     requireNonNull(process.coordinatorOrNull())
         .tso()
         .allocId(CallContext.background("test"), new AllocId(1_000_000));
+    threads.advance(Duration.ofSeconds(1));
+
+    assertThat(process.isLeader()).isTrue();
+    assertThat(requireNonNull(process.coordinatorOrNull()).term()).isEqualTo(3);
+    assertThat(faults).isEmpty();
+    TsoService tso = (TsoService) requireNonNull(process.services().get(TsoService.class));
+    double before = grantedTimestamps();
+    threads.await(tso.allocTimestamp(CONTEXT, new AllocTimestamp(5, /* tickFor= */ null)));
+    assertThat(grantedTimestamps()).as("the new coordinator's meter").isEqualTo(before + 5);
+  }
+
+  private double grantedTimestamps() {
+    return metrics.get("milvus_rootcoord_timestamp_granted").functionCounter().count();
+  }
+
+  /// Wraps `meta` so that the responses to keepalives are lost while `losesResponses` is set.
+  private MetaStore withLostKeepAlives(AtomicBoolean losesResponses) {
+    return (MetaStore)
+        Proxy.newProxyInstance(
+            MetaStore.class.getClassLoader(),
+            new Class<?>[] {MetaStore.class},
+            (_, method, arguments) -> {
+              Object response = method.invoke(meta, arguments);
+              return method.getName().equals("keepAlive") && losesResponses.get()
+                  ? new CompletableFuture<>()
+                  : response;
+            });
+  }
+
+  private CompletableFuture<?> listSegments(ClusterProcess process) {
+    Object service = requireNonNull(process.services().get(QueryNodeService.class));
+    return ((QueryNodeService) service).segments(CONTEXT, new QueryNodeService.ListHeldSegments());
+  }
+
+  @Test
+  void resumesUnderItsIdIfTheLeaseSurvived() {
+    AtomicBoolean losesResponses = new AtomicBoolean();
+    ClusterProcess process = process(withLostKeepAlives(losesResponses), Role.QUERY_NODE);
+    threads.await(process.start("here"));
+    NodeId id = process.id();
+
+    losesResponses.set(true);
+    threads.advance(TTL.multipliedBy(5));
+    assertThat(listSegments(process)).isCompletedExceptionally();
+
+    losesResponses.set(false);
+    threads.advance(TTL);
+    threads.await(listSegments(process));
+    assertThat(process.id()).isEqualTo(id);
+  }
+
+  private void expireSession(ClusterProcess process) {
+    KeyValue session = threads.await(meta.get("session/node/" + process.id())).orElseThrow();
+    threads.await(meta.revokeLease(session.lease()));
+    threads.advance(TTL);
+  }
+
+  @Test
+  void rejoinsUnderNewIdAfterTheLeaseExpired() {
+    ClusterProcess process = process(meta, Role.QUERY_NODE);
+    threads.await(process.start("here"));
+    NodeId first = process.id();
+
+    expireSession(process);
+
+    threads.await(listSegments(process));
+    assertThat(process.members().all())
+        .extracting(Member::node)
+        .containsExactly(process.id())
+        .doesNotContain(first);
+  }
+
+  @Test
+  void stoppingProcessDoesNotRejoin() {
+    ClusterProcess process = process(meta, Role.QUERY_NODE);
+    threads.await(process.start("here"));
+    threads.await(process.markStopping());
+
+    expireSession(process);
+
+    assertThat(process.members().all()).isEmpty();
+    assertThat(process.isAlive()).isFalse();
+  }
+
+  @Test
+  void clientRequestWaitsForTheSessionBeforeItIsAuthenticated() {
+    AtomicBoolean losesResponses = new AtomicBoolean();
+    ClusterProcess process = process(withLostKeepAlives(losesResponses), Role.PROXY);
+    threads.await(process.start("here"));
+    ProxyApi api = process.clientApi();
+    losesResponses.set(true);
+    threads.advance(TTL);
+
+    CompletableFuture<?> rejected = api.authenticator().canSeeAllCollections(CONTEXT, "root");
+    threads.advance(TTL);
+    assertThat(rejected.exceptionNow()).hasMessageContaining("not part of the cluster");
+
+    CompletableFuture<?> served = api.precheck(CONTEXT, "default");
+    assertThat(served).isNotDone();
+    losesResponses.set(false);
+    threads.advance(TTL.dividedBy(2));
+    assertThat(served).isCompleted();
+  }
+
+  @Test
+  void lastNodeOfItsRoleDoesNotWaitToHandOver() {
+    ClusterProcess process = process(meta, Role.COORDINATOR);
+    threads.await(process.start("here"));
     threads.pump();
 
-    assertThat(process.lost()).isCompletedExceptionally();
-    assertThat(faults).isEmpty();
+    CompletableFuture<Void> drained = process.drain(Duration.ofMinutes(1));
+    threads.advance(Duration.ofSeconds(1));
+
+    assertThat(drained).isCompleted();
+    assertThat(threads.await(meta.get("coord/leader"))).isEmpty();
   }
 
   private record NotifyingWatch(Watch watch, Runnable onClose) implements Watch {
@@ -128,7 +247,7 @@ final class ClusterProcessTest {
     process.close();
 
     threads.pump();
-    assertThat(threads.await(meta.range(KeyRange.prefix("session/"), 10)).entries()).isEmpty();
+    assertThat(threads.await(meta.range(KeyRange.prefix("session/node/"), 10)).entries()).isEmpty();
     assertThat(faults).isEmpty();
   }
 }

@@ -59,6 +59,7 @@ class ManagementIT {
   @Test
   void reportsHealthy() throws Exception {
     assertThat(get("/healthz").body()).isEqualTo("OK");
+    assertThat(get("/readyz").body()).isEqualTo("OK");
     assertThat(get("/livez").statusCode()).isEqualTo(200);
   }
 
@@ -83,7 +84,7 @@ class ManagementIT {
   }
 
   @Test
-  void systemInfoListsProxyAndQueryNodes() {
+  void systemInfoListsAllRoles() {
     ManagedChannel channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
     try {
@@ -101,7 +102,14 @@ class ManagementIT {
       assertThat(nodes)
           .extracting(
               each -> each.getAsJsonObject().getAsJsonObject("infos").get("type").getAsString())
-          .containsExactly("proxy", "querynode");
+          .containsExactly(
+              "proxy",
+              "rootcoord",
+              "datacoord",
+              "querycoord",
+              "streamingnode",
+              "querynode",
+              "datanode");
     } finally {
       channel.shutdownNow();
     }

@@ -52,6 +52,10 @@ enum Mutation {
   TERM_IS_NOT_COMPARED("B-33", 41),
   /// Dead processes remain cluster members, so no failover happens.
   LEASES_NEVER_EXPIRE("R-20", 1),
+  /// A keepalive for an expired lease succeeds, so the process neither fences itself nor rejoins.
+  EXPIRED_LEASES_ARE_RENEWED("R-25", 1),
+  /// The coordinator does not learn that a process is draining.
+  STOPPING_IS_NOT_ANNOUNCED("R-26", 1),
   /// Watch events for channel assignments are never delivered.
   ASSIGNMENT_EVENTS_ARE_LOST("W-02", 1),
   /// Proxy caches remain stale after a DDL operation.
@@ -181,6 +185,11 @@ enum Mutation {
           new Txn(
               txn.compares(),
               txn.puts().stream().filter(put -> !isTask(put.key(), put.value(), PENDING)).toList(),
+              txn.deletes());
+      case STOPPING_IS_NOT_ANNOUNCED ->
+          new Txn(
+              txn.compares(),
+              txn.puts().stream().filter(put -> !put.key().endsWith("/stopping")).toList(),
               txn.deletes());
       case TERM_IS_NOT_COMPARED ->
           new Txn(

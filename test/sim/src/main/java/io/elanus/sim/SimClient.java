@@ -31,6 +31,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated client that sends a sequence of random operations to random proxies and checks each
 /// result.
@@ -68,6 +70,7 @@ final class SimClient {
 
   private long operations;
   private long failures;
+  private @Nullable Duration maxLatency;
 
   /// The state shared by all clients of a simulation.
   record Environment(
@@ -125,23 +128,33 @@ final class SimClient {
     return environment.scheduler().nowNanos();
   }
 
-  /// Runs operations until the virtual clock reaches `until`, in nanoseconds.
-  void runUntil(long until) {
-    if (now() >= until) {
+  /// From now on, an operation that fails or takes longer than `limit` is a violation.
+  void requireSuccessWithin(Duration limit) {
+    maxLatency = limit;
+  }
+
+  /// Runs one operation after another while `proceed` holds.
+  void runWhile(BooleanSupplier proceed) {
+    if (!proceed.getAsBoolean()) {
       return;
     }
     operations++;
+    long startNanos = now();
     runRandomOperation()
         .whenComplete((_, failure) -> {
           if (failure != null) {
             failures++;
+          }
+          Duration latency = Duration.ofNanos(now() - startNanos);
+          if (maxLatency != null && (failure != null || latency.compareTo(maxLatency) > 0)) {
+            report("an operation took " + latency.toMillis() + " ms; its error: " + failure);
           }
           machine
               .timers()
               .after(
                   Duration.ofNanos(200_000 + rng.nextInt(40_000_000)),
                   machine.networkExecutor(),
-                  () -> runUntil(until));
+                  () -> runWhile(proceed));
         });
   }
 

@@ -1,7 +1,6 @@
 package io.elanus.sim;
 
 import io.elanus.base.config.Settings;
-import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
@@ -12,7 +11,6 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
-import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.OpenStorageBackends;
@@ -23,9 +21,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A simulated cluster with one role per process over shared in-memory stores. A process that exits
+/// A simulated cluster with one role per process over shared in-memory stores. A process that stops
 /// or crashes is restarted with a new node ID.
 ///
 /// Confined to the simulation thread.
@@ -34,6 +33,9 @@ final class SimCluster implements Deployment {
   static final Duration TTL = Duration.ofSeconds(2);
 
   private static final Duration RESTART_DELAY = Duration.ofMillis(500);
+
+  private static final Duration PROXY_DRAIN_DELAY = Duration.ofSeconds(1);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   /// The maximum staleness of Bounded reads.
   static final int GRACEFUL_MS = 300;
@@ -144,12 +146,8 @@ final class SimCluster implements Deployment {
             new ClusterProcess.Host(
                 machine,
                 rolesRng,
-                (component, fault) -> {
-                  // A process that has lost its session is expected to fail on rejected requests.
-                  if (!machine.isSessionLost() || !(fault instanceof DbException)) {
-                    violations.reportFault(machine.name() + " " + component, fault);
-                  }
-                },
+                (component, fault) ->
+                    violations.reportFault(machine.name() + " " + component, fault),
                 new SimpleMeterRegistry()),
             storage,
             settings,
@@ -163,21 +161,11 @@ final class SimCluster implements Deployment {
     if (proxy != null) {
       services.put(
           ProxyApi.class,
-          ignoresSessionLoss(slot)
+          mutation == Mutation.EXPIRED_PROXIES_KEEP_SERVING
               ? proxy.clientApi()
-              : SessionGuard.guard(ProxyApi.class, proxy.clientApi(), process::isAlive));
+              : process.clientApi());
     }
-    network.serve(machine, services);
-    process
-        .lost()
-        .whenComplete((_, _) -> {
-          // Delay the exit to check that a process without a session does no harm.
-          machine.markSessionLost();
-          if (!ignoresSessionLoss(slot)) {
-            Duration exitDelay = Duration.ofMillis(rng.nextInt(2) == 0 ? 0 : rng.nextInt(4_000));
-            scheduler.after(exitDelay.toNanos(), () -> kill(slot, machine));
-          }
-        });
+    network.serve(machine, services, node -> node.equals(process.id()));
     process
         .start(machine.name())
         .whenComplete((_, failure) -> {
@@ -187,8 +175,52 @@ final class SimCluster implements Deployment {
         });
   }
 
-  private boolean ignoresSessionLoss(Slot slot) {
-    return mutation == Mutation.EXPIRED_PROXIES_KEEP_SERVING && slot.roles.contains(Role.PROXY);
+  /// Stops a process gracefully, like SIGTERM, and schedules its restart.
+  ///
+  /// @return completes when the process has exited, or immediately if it is not running
+  private CompletableFuture<?> terminate(Slot slot) {
+    ClusterProcess process = slot.process;
+    SimMachine machine = slot.machine;
+    if (process == null || machine == null || machine.isPaused() || process.isStopping()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    // Stands in for the client port, which finishes a proxy's requests.
+    Duration delay = slot.roles.contains(Role.PROXY) ? PROXY_DRAIN_DELAY : Duration.ZERO;
+    process.markStopping();
+    CompletableFuture<Void> portClosed = new CompletableFuture<>();
+    machine.timers().after(delay, machine.networkExecutor(), () -> portClosed.complete(null));
+    return portClosed
+        .thenCompose(_ -> process.drain(STOP_TIMEOUT))
+        .thenCompose(_ -> process.leave())
+        .thenRun(() -> kill(slot, machine));
+  }
+
+  /// Terminates and restarts one process after another. A drain that times out is a violation.
+  CompletableFuture<?> restartOneByOne() {
+    CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+    for (Slot slot : slots.values()) {
+      done = done.thenCompose(_ -> restart(slot));
+    }
+    return done;
+  }
+
+  private CompletableFuture<Void> restart(Slot slot) {
+    long startNanos = scheduler.nowNanos();
+    CompletableFuture<Void> ready = new CompletableFuture<>();
+    terminate(slot)
+        .thenRun(() -> {
+          if (scheduler.nowNanos() - startNanos >= STOP_TIMEOUT.toNanos()) {
+            violations.report(slot.name + " did not hand its work over");
+          }
+          awaitAlive(slot, ready);
+        });
+    return ready;
+  }
+
+  private void awaitAlive(Slot slot, CompletableFuture<Void> ready) {
+    boolean alive = slot.process != null && slot.process.isAlive();
+    Runnable next = alive ? () -> ready.complete(null) : () -> awaitAlive(slot, ready);
+    scheduler.after(Duration.ofMillis(200).toNanos(), next);
   }
 
   /// Kills a process, like SIGKILL, and schedules its restart.
@@ -226,7 +258,9 @@ final class SimCluster implements Deployment {
 
   @Override
   public void injectFault(Rng faults) {
-    switch (faults.nextInt(4)) {
+    switch (faults.nextInt(7)) {
+      case 4, 5 -> terminate(slot(hosts().get(faults.nextInt(slots.size()))));
+      case 6 -> interruptMetaStore(Duration.ofNanos(FaultInjector.randomDelayNanos(faults, 2_000)));
       case 0 -> partitionPeers(faults);
       case 1 -> partitionFromMetaStore(faults);
       case 2 -> {
@@ -273,6 +307,16 @@ final class SimCluster implements Deployment {
         });
   }
 
+  /// Cuts all processes off from the metadata store for `duration`.
+  void interruptMetaStore(Duration duration) {
+    for (Slot slot : slots.values()) {
+      if (slot.machine != null) {
+        network.partition(slot.machine.name(), SimMetaStore.HOST);
+      }
+    }
+    scheduler.after(duration.toNanos(), network::heal);
+  }
+
   private void partitionFromMetaStore(Rng faults) {
     SimMachine machine = randomMachine(faults);
     if (machine != null) {
@@ -307,7 +351,10 @@ final class SimCluster implements Deployment {
   public List<String> proxies() {
     List<String> up = new ArrayList<>();
     for (Slot slot : slots.values()) {
-      if (slot.roles.contains(Role.PROXY) && slot.process != null && slot.machine != null) {
+      if (slot.roles.contains(Role.PROXY)
+          && slot.process != null
+          && !slot.process.isStopping()
+          && slot.machine != null) {
         up.add(slot.machine.name());
       }
     }

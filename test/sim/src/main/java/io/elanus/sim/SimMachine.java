@@ -32,7 +32,6 @@ final class SimMachine implements Threads {
   private long wallOffsetMs;
   private boolean dead;
   private boolean paused;
-  private boolean sessionLost;
   private @Nullable TaskQueue running;
 
   SimMachine(SimScheduler scheduler, Rng rng, String name, FaultHandler faults) {
@@ -60,15 +59,6 @@ final class SimMachine implements Threads {
   void kill() {
     dead = true;
     queues.forEach(queue -> queue.tasks.clear());
-  }
-
-  /// Records that the process has been notified of its session loss.
-  void markSessionLost() {
-    sessionLost = true;
-  }
-
-  boolean isSessionLost() {
-    return sessionLost;
   }
 
   /// Suspends all tasks until [#resume]. The clock keeps advancing.

@@ -163,7 +163,10 @@ final class SimMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<Void> keepAlive(LeaseId lease) {
-    return send(() -> store.keepAlive(lease));
+    return send(() ->
+        mutation == Mutation.EXPIRED_LEASES_ARE_RENEWED
+            ? store.keepAlive(lease).exceptionally(_ -> null)
+            : store.keepAlive(lease));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.cluster.Connector;
@@ -13,6 +14,7 @@ import io.elanus.wire.status.WireStatus;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Simulated RPC transport. Requests and responses have independent random latencies, so calls can
@@ -42,9 +45,11 @@ final class SimNetwork {
   private final List<Call> inFlight = new ArrayList<>();
   private final TreeSet<String> stalled = new TreeSet<>();
   private boolean slow;
+  private boolean storesAreReliable;
   private boolean unreliable;
 
-  private record Host(SimMachine machine, Map<Class<?>, Object> services) {}
+  private record Host(
+      SimMachine machine, Map<Class<?>, Object> services, Predicate<NodeId> hasId) {}
 
   SimNetwork(SimScheduler scheduler, Rng rng, Mutation mutation) {
     this.scheduler = scheduler;
@@ -54,7 +59,13 @@ final class SimNetwork {
 
   /// Registers the services of a process, using its name as the address.
   void serve(SimMachine machine, Map<Class<?>, Object> services) {
-    hosts.put(machine.name(), new Host(machine, services));
+    serve(machine, services, _ -> true);
+  }
+
+  /// Registers the services of a cluster member, which rejects calls to node IDs that it no longer
+  /// has.
+  void serve(SimMachine machine, Map<Class<?>, Object> services, Predicate<NodeId> hasId) {
+    hosts.put(machine.name(), new Host(machine, services, hasId));
   }
 
   /// Blocks all messages between two addresses until [#heal].
@@ -70,6 +81,15 @@ final class SimNetwork {
   /// Starts dropping responses, including those of the metadata store, and duplicating requests.
   void makeUnreliable() {
     unreliable = true;
+  }
+
+  /// Ends the rare stalls and failures of store requests, for a scenario in which no call may fail.
+  void makeStoresReliable() {
+    storesAreReliable = true;
+  }
+
+  boolean areStoresReliable() {
+    return storesAreReliable;
   }
 
   /// Decides randomly whether to drop the next response.
@@ -121,7 +141,7 @@ final class SimNetwork {
 
   /// Returns a random latency for a store request, which occasionally stalls for seconds.
   long storeLatencyNanos(String machine) {
-    boolean stuck = rng.nextInt(700) == 0;
+    boolean stuck = !storesAreReliable && rng.nextInt(700) == 0;
     long stallNanos = stuck || stalled.contains(machine) ? rng.nextInt(1_000_000_000) * 5L : 0;
     return latencyNanos() + stallNanos;
   }
@@ -130,13 +150,13 @@ final class SimNetwork {
     return new Connector() {
       @Override
       public <S> S connect(Member member, Class<S> service) {
-        return client(from, member.address(), service);
+        return client(from, member.address(), member.node(), service);
       }
 
       @Override
       public void disconnect(Member member) {
         for (Call call : List.copyOf(inFlight)) {
-          if (call.from == from && call.to.equals(member.address())) {
+          if (call.from == from && member.node().equals(call.node)) {
             scheduler.after(0, call::failConnection);
           }
         }
@@ -146,6 +166,10 @@ final class SimNetwork {
 
   /// Returns a stub for a service of the process at address `to`.
   <S> S client(SimMachine from, String to, Class<S> service) {
+    return client(from, to, /* node= */ null, service);
+  }
+
+  private <S> S client(SimMachine from, String to, @Nullable NodeId node, Class<S> service) {
     Object client =
         Proxy.newProxyInstance(
             service.getClassLoader(),
@@ -154,7 +178,7 @@ final class SimNetwork {
               if (method.getDeclaringClass() == Object.class) {
                 return method.invoke(this, arguments);
               }
-              Call call = new Call(from, to, service, method, arguments);
+              Call call = new Call(from, to, node, service, method, arguments);
               call.send();
               return call.result;
             });
@@ -166,13 +190,21 @@ final class SimNetwork {
   private final class Call {
     final SimMachine from;
     final String to;
+    final @Nullable NodeId node;
     private final Class<?> service;
     private final Method method;
     private final Object[] arguments;
     final CompletableFuture<Object> result = new CompletableFuture<>();
     private boolean ended;
 
-    Call(SimMachine from, String to, Class<?> service, Method method, Object[] arguments) {
+    Call(
+        SimMachine from,
+        String to,
+        @Nullable NodeId node,
+        Class<?> service,
+        Method method,
+        Object[] arguments) {
+      this.node = node;
       this.from = from;
       this.to = to;
       this.service = service;
@@ -210,12 +242,16 @@ final class SimNetwork {
       } else if (isPartitioned(from.name(), to)) {
         scheduler.after(TIMEOUT.toNanos(), this::failConnection);
       } else {
-        host.machine().networkExecutor().execute(() -> invoke(host.machine(), target));
+        host.machine().networkExecutor().execute(() -> invoke(host, target));
       }
     }
 
     @SuppressWarnings("unchecked")
-    private void invoke(SimMachine host, Object target) {
+    private void invoke(Host host, Object target) {
+      if (node != null && !host.hasId().test(node)) {
+        scheduler.after(latencyNanos(), this::failConnection);
+        return;
+      }
       if (mutation.skipsCall(method.getName())) {
         sendResponse(Done.INSTANCE, null);
         return;
@@ -233,7 +269,7 @@ final class SimNetwork {
         throw new IllegalStateException(e);
       }
       response.whenComplete((value, failure) -> {
-        if (!host.isDead()) {
+        if (!host.machine().isDead()) {
           sendResponse(value, failure);
         }
       });
@@ -252,7 +288,8 @@ final class SimNetwork {
       complete(
           null,
           DbException.withMessageSuffix(
-              ErrorCode.NODE_NOT_AVAILABLE, "connection to " + to + " broke"));
+                  ErrorCode.NODE_NOT_AVAILABLE, "connection to " + to + " broke")
+              .causedBy(new SocketException()));
     }
 
     private void complete(@Nullable Object value, @Nullable DbException error) {

@@ -163,7 +163,7 @@ final class SimWal implements WalBackend {
         return;
       }
       CompletableFuture<List<MessageId>> written =
-          rng.nextInt(FAIL_ONE_IN) == 0
+          !network.areStoresReliable() && rng.nextInt(FAIL_ONE_IN) == 0
               ? CompletableFuture.failedFuture(
                   DbException.withMessageSuffix(ErrorCode.IO_FAILED, "simulated: write failed"))
               : store(records);

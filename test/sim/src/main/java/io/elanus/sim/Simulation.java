@@ -23,6 +23,7 @@ public final class Simulation {
 
   private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration FAULT_DURATION = Duration.ofSeconds(15);
+  private static final Duration MAX_HANDOVER_DELAY = Duration.ofMillis(1_500);
   private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
 
   /// The result of a run.
@@ -52,6 +53,7 @@ public final class Simulation {
   private final long seed;
   private final Violations violations = new Violations();
   private final SimScheduler scheduler;
+  private final SimNetwork network;
   private final Deployment deployment;
   private final FaultInjector faults;
   private final List<SimClient> clients = new ArrayList<>();
@@ -60,7 +62,7 @@ public final class Simulation {
     this.seed = seed;
     Rng rng = new Rng(seed);
     this.scheduler = new SimScheduler(rng.split("schedule"));
-    SimNetwork network = new SimNetwork(scheduler, rng.split("network"), mutation);
+    this.network = new SimNetwork(scheduler, rng.split("network"), mutation);
     Rng deploymentRng = rng.split("deployment");
     this.deployment =
         seed % STANDALONE_EVERY == 0
@@ -91,18 +93,26 @@ public final class Simulation {
 
   /// Runs the simulation for `seed` with an injected bug.
   static Outcome run(long seed, Mutation mutation) {
-    return run(
-        seed,
-        mutation,
-        mutation == Mutation.OLD_OWNERS_ARE_NOT_FENCED
-            ? Scenario.DEPOSED_OWNER
-            : Scenario.RANDOM_FAULTS);
+    return run(seed, mutation, scenarioFor(mutation));
+  }
+
+  private static Scenario scenarioFor(Mutation mutation) {
+    return switch (mutation) {
+      case OLD_OWNERS_ARE_NOT_FENCED -> Scenario.DEPOSED_OWNER;
+      case STOPPING_IS_NOT_ANNOUNCED -> Scenario.ROLLING_RESTART;
+      case EXPIRED_LEASES_ARE_RENEWED -> Scenario.METADATA_OUTAGE;
+      default -> Scenario.RANDOM_FAULTS;
+    };
   }
 
   /// The fault schedule of a cluster. A standalone server always gets random faults.
   enum Scenario {
     RANDOM_FAULTS,
-    DEPOSED_OWNER
+    DEPOSED_OWNER,
+    /// Every lease expires, and every process must rejoin.
+    METADATA_OUTAGE,
+    /// Each process is stopped gracefully in turn. No operation may fail or be held up for long.
+    ROLLING_RESTART
   }
 
   static Outcome run(long seed, Mutation mutation, Scenario scenario) {
@@ -122,17 +132,20 @@ public final class Simulation {
   }
 
   private void run(Scenario scenario) {
+    if (scenario == Scenario.ROLLING_RESTART) {
+      network.makeStoresReliable();
+    }
     if (!retryUntilSuccess("setup", SETUP_TIMEOUT, this::setUp)) {
       return;
     }
-    if (scenario == Scenario.DEPOSED_OWNER && deployment instanceof SimCluster cluster) {
-      cluster.deposeOwnerWithAppendsInFlight();
+    if (scenario == Scenario.ROLLING_RESTART && deployment instanceof SimCluster cluster) {
+      runRollingRestart(cluster);
     } else {
-      faults.start();
+      startFaults(scenario);
+      long until = scheduler.nowNanos() + FAULT_DURATION.toNanos();
+      clients.forEach(client -> client.runWhile(() -> scheduler.nowNanos() < until));
+      scheduler.run(FAULT_DURATION, () -> !violations.isEmpty());
     }
-    long until = scheduler.nowNanos() + FAULT_DURATION.toNanos();
-    clients.forEach(client -> client.runUntil(until));
-    scheduler.run(FAULT_DURATION, () -> !violations.isEmpty());
     if (!violations.isEmpty()) {
       return;
     }
@@ -144,6 +157,30 @@ public final class Simulation {
           "the final check", RECOVERY_TIMEOUT, (_, _) -> client.checkFinalState())) {
         return;
       }
+    }
+  }
+
+  private void startFaults(Scenario scenario) {
+    if (scenario == Scenario.RANDOM_FAULTS || !(deployment instanceof SimCluster cluster)) {
+      faults.start();
+    } else if (scenario == Scenario.DEPOSED_OWNER) {
+      cluster.deposeOwnerWithAppendsInFlight();
+    } else {
+      scheduler.after(
+          Duration.ofSeconds(3).toNanos(),
+          () -> cluster.interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
+    }
+  }
+
+  private void runRollingRestart(SimCluster cluster) {
+    CompletableFuture<?> restarted = cluster.restartOneByOne();
+    for (SimClient client : clients) {
+      client.requireSuccessWithin(MAX_HANDOVER_DELAY);
+      client.runWhile(() -> !restarted.isDone());
+    }
+    scheduler.run(RECOVERY_TIMEOUT, () -> restarted.isDone() || !violations.isEmpty());
+    if (!restarted.isDone() && violations.isEmpty()) {
+      violations.report("the rolling restart did not finish");
     }
   }
 

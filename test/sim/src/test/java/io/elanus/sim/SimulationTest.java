@@ -39,6 +39,28 @@ class SimulationTest {
         .isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 4})
+  @Tag("full")
+  void everyProcessRejoinsAfterAnOutageOfTheMetadataStore(long seed) {
+    Simulation.Outcome outcome =
+        Simulation.run(seed, Mutation.NONE, Simulation.Scenario.METADATA_OUTAGE);
+
+    assertThat(outcome.violations()).isEmpty();
+    assertThat(outcome.startCounts().values()).containsOnly(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 4})
+  @Tag("full")
+  void rollingRestartFailsNoOperation(long seed) {
+    Simulation.Outcome outcome =
+        Simulation.run(seed, Mutation.NONE, Simulation.Scenario.ROLLING_RESTART);
+
+    assertThat(outcome.violations()).isEmpty();
+    assertThat(outcome.startCounts().values()).containsOnly(2);
+  }
+
   /// Seed 7 simulates a cluster and seed 9 a standalone server.
   @ParameterizedTest
   @ValueSource(longs = {7, 9})

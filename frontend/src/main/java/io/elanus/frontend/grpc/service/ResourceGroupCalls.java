@@ -163,7 +163,7 @@ final class ResourceGroupCalls {
   private NodeInfo toNodeInfo(NodeId id) {
     return NodeInfo.newBuilder()
         .setNodeId(id.value())
-        .setAddress(id.value() == localNode.nodeId() ? localNode.address() : "")
+        .setAddress(id.equals(localNode.nodeId().get()) ? localNode.address() : "")
         .build();
   }
 

@@ -16,14 +16,11 @@ import io.elanus.wire.proto.milvus.GetMetricsRequest;
 import io.elanus.wire.proto.milvus.GetMetricsResponse;
 import io.elanus.wire.proto.milvus.GetVersionResponse;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /// Handles the RPCs about the server itself: connection, version, health and metrics.
 ///
@@ -72,25 +69,28 @@ final class SystemCalls {
   }
 
   void checkHealth(StreamObserver<CheckHealthResponse> observer) {
-    ProxyInfo.Health health = localNode.health().get();
-    GrpcResponses.send(
+    GrpcResponses.respond(
         observer,
-        CheckHealthResponse.newBuilder()
-            .setStatus(WireStatus.success())
-            .setIsHealthy(health.healthy())
-            .addAllReasons(health.reasons())
-            .build());
+        () ->
+            localNode.reports().get().thenApply(nodes -> new Topology(localNode, nodes).problems()),
+        problems ->
+            CheckHealthResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setIsHealthy(problems.isEmpty())
+                .addAllReasons(problems)
+                .build(),
+        status -> CheckHealthResponse.newBuilder().setStatus(status).build());
   }
 
   void componentStates(StreamObserver<ComponentStates> observer) {
-    StateCode code = localNode.health().get().healthy() ? StateCode.Healthy : StateCode.Abnormal;
+    StateCode code = localNode.problems().get().isEmpty() ? StateCode.Healthy : StateCode.Abnormal;
     GrpcResponses.send(
         observer,
         ComponentStates.newBuilder()
             .setStatus(WireStatus.success())
             .setState(
                 ComponentInfo.newBuilder()
-                    .setNodeID(localNode.nodeId())
+                    .setNodeID(localNode.nodeId().get().value())
                     .setRole("proxy")
                     .setStateCode(code))
             .build());
@@ -102,13 +102,15 @@ final class SystemCalls {
         observer,
         () -> {
           checkMetricType(request.getRequest());
-          // The empty name selects all groups, which together list the query nodes.
-          return proxy.listResourceGroups(context, "").thenApply(this::systemInfo);
+          return proxy
+              .authorizeMonitoring(context)
+              .thenCompose(_ -> localNode.reports().get())
+              .thenApply(nodes -> new Topology(localNode, nodes).systemInfo());
         },
         text ->
             GetMetricsResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setComponentName("proxy" + localNode.nodeId())
+                .setComponentName("proxy" + localNode.nodeId().get())
                 .setResponse(text)
                 .build(),
         status -> GetMetricsResponse.newBuilder().setStatus(status).build());
@@ -129,41 +131,6 @@ final class SystemCalls {
     if (!type.stringValue().equals("system_info")) {
       throw DbException.withFields(ErrorCode.METRIC_NOT_FOUND, "metric", type.stringValue());
     }
-  }
-
-  /// Returns the `system_info` JSON, which lists this proxy and all query nodes.
-  private String systemInfo(CatalogService.ResourceGroupList groups) {
-    ObjectNode root = JSON.createObjectNode();
-    ArrayNode nodes = root.putArray("nodes_info");
-    addNode(nodes, "proxy", localNode.nodeId());
-    groups.groups().stream()
-        .flatMap(group -> group.nodes().stream())
-        .forEach(node -> addNode(nodes, "querynode", node.value()));
-    return root.toString();
-  }
-
-  /// Adds a node. Hardware and version details are available only for the local process.
-  private void addNode(ArrayNode nodes, String type, long id) {
-    ObjectNode node = nodes.addObject().put("identifier", id);
-    node.putArray("connected");
-    ObjectNode infos = node.putObject("infos");
-    infos.put("has_error", false).put("error_reason", "").put("name", type + id);
-    infos.put("type", type).put("id", id);
-    if (id != localNode.nodeId()) {
-      return;
-    }
-    Runtime runtime = Runtime.getRuntime();
-    infos
-        .putObject("hardware_infos")
-        .put("ip", localNode.address())
-        .put("cpu_core_count", runtime.availableProcessors())
-        .put("memory", runtime.maxMemory())
-        .put("memory_usage", runtime.totalMemory() - runtime.freeMemory());
-    infos
-        .putObject("system_info")
-        .put("deploy_mode", localNode.deployMode())
-        .put("build_version", localNode.milvusVersion())
-        .put("system_version", "elanus-" + localNode.productVersion());
   }
 
   void allocTimestamp(StreamObserver<AllocTimestampResponse> observer) {

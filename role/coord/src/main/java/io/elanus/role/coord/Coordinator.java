@@ -152,6 +152,8 @@ public final class Coordinator implements AutoCloseable {
     long startNanos = deps.runtime().clock().nanoTime();
     return store
         .acquireTerm()
+        // A stale membership would make live nodes look as if they had lost their work.
+        .thenCompose(_ -> deps.nodes().streaming().refresh())
         .thenCompose(_ -> channels.load())
         .thenCompose(_ -> tso.start())
         .thenCompose(_ -> rootCoord.load())
@@ -251,6 +253,16 @@ public final class Coordinator implements AutoCloseable {
     } catch (DbException e) {
       return CompletableFuture.completedFuture(Optional.empty()); // The node left the cluster.
     }
+  }
+
+  /// Describes what the cluster cannot serve, as far as this coordinator knows; empty if nothing.
+  public CompletableFuture<List<String>> problems() {
+    List<String> problems = new ArrayList<>();
+    long unassigned = pchannels().stream().filter(each -> channels.owner(each) == null).count();
+    if (unassigned > 0) {
+      problems.add(unassigned + " of " + pchannels().size() + " channels are not open");
+    }
+    return CompletableFuture.completedFuture(problems);
   }
 
   /// Returns the StreamingNode that serves `pchannel`, or null while it is unassigned.

@@ -304,6 +304,15 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   }
 
   @Override
+  public HybridTs lastTick(VChannel vchannel) {
+    OwnedChannel channel = serving.get(vchannel.pchannel());
+    if (channel == null) {
+      throw notAvailable(vchannel.pchannel(), "this node does not own it");
+    }
+    return channel.sequencer().lastTick();
+  }
+
+  @Override
   public void demandTick(VChannel vchannel, HybridTs atLeast) {
     OwnedChannel channel = serving.get(vchannel.pchannel());
     if (channel != null) {
@@ -318,20 +327,26 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
         .asRetriable();
   }
 
+  /// Closes the channels that are open or opening. The node still accepts new assignments.
+  ///
+  /// @return completes when they are closed, and never fails
+  public CompletableFuture<Void> closeChannels(String reason) {
+    List<Slot> open;
+    synchronized (lock) {
+      open = List.copyOf(slots.values());
+    }
+    return CompletableFuture.allOf(
+        open.stream().map(slot -> closeSlot(slot, reason)).toArray(CompletableFuture[]::new));
+  }
+
   /// Closes all channels and waits up to ten seconds for them. Idempotent.
   @Override
   public void close() {
-    List<Slot> open;
     synchronized (lock) {
       closed = true;
-      open = List.copyOf(slots.values());
     }
-    CompletableFuture<?>[] closing =
-        open.stream()
-            .map(slot -> closeSlot(slot, "the node is closing"))
-            .toArray(CompletableFuture[]::new);
     try {
-      CompletableFuture.allOf(closing).get(CLOSE_WAIT_S, TimeUnit.SECONDS);
+      closeChannels("the node is closing").get(CLOSE_WAIT_S, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {

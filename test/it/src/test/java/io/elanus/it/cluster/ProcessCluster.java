@@ -4,7 +4,6 @@ import io.elanus.dist.Main;
 import io.elanus.testkit.S3Server;
 import io.elanus.testkit.ServerProcesses;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -15,31 +14,26 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Runs a cluster as child processes. Like a supervisor, it restarts a process that exits after
-/// losing its session.
+/// Runs a cluster as child processes.
 ///
-/// Not thread-safe. Restarts run on a background thread.
+/// Not thread-safe.
 final class ProcessCluster implements AutoCloseable {
-  /// The exit code of a process that has lost its session.
-  private static final int EXIT_SESSION_LOST = 3;
-
   private final Path directory;
   private final Path config;
   private final List<Member> members = new ArrayList<>();
-  private volatile boolean closing;
 
-  /// A supervised process, which keeps its ports across restarts.
+  /// A child process and its ports.
   final class Member {
     private final String command;
     private final int clientPort;
     private final int managementPort;
-    private volatile Process process;
+    private final Process process;
 
     private Member(String command) throws IOException {
       this.command = command;
       this.clientPort = command.equals("proxy") ? ServerProcesses.freePort() : -1;
       this.managementPort = ServerProcesses.freePort();
-      this.process = launch();
+      this.process = startProcess(command, clientPort, managementPort);
     }
 
     /// Returns the client port, or -1 if the process is not a proxy.
@@ -51,22 +45,6 @@ final class ProcessCluster implements AutoCloseable {
       return managementPort;
     }
 
-    private Process launch() throws IOException {
-      Process started = startProcess(command, clientPort, managementPort);
-      started
-          .onExit()
-          .thenAccept(exited -> {
-            if (exited.exitValue() == EXIT_SESSION_LOST && !closing) {
-              try {
-                process = launch();
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            }
-          });
-      return started;
-    }
-
     private void awaitReady() throws IOException {
       for (int i = 0; i < MAX_READY_POLLS; i++) {
         try (Socket socket = new Socket()) {
@@ -75,7 +53,7 @@ final class ProcessCluster implements AutoCloseable {
           return;
         } catch (IOException e) {
           LockSupport.parkNanos(50_000_000);
-          if (!process.isAlive() && process.exitValue() != EXIT_SESSION_LOST) {
+          if (!process.isAlive()) {
             break;
           }
         }
@@ -112,6 +90,7 @@ final class ProcessCluster implements AutoCloseable {
             common:
               session:
                 ttl: 2s
+              gracefulStopTimeout: 0s
             rootCoord:
               dmlChannelNum: 4
             """
@@ -169,7 +148,6 @@ final class ProcessCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    closing = true;
     for (Member member : members.reversed()) {
       member.process.destroy();
     }

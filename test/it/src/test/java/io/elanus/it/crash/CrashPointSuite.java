@@ -211,7 +211,7 @@ abstract class CrashPointSuite {
       connector.services = process.services();
       process.start("here:1").get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       while (!process.isLeader()) {
-        pause(process.lost());
+        pause();
       }
       coordinator().whenChannelsReady().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
@@ -301,7 +301,7 @@ abstract class CrashPointSuite {
             || jobs.join().imports().stream().allMatch(j -> j.phase().isFinished())) {
           return;
         }
-        pause(process.lost());
+        pause();
       }
     }
 
@@ -331,9 +331,8 @@ abstract class CrashPointSuite {
 
     /// Waits for recovered broadcasts and imports, which resume in the background.
     void awaitIdle() throws Exception {
-      CompletableFuture<Void> lost = process.lost();
       while (!coordinator().broadcaster().tasks().get().isEmpty()) {
-        pause(lost);
+        pause();
       }
       awaitImports();
     }
@@ -350,6 +349,10 @@ abstract class CrashPointSuite {
       if (!crashSwitch.isDead()) {
         response.get();
       }
+    }
+
+    private static void pause() throws Exception {
+      pause(new CompletableFuture<>());
     }
 
     /// Waits up to 2 ms for `future`.

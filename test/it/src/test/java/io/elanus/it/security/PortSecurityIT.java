@@ -107,7 +107,7 @@ class PortSecurityIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/healthz", "/livez", "/metrics", "/metrics_default"})
+  @ValueSource(strings = {"/healthz", "/livez", "/readyz", "/metrics", "/metrics_default"})
   void healthAndMetricsArePublicAndLeakNoNames(String path) throws Exception {
     HttpResponse<String> response = page(path, "");
 

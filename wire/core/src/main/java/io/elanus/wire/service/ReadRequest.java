@@ -56,7 +56,14 @@ public sealed interface ReadRequest {
   /// @param readTs the MVCC timestamp, or null for the greater of `guaranteeTs` and ServiceTime
   /// @param iterating whether this is a page of an iterator, which must fail rather than miss the
   ///   rows of a partition that was released or dropped after `readTs`
-  record Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {
+  /// @param latest whether the read must also see every write that the shard has acknowledged. This
+  ///   replaces a fresh timestamp while the TSO does not respond (rule C-09).
+  record Guarantee(
+      HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating, boolean latest) {
+    public Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {
+      this(guaranteeTs, readTs, iterating, /* latest= */ false);
+    }
+
     public Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs) {
       this(guaranteeTs, readTs, /* iterating= */ false);
     }

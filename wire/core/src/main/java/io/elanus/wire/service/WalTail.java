@@ -25,6 +25,13 @@ public interface WalTail {
   ///   here
   Subscription subscribe(VChannel vchannel, MessageId from, Loop loop, Listener listener);
 
+  /// Returns a time tick that is at least that of every write acknowledged so far. That holds
+  /// across owners only while this node's session is valid.
+  ///
+  /// @throws io.elanus.base.error.DbException `CHANNEL_NOT_AVAILABLE` if the PChannel is not open
+  ///   here
+  HybridTs lastTick(VChannel vchannel);
+
   /// Requests a time tick of at least `atLeast` on the channel's PChannel. It is published as soon
   /// as all earlier messages are durable, without waiting for the periodic tick (rule W-05).
   void demandTick(VChannel vchannel, HybridTs atLeast);

@@ -35,7 +35,7 @@ public final class ProxyInvalidator {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration EVICTION_TIMEOUT = Duration.ofSeconds(10);
   private static final ExponentialBackoff BACKOFF =
-      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(500));
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(100));
 
   private final ServiceRegistry<ProxyCacheService> proxies;
   private final Threads threads;
@@ -98,7 +98,7 @@ public final class ProxyInvalidator {
           }
           List<NodeId> unconfirmed =
               proxies.nodes().stream().filter(node -> !round.confirmed().contains(node)).toList();
-          if (attempt % 10 == 0) {
+          if (attempt % 50 == 0) {
             log.atWarn()
                 .addKeyValue("proxies", unconfirmed)
                 .addKeyValue("attempt", attempt + 1)

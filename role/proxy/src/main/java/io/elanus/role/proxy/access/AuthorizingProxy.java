@@ -224,6 +224,11 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
+  public CompletableFuture<Void> authorizeMonitoring(CallContext context) {
+    return authorizer.requireCluster(context);
+  }
+
+  @Override
   public CompletableFuture<CatalogService.FileResourceList> listFileResources(CallContext context) {
     return authorizer.requireCluster(context).thenCompose(_ -> delegate.listFileResources(context));
   }

@@ -63,6 +63,11 @@ public interface AdminApi {
   CompletableFuture<CatalogService.ResourceGroupList> listResourceGroups(
       CallContext context, String name);
 
+  /// Checks that the caller may see the processes of the deployment.
+  default CompletableFuture<Void> authorizeMonitoring(CallContext context) {
+    return CompletableFuture.completedFuture(null);
+  }
+
   /// Returns the cross-cluster replication topology without its access tokens.
   CompletableFuture<ReplicateConfig> describeReplication(CallContext context);
 

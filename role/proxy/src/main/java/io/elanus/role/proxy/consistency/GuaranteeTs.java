@@ -3,8 +3,10 @@ package io.elanus.role.proxy.consistency;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.Consistency;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.ReadRequest;
 import java.time.Duration;
+import java.util.Optional;
 
 /// Translates a consistency level into a guarantee timestamp and a read timestamp (rules C-02 to
 /// C-05). In the table, `now` is a timestamp allocated for the request.
@@ -113,6 +115,25 @@ public final class GuaranteeTs {
       case AT_LEAST_CLIENT_TS -> atLeast(clientTs, floor);
       case AT_CLIENT_TS -> at(clientTs, schemaTs);
     };
+  }
+
+  /// Returns a guarantee that keeps the read's consistency level without a fresh timestamp, or
+  /// empty if there is none (rule C-09). Each shard then waits for the last write that it
+  /// acknowledged.
+  public static Optional<ReadRequest.Guarantee> withoutTimestamp(
+      Consistency requested, CollectionMeta collection, boolean iterator) {
+    Mode mode = mode(requested, collection.options().consistency(), iterator);
+    // A Strong read is one snapshot of all shards, and rows expire by the read timestamp.
+    boolean isEquivalent =
+        (mode == Mode.BOUNDED || (mode == Mode.NOW && !iterator && collection.shards() == 1))
+            && collection.ttlMs() <= 0
+            && collection.expiryField() == null;
+    HybridTs floor = HybridTs.max(new HybridTs(requested.lowerBound()), collection.updateTs());
+    return isEquivalent
+        ? Optional.of(
+            new ReadRequest.Guarantee(
+                floor, /* readTs= */ null, /* iterating= */ false, /* latest= */ true))
+        : Optional.empty();
   }
 
   /// Returns a guarantee that reads exactly at `readTs`.

@@ -1,12 +1,17 @@
 package io.elanus.role.proxy.context;
 
+import io.elanus.base.loop.Threads;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.DistributionSummary;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Allocates timestamps with one TSO call for all requests that are waiting (rule T-03). Nothing is
@@ -18,7 +23,16 @@ import org.jspecify.annotations.Nullable;
 public final class TimestampBatcher {
   private static final int MAX_BATCH = 1 << 14;
 
+  /// The time after which [#tryNext] gives up on the TSO.
+  private static final Duration PATIENCE = Duration.ofMillis(200);
+
   private final TsoService tso;
+  private final Timers timers;
+  private final Executor timeouts;
+
+  /// Whether [#tryNext] has timed out since the last successful allocation.
+  private volatile boolean stalled;
+
   private final DistributionSummary batchSizes;
   private List<Waiter> waiting = new ArrayList<>();
 
@@ -28,7 +42,9 @@ public final class TimestampBatcher {
   private record Waiter(CallContext context, CompletableFuture<HybridTs> timestamp) {}
 
   /// Creates a batcher that records the number of requests per TSO call in `batchSizes`.
-  public TimestampBatcher(TsoService tso, DistributionSummary batchSizes) {
+  public TimestampBatcher(TsoService tso, Threads threads, DistributionSummary batchSizes) {
+    this.timers = threads.timers();
+    this.timeouts = threads.blocking("proxy/timestamps");
     this.tso = tso;
     this.batchSizes = batchSizes;
   }
@@ -45,6 +61,35 @@ public final class TimestampBatcher {
     }
     drain();
     return timestamp;
+  }
+
+  /// Like [#next], but returns empty if the TSO fails or does not respond promptly. Further calls
+  /// then return empty at once, until an allocation in the background succeeds.
+  public CompletableFuture<Optional<HybridTs>> tryNext(CallContext context) {
+    if (stalled) {
+      if (isIdle()) {
+        next(context);
+      }
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    CompletableFuture<Optional<HybridTs>> result =
+        next(context).handle((timestamp, _) -> Optional.ofNullable(timestamp));
+    if (!result.isDone()) {
+      Timers.Cancellable timer =
+          timers.after(
+              PATIENCE,
+              timeouts,
+              () -> {
+                stalled = true;
+                result.complete(Optional.empty());
+              });
+      result.thenRun(timer::cancel);
+    }
+    return result;
+  }
+
+  private synchronized boolean isIdle() {
+    return !inFlight;
   }
 
   /// Allocates until no request is waiting. Allocations that complete synchronously, as in
@@ -104,8 +149,11 @@ public final class TimestampBatcher {
     return batch;
   }
 
-  private static void distribute(
+  private void distribute(
       List<Waiter> batch, TsoService.@Nullable TimestampRange range, @Nullable Throwable failure) {
+    if (range != null) {
+      stalled = false;
+    }
     for (int i = 0; i < batch.size(); i++) {
       if (range != null) {
         batch.get(i).timestamp.complete(range.first().plus(i));

@@ -76,7 +76,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
                 new CollectionCache(
                     services.catalog(), threads.clock(), metrics::recordCacheLookup),
                 new RouteCache(services.query(), services.data(), threads.clock())),
-            new TimestampBatcher(services.tso(), metrics.timestampBatches()),
+            new TimestampBatcher(services.tso(), threads, metrics.timestampBatches()),
             retry,
             new GuaranteeTs(config.timing().gracefulTime()),
             config,

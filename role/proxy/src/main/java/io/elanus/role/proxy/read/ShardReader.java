@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
@@ -99,9 +100,12 @@ public final class ShardReader {
       return CompletableFuture.completedFuture(
           guarantees.guarantee(consistency, level, iterating, HybridTs.ZERO, schemaTs));
     }
-    return deps.timestamps()
-        .next(context)
-        .thenApply(now -> guarantees.guarantee(consistency, level, iterating, now, schemaTs));
+    Function<HybridTs, ReadRequest.Guarantee> at =
+        now -> guarantees.guarantee(consistency, level, iterating, now, schemaTs);
+    return GuaranteeTs.withoutTimestamp(consistency, collection.meta(), iterating)
+        .map(fallback ->
+            deps.timestamps().tryNext(context).thenApply(now -> now.map(at).orElse(fallback)))
+        .orElseGet(() -> deps.timestamps().next(context).thenApply(at));
   }
 
   /// Returns a guarantee that reads exactly at a newly allocated timestamp (rule C-07).

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.node.FakeCluster;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.ReadRequest;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -127,5 +131,39 @@ class GuaranteeTsTest {
             HybridTs.ZERO)
         .guaranteeTs()
         .value();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "BOUNDED, 2, false, '', true",
+    "STRONG, 1, false, '', true",
+    "STRONG, 2, false, '', false",
+    "STRONG, 1, true, '', false",
+    "BOUNDED, 1, true, '', false",
+    "BOUNDED, 1, false, collection.ttl.seconds, false",
+    "BOUNDED, 1, false, ttl_field, false"
+  })
+  void replacesTimestampOnlyWhereTheLevelIsKept(
+      ConsistencyLevel level, int shards, boolean iterator, String property, boolean replaced) {
+    CollectionMeta plain = FakeCluster.collection(shards);
+    CollectionMeta collection =
+        new CollectionMeta(
+            plain.owner(),
+            plain.schema(),
+            plain.vchannels(),
+            plain.partitions(),
+            new CollectionMeta.Options(level, Map.of(property, "60")),
+            plain.createdTs(),
+            plain.updateTs());
+
+    Optional<ReadRequest.Guarantee> guarantee =
+        GuaranteeTs.withoutTimestamp(
+            new Consistency(/* useDefault= */ true, level, 0), collection, iterator);
+
+    assertThat(guarantee.isPresent()).isEqualTo(replaced);
+    guarantee.ifPresent(found -> {
+      assertThat(found.latest()).isTrue();
+      assertThat(found.guaranteeTs()).isEqualTo(plain.updateTs());
+    });
   }
 }

@@ -6,11 +6,14 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -24,6 +27,7 @@ class TimestampBatcherTest {
   private final List<Integer> counts = new ArrayList<>();
   private final List<Deadline> deadlines = new ArrayList<>();
   private final List<CompletableFuture<TsoService.TimestampRange>> allocations = new ArrayList<>();
+  private final TestThreads threads = new TestThreads();
   private final TimestampBatcher batcher =
       new TimestampBatcher(
           new TsoService() {
@@ -42,6 +46,7 @@ class TimestampBatcherTest {
               throw new AssertionError("not expected");
             }
           },
+          threads,
           new SimpleMeterRegistry().summary("batches"));
 
   private void completeAllocation(int index, long first) {
@@ -87,5 +92,25 @@ class TimestampBatcherTest {
 
     assertThat(first).isCompletedExceptionally();
     assertThat(second.join()).isEqualTo(new HybridTs(7));
+  }
+
+  @Test
+  void tryNextGivesUpOnSilentOracleUntilItRespondsAgain() {
+    CompletableFuture<Optional<HybridTs>> first = batcher.tryNext(CONTEXT);
+    threads.advance(Duration.ofMillis(100));
+    assertThat(first).isNotDone();
+    threads.advance(Duration.ofSeconds(1));
+    assertThat(first).isCompletedWithValue(Optional.empty());
+
+    // Later reads neither wait nor pile up behind the stalled allocation.
+    assertThat(batcher.tryNext(CONTEXT)).isCompletedWithValue(Optional.empty());
+    allocations.getFirst().completeExceptionally(new IllegalStateException("no coordinator"));
+    assertThat(counts).containsExactly(1);
+
+    assertThat(batcher.tryNext(CONTEXT)).isCompletedWithValue(Optional.empty());
+    completeAllocation(1, 100);
+    CompletableFuture<Optional<HybridTs>> recovered = batcher.tryNext(CONTEXT);
+    completeAllocation(2, 200);
+    assertThat(recovered).isCompletedWithValue(Optional.of(new HybridTs(200)));
   }
 }

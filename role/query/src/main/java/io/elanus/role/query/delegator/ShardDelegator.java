@@ -507,7 +507,15 @@ final class ShardDelegator implements WalTail.Listener {
 
   /// Starts a read, or queues it until ServiceTime reaches its guarantee timestamp.
   CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
-    ShardRead read = ShardRead.of(this, context, request, catchUpTo);
+    HybridTs minTs = catchUpTo;
+    if (request.guarantee().latest()) {
+      try {
+        minTs = HybridTs.max(minTs, deps.tail().lastTick(vchannel));
+      } catch (DbException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+    ShardRead read = ShardRead.of(this, context, request, minTs);
     HybridTs requiredTs = read.requiredTs();
     HybridTs now = serviceTime.get();
     if (now.isAtLeast(requiredTs)) {

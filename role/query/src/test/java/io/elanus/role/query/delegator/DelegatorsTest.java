@@ -104,6 +104,24 @@ class DelegatorsTest {
   }
 
   @Test
+  void latestReadWaitsForAcknowledgedWritesWithoutTimeTick() {
+    watch();
+    shard.tail.holdTicks(true);
+    HybridTs written = shard.insert(1, new Row(1, 1, 0));
+    ReadRequest.Guarantee latest =
+        new ReadRequest.Guarantee(
+            new HybridTs(1), /* readTs= */ null, /* iterating= */ false, /* latest= */ true);
+
+    CompletableFuture<ReadResponse> read =
+        shard.delegators.read(
+            CallContext.background("test"),
+            new ReadRequest.Query(TestShard.scope(), latest, "", List.of(), /* limit= */ -1));
+
+    assertThat(shard.tail.demanded()).contains(written);
+    assertThat(threads.await(read).cost().readTs()).isEqualTo(written);
+  }
+
+  @Test
   void serviceTimeOfIdleShardAdvancesWithoutDeliveries() {
     watch();
     shard.insert(1, new Row(1, 1, 0));

@@ -147,6 +147,11 @@ final class ScriptedTail implements WalTail {
     return new MessageId(log.size());
   }
 
+  @Override
+  public HybridTs lastTick(VChannel channel) {
+    return lastTick();
+  }
+
   synchronized HybridTs lastTick() {
     return lastTick;
   }

@@ -1,0 +1,207 @@
+package io.elanus.server.cluster;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.role.coord.context.LoopTimeouts;
+import io.elanus.server.cluster.Session.Member;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Keeps a process in the cluster. When its [Session] is lost, the process is *fenced*: it rejects
+/// calls, discards the state that other nodes have taken over, and joins again under a new node id.
+///
+/// | State | Calls are | Next |
+/// | --- | --- | --- |
+/// | joining | rejected | alive once the session is stored |
+/// | alive | served | unconfirmed if the lease is not renewed in time; fenced if it has ended |
+/// | unconfirmed | rejected | alive if a keepalive succeeds; fenced if the lease has ended |
+/// | fenced | rejected | joining once [Listener#fence] completes |
+///
+/// Thread-safe. The listener is called on the keeper's event loop.
+public final class SessionKeeper {
+  private static final Logger log = LoggerFactory.getLogger(SessionKeeper.class);
+  private static final int MAILBOX_CAPACITY = 4096;
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(500));
+
+  /// An evicted process is probably still unreachable, and would delay every DDL again.
+  private static final Duration DELAY_AFTER_EVICTION = Duration.ofSeconds(10);
+
+  /// The process's reactions to the start and the end of a session. The calls alternate.
+  public interface Listener {
+    /// Prepares to serve under a stored session. Calls are rejected until this returns.
+    void onJoined(Session session);
+
+    /// Discards all state that was valid only under the lost session.
+    ///
+    /// @return completes when the process may join again
+    CompletableFuture<?> fence();
+  }
+
+  private final MetaStore meta;
+  private final Threads threads;
+  private final Duration ttl;
+  private final List<Role> roles;
+  private final Listener listener;
+
+  /// Separate from the loop of the watches, whose bursts must not delay keepalives.
+  private final Loop loop;
+
+  private final Executor executor;
+  private final CompletableFuture<Void> joined = new CompletableFuture<>();
+  private volatile @Nullable Session session;
+  private volatile NodeId id;
+  private volatile String address = "";
+  private volatile boolean rejoins = true;
+
+  @GuardedBy("this")
+  private boolean left;
+
+  /// Creates a keeper whose first session has the id `firstId`, from [Session#newNodeId].
+  public SessionKeeper(
+      MetaStore meta,
+      Threads threads,
+      Duration ttl,
+      NodeId firstId,
+      List<Role> roles,
+      Listener listener) {
+    this.meta = meta;
+    this.threads = threads;
+    this.ttl = ttl;
+    this.id = firstId;
+    this.roles = List.copyOf(roles);
+    this.listener = listener;
+    this.loop = threads.loop("cluster/session", MAILBOX_CAPACITY);
+    this.executor = LoopTimeouts.unlessClosed(loop);
+  }
+
+  /// Joins the cluster, retrying until the first session is stored.
+  ///
+  /// @param internalAddress the `host:port` at which other members reach this process
+  public CompletableFuture<Void> start(String internalAddress) {
+    address = internalAddress;
+    join(CompletableFuture.completedFuture(id), /* attempt= */ 0);
+    return joined;
+  }
+
+  /// Each attempt has its own id, because a failed one may have been visible to other members.
+  private void join(CompletableFuture<NodeId> newId, int attempt) {
+    newId
+        .thenCompose(
+            node -> Session.open(meta, threads, loop, new Member(node, roles, address), ttl))
+        .whenComplete((opened, failure) -> {
+          if (failure != null) {
+            onJoinFailed(attempt, failure);
+          } else if (rejoins) {
+            executor.execute(() -> onOpened(opened));
+          } else {
+            opened.close();
+          }
+        });
+  }
+
+  private void onJoinFailed(int attempt, Throwable failure) {
+    if (attempt % 20 == 0 && rejoins) {
+      log.atWarn()
+          .log("failed to join the cluster, retrying: {}", Futures.unwrap(failure).getMessage());
+    }
+    joinAfter(BACKOFF.delay(attempt), attempt + 1);
+  }
+
+  private void joinAfter(Duration delay, int attempt) {
+    threads
+        .timers()
+        .after(
+            delay,
+            executor,
+            () -> {
+              if (rejoins) {
+                join(Session.newNodeId(meta), attempt);
+              }
+            });
+  }
+
+  private synchronized void onOpened(Session opened) {
+    if (left) {
+      opened.close();
+      return;
+    }
+    id = opened.member().node();
+    listener.onJoined(opened);
+    session = opened;
+    opened.lost().whenComplete((_, cause) -> abandon(opened, cause));
+    if (!joined.complete(null)) {
+      log.atInfo().addKeyValue("node", id).log("rejoined the cluster");
+    }
+  }
+
+  /// Ends `lost` and joins again, unless that session has already been replaced.
+  public void abandon(Session lost, Throwable cause) {
+    executor.execute(() -> fence(lost, Futures.unwrap(cause)));
+  }
+
+  private synchronized void fence(Session lost, Throwable cause) {
+    if (session != lost || left) {
+      return;
+    }
+    session = null;
+    lost.close();
+    log.atWarn()
+        .addKeyValue("node", id)
+        .log("left the cluster and will rejoin under a new node id: {}", cause.getMessage());
+    Duration delay = lost.wasEvicted() ? DELAY_AFTER_EVICTION : Duration.ZERO;
+    listener.fence().whenComplete((_, _) -> joinAfter(delay, /* attempt= */ 0));
+  }
+
+  /// Returns the id of the current or most recent session.
+  public NodeId id() {
+    return id;
+  }
+
+  /// Returns whether the session is registered and guaranteed not to have expired.
+  public boolean isAlive() {
+    Session current = session;
+    return current != null && current.isAlive();
+  }
+
+  /// Returns whether [#markStopping] or [#leave] has been called.
+  public boolean isStopping() {
+    return !rejoins;
+  }
+
+  /// Announces that this process is draining. From now on it does not rejoin.
+  ///
+  /// @return completes when the announcement is stored, and fails without a session
+  public CompletableFuture<?> markStopping() {
+    rejoins = false;
+    Session current = session;
+    return current == null
+        ? CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_UNAVAILABLE))
+        : current.markStopping();
+  }
+
+  /// Revokes the session for good. The listener is not called afterwards. Idempotent.
+  ///
+  /// @return completes when the store has responded, and never fails
+  public CompletableFuture<Void> leave() {
+    rejoins = false;
+    Session current;
+    synchronized (this) {
+      left = true;
+      current = session;
+    }
+    return current == null ? CompletableFuture.completedFuture(null) : current.close();
+  }
+}

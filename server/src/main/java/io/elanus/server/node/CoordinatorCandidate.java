@@ -1,0 +1,241 @@
+package io.elanus.server.node;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Loop;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.server.cluster.ChannelRouter;
+import io.elanus.server.cluster.Connector;
+import io.elanus.server.cluster.LeaderElection;
+import io.elanus.server.cluster.LeaderRouter;
+import io.elanus.server.cluster.Membership;
+import io.elanus.server.cluster.Role;
+import io.elanus.server.cluster.SessionGuard;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.wire.service.BroadcastService;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ServiceRegistry;
+import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TsoService;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A [Coordinator] and its candidacy in the leader election. It serves at most one term: a process
+/// that loses the leadership or its session closes its candidate and creates another.
+///
+/// Calls to and from the coordinator are rejected unless it holds the leadership.
+///
+/// Thread-safe.
+final class CoordinatorCandidate implements AutoCloseable {
+  /// The services of a coordinator, by their interface.
+  static final Map<Class<?>, Function<Coordinator, Object>> SERVICES = new LinkedHashMap<>();
+
+  static {
+    SERVICES.put(TsoService.class, Coordinator::tso);
+    SERVICES.put(CatalogService.class, Coordinator::catalog);
+    SERVICES.put(DataCoordService.class, Coordinator::dataCoord);
+    SERVICES.put(BroadcastService.class, Coordinator::acks);
+    SERVICES.put(QueryCoordService.class, Coordinator::queryCoord);
+  }
+
+  private final ClusterProcess.Host host;
+  private final StorageBackends storage;
+  private final Loop loop;
+  private final Membership members;
+  private final Coordinator coordinator;
+
+  /// Records the coordinator's meters, so that they can be unregistered for its successor.
+  private final CompositeMeterRegistry metrics = new CompositeMeterRegistry();
+
+  private final CompletableFuture<Void> lost = new CompletableFuture<>();
+  private final AtomicLong nextCall = new AtomicLong();
+  private final ConcurrentSkipListMap<Long, Runnable> abortsByCall = new ConcurrentSkipListMap<>();
+  private final AtomicInteger runningDdl = new AtomicInteger();
+  private volatile @Nullable LeaderElection election;
+  private volatile boolean recovered;
+  private volatile boolean acceptsDdl = true;
+  private volatile boolean resigned;
+
+  /// Creates a candidate that does nothing until [#campaign]. It has a [Membership] of its own, so
+  /// that the coordinator's listeners end with it.
+  CoordinatorCandidate(
+      ClusterProcess.Host host,
+      StorageBackends storage,
+      NodeSettings settings,
+      Connector connector,
+      Loop loop,
+      ChannelRouter router) {
+    this.host = host;
+    this.storage = storage;
+    this.loop = loop;
+    this.members = new Membership(storage.meta(), host.threads(), loop, connector);
+    metrics.add(host.metrics());
+    this.coordinator =
+        new Coordinator(
+            new CoordinatorDeps(
+                new CoordinatorDeps.Environment(
+                    host.threads(), host.threads().clock(), host.rng(), metrics, host.tracer()),
+                new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
+                new CoordinatorDeps.Nodes(
+                    nodes(Role.STREAMING_NODE, StreamingService.class),
+                    nodes(Role.STREAMING_NODE, DelegatorService.class),
+                    nodes(Role.QUERY_NODE, QueryNodeService.class),
+                    nodes(Role.DATA_NODE, DataNodeService.class),
+                    nodes(Role.PROXY, ProxyCacheService.class)),
+                SessionGuard.guard(StreamingService.class, router, this::isElected),
+                this::isElected,
+                settings.coord().coord()),
+            settings.coord().options().withMemoryBudget(host.memory()));
+  }
+
+  /// A coordinator that wakes from a pause must not give orders that contradict its successor's.
+  private <S> ServiceRegistry<S> nodes(Role role, Class<S> service) {
+    return members.registry(
+        role, service, client -> SessionGuard.guard(service, client, this::isElected));
+  }
+
+  /// Joins the election as `self`, and starts the coordinator after winning it.
+  ///
+  /// @return fails when the leadership is lost or recovery fails, and never completes normally
+  CompletableFuture<Void> campaign(NodeId self, Duration ttl) {
+    LeaderElection joined = new LeaderElection(storage.meta(), host.threads(), loop, self, ttl);
+    election = joined;
+    CompletableFuture.anyOf(joined.lost(), coordinator.lost())
+        .whenComplete((_, cause) -> fail(cause));
+    members
+        .start()
+        .thenCompose(_ -> joined.campaign())
+        .thenCompose(_ -> coordinator.start())
+        .whenComplete((_, failure) -> {
+          if (failure == null) {
+            recovered = true;
+          } else {
+            fail(failure);
+          }
+        });
+    return lost;
+  }
+
+  private void fail(Throwable cause) {
+    if (!resigned) {
+      lost.completeExceptionally(cause);
+    }
+  }
+
+  Coordinator coordinator() {
+    return coordinator;
+  }
+
+  private boolean isElected() {
+    LeaderElection joined = election;
+    return joined != null && !resigned && joined.isHeld();
+  }
+
+  /// Returns whether this is the active coordinator and it has finished recovery.
+  boolean isActive() {
+    return recovered && isElected();
+  }
+
+  /// Runs a call to one of [#SERVICES], or rejects it with `SERVICE_NOT_READY` so that the caller
+  /// retries with the next leader.
+  CompletableFuture<?> serve(
+      Class<?> service, Object[] arguments, Function<Object, CompletableFuture<?>> call) {
+    boolean isDdl = arguments[1] instanceof DdlRequest;
+    // Counted before the check, so that a handover either rejects the call or waits for it.
+    runningDdl.addAndGet(isDdl ? 1 : 0);
+    CompletableFuture<?> response;
+    try {
+      response =
+          isElected() && (acceptsDdl || !isDdl)
+              ? call.apply(Objects.requireNonNull(SERVICES.get(service)).apply(coordinator))
+              : CompletableFuture.failedFuture(notLeader());
+    } catch (RuntimeException e) {
+      response = CompletableFuture.failedFuture(e);
+    }
+    if (isDdl) {
+      response.whenComplete((_, _) -> runningDdl.decrementAndGet());
+    }
+    return response.isDone() && !response.isCompletedExceptionally()
+        ? response
+        : abortOnResignation(response, LeaderRouter.isIdempotent(arguments));
+  }
+
+  /// A closed coordinator drops its pending work, so the calls that wait for it must be ended.
+  private CompletableFuture<?> abortOnResignation(
+      CompletableFuture<?> response, boolean retriable) {
+    CompletableFuture<Object> result = new CompletableFuture<>();
+    Runnable abort = () -> result.completeExceptionally(retriable ? notLeader() : outcomeUnknown());
+    long key = nextCall.incrementAndGet();
+    abortsByCall.put(key, abort);
+    response.whenComplete((value, failure) -> {
+      abortsByCall.remove(key);
+      if (failure == null) {
+        result.complete(value);
+      } else if (retriable && !isElected()) {
+        abort.run();
+      } else {
+        result.completeExceptionally(failure);
+      }
+    });
+    if (resigned) {
+      abort.run();
+    }
+    return result;
+  }
+
+  private static DbException notLeader() {
+    return DbException.withMessageSuffix(
+        ErrorCode.SERVICE_NOT_READY, "this process is not the active coordinator");
+  }
+
+  private static DbException outcomeUnknown() {
+    return DbException.withMessageSuffix(
+        ErrorCode.SERVICE_UNAVAILABLE,
+        "the coordinator changed while the request was running; it may or may not take effect");
+  }
+
+  /// Leaves new DDL requests to the next leader and returns whether all earlier ones have finished.
+  boolean finishDdl() {
+    acceptsDdl = false;
+    return runningDdl.get() == 0;
+  }
+
+  /// Gives up the leadership or the candidacy and ends the calls in flight. Does not block.
+  void resign() {
+    resigned = true;
+    LeaderElection joined = election;
+    if (joined != null) {
+      joined.close();
+    }
+    abortsByCall.values().forEach(Runnable::run);
+    abortsByCall.clear();
+  }
+
+  /// Resigns and stops the coordinator, blocking until its event loops have drained. Idempotent.
+  @Override
+  public void close() {
+    resign();
+    coordinator.close();
+    members.close();
+    metrics.getMeters().forEach(meter -> host.metrics().removeByPreFilterId(meter.getId()));
+    metrics.clear();
+  }
+}

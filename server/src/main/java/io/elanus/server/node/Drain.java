@@ -1,0 +1,80 @@
+package io.elanus.server.node;
+
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The waits of one graceful stop, which share a deadline and report their progress in the log.
+///
+/// Thread-safe. Conditions are evaluated on the given executor.
+final class Drain {
+  private static final Logger log = LoggerFactory.getLogger(Drain.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+  private static final int POLLS_PER_REPORT = 500;
+
+  private final Threads threads;
+  private final Executor executor;
+  private final Deadline deadline;
+
+  Drain(Threads threads, Executor executor, Duration timeout) {
+    this.threads = threads;
+    this.executor = executor;
+    this.deadline = Deadline.after(threads.clock(), timeout);
+  }
+
+  /// Waits until `isDone`, or until the drain's deadline. The future never fails.
+  ///
+  /// @param goal completes the sentence "waiting for"
+  CompletableFuture<Void> await(String goal, BooleanSupplier isDone) {
+    return await(goal, isDone, deadline);
+  }
+
+  /// Like [#await(String, BooleanSupplier)], but for no longer than `limit`.
+  CompletableFuture<Void> await(String goal, BooleanSupplier isDone, Duration limit) {
+    return await(goal, isDone, deadline.earlier(Deadline.after(threads.clock(), limit)));
+  }
+
+  private CompletableFuture<Void> await(String goal, BooleanSupplier isDone, Deadline until) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    executor.execute(() -> poll(goal, isDone, until, done, /* polls= */ 1));
+    return done;
+  }
+
+  private void poll(
+      String goal,
+      BooleanSupplier isDone,
+      Deadline until,
+      CompletableFuture<Void> done,
+      int polls) {
+    if (isDone.getAsBoolean()) {
+      done.complete(null);
+    } else if (until.hasPassed(threads.clock())) {
+      log.atWarn().log("draining: gave up waiting for {}", goal);
+      done.complete(null);
+    } else {
+      if (polls % POLLS_PER_REPORT == 0) {
+        log.atInfo()
+            .addKeyValue("secondsLeft", until.remaining(threads.clock()).toSeconds())
+            .log("draining: waiting for {}", goal);
+      }
+      threads
+          .timers()
+          .after(POLL_INTERVAL, executor, () -> poll(goal, isDone, until, done, polls + 1));
+    }
+  }
+
+  /// Waits for `delay`, or until the drain's deadline.
+  CompletableFuture<Void> pause(Duration delay) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    Duration left = deadline.remaining(threads.clock());
+    threads
+        .timers()
+        .after(delay.compareTo(left) < 0 ? delay : left, executor, () -> done.complete(null));
+    return done;
+  }
+}

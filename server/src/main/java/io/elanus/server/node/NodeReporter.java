@@ -1,0 +1,54 @@
+package io.elanus.server.node;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.server.cluster.Role;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.NodeService;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/// Describes this process for CheckHealth and GetMetrics.
+///
+/// Thread-safe.
+///
+/// @param address returns the `host:port` at which the process is reached
+/// @param blocking reads the operating system's figures
+record NodeReporter(
+    NodeStatus status, List<Role> roles, Supplier<String> address, Executor blocking)
+    implements NodeService {
+
+  @Override
+  public CompletableFuture<NodeReport> describe(CallContext context, DescribeNode request) {
+    Coordinator active = status.activeCoordinator();
+    CompletableFuture<List<String>> clusterProblems =
+        active == null ? CompletableFuture.completedFuture(List.of()) : active.problems();
+    return clusterProblems.thenApplyAsync(
+        found ->
+            new NodeReport(
+                status.id(),
+                roles.stream().map(Role::label).toList(),
+                address.get(),
+                active != null,
+                status.problems(),
+                found,
+                resources()),
+        blocking);
+  }
+
+  private static Resources resources() {
+    OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+    Runtime jvm = Runtime.getRuntime();
+    return new Resources(
+        BuildVersion.PRODUCT,
+        ManagementFactory.getRuntimeMXBean().getStartTime(),
+        jvm.availableProcessors(),
+        100 * Math.max(0, system.getProcessCpuLoad()),
+        system.getTotalMemorySize(),
+        Objects.requireNonNullElse(NodeStateCollector.residentBytes(), jvm.totalMemory()));
+  }
+}

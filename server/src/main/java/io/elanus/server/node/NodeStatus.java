@@ -1,0 +1,30 @@
+package io.elanus.server.node;
+
+import io.elanus.base.id.NodeId;
+import io.elanus.role.coord.Coordinator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The changing state of a server, from which its health checks and reports are derived.
+///
+/// Thread-safe. No method blocks.
+interface NodeStatus {
+  /// Returns the current node id.
+  NodeId id();
+
+  /// Returns this process's coordinator if it is the active one, and otherwise null.
+  @Nullable Coordinator activeCoordinator();
+
+  /// Returns whether the process is draining.
+  default boolean isStopping() {
+    return false;
+  }
+
+  /// Returns the reasons for which the process can serve nothing; empty if it can serve.
+  List<String> problems();
+
+  /// Returns the outages of other roles that keep this process from serving some requests.
+  default List<String> outages() {
+    return List.of();
+  }
+}
