@@ -1,8 +1,8 @@
 /// Cluster membership, leader election and request routing.
 ///
 /// A process registers a [Session], which a [SessionKeeper] replaces when it is lost, and discovers
-/// its peers through [Membership]. Coordinators compete in a [LeaderElection]. [LeaderRouter] routes
-/// calls to the active coordinator, and [ChannelRouter] to the owner of a PChannel.
+/// its peers through [Membership]. Coordinators compete in a [LeaderElection]. [LeaderRouter]
+/// routes calls to the active coordinator, and [ChannelRouter] to the owner of a PChannel.
 ///
 /// Invariants:
 ///

@@ -2,8 +2,6 @@ package io.elanus.adapter.etcd;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.KV;
-import io.etcd.jetcd.Lease;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.support.CloseableClient;
@@ -19,10 +17,8 @@ final class ClientEpoch implements AutoCloseable {
   private static final long TTL_S = 60;
   private static final ByteSequence EMPTY_VALUE = EtcdKeys.bytes("");
 
-  private final KV kv;
-  private final Lease leases;
+  private final EtcdConnection connection;
   private final ByteSequence key;
-  private final TxnPipeline.RequestSender sender;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -35,11 +31,9 @@ final class ClientEpoch implements AutoCloseable {
   private record ActiveLease(long lease, CloseableClient keepAlive) {}
 
   /// Creates an epoch that is written lazily to `key`, which must be unique to this client.
-  ClientEpoch(KV kv, Lease leases, ByteSequence key, TxnPipeline.RequestSender sender) {
-    this.kv = kv;
-    this.leases = leases;
+  ClientEpoch(EtcdConnection connection, ByteSequence key) {
+    this.connection = connection;
     this.key = key;
-    this.sender = sender;
   }
 
   ByteSequence key() {
@@ -75,8 +69,8 @@ final class ClientEpoch implements AutoCloseable {
   }
 
   private CompletableFuture<Long> grantAndWrite() {
-    return sender
-        .sendWithTimeout(() -> leases.grant(TTL_S))
+    return connection
+        .send(client -> client.getLeaseClient().grant(TTL_S))
         .thenCompose(grant -> write(startKeepAlive(grant.getID())));
   }
 
@@ -96,7 +90,8 @@ final class ClientEpoch implements AutoCloseable {
             onLeaseLost(lease);
           }
         };
-    ActiveLease current = new ActiveLease(lease, leases.keepAlive(lease, observer));
+    ActiveLease current =
+        new ActiveLease(lease, connection.client().getLeaseClient().keepAlive(lease, observer));
     synchronized (lock) {
       activeLease = current;
     }
@@ -114,8 +109,8 @@ final class ClientEpoch implements AutoCloseable {
 
   private CompletableFuture<Long> write(ActiveLease lease) {
     PutOption option = PutOption.builder().withLeaseId(lease.lease).build();
-    return sender
-        .sendWithTimeout(() -> kv.put(key, EMPTY_VALUE, option))
+    return connection
+        .send(client -> client.getKVClient().put(key, EMPTY_VALUE, option))
         .thenApply(written -> {
           long current = written.getHeader().getRevision();
           synchronized (lock) {
@@ -135,7 +130,7 @@ final class ClientEpoch implements AutoCloseable {
     }
     if (lease != null) {
       lease.keepAlive.close();
-      leases.revoke(lease.lease);
+      connection.client().getLeaseClient().revoke(lease.lease);
     }
   }
 }

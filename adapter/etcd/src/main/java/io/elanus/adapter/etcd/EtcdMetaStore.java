@@ -2,10 +2,8 @@ package io.elanus.adapter.etcd;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
-import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.LeaseId;
@@ -26,21 +24,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A [MetaStore] on etcd 3.4 or later, using jetcd.
 ///
-/// Transactions are ordered and batched by a [TxnPipeline]. Every request has a timeout. A
-/// transaction whose response is lost fails with IO_FAILED, is not resent, and cannot take effect
-/// after a later transaction. Ranges are read in pages at a single revision. Leases outlive the
-/// process until they expire; etcd measures them in whole seconds and enforces a minimum.
+/// Transactions are ordered and batched by a [TxnPipeline]. Every request has a timeout, and an
+/// [EtcdConnection] fails over between members. A transaction whose response is lost fails with
+/// IO_FAILED, is not resent, and cannot take effect after a later transaction. Ranges are read in
+/// pages at a single revision. Leases outlive the process until they expire; etcd measures them in
+/// whole seconds and enforces a minimum.
 ///
 /// Thread-safe. Futures complete on jetcd's threads, so continuations must not block.
 public final class EtcdMetaStore implements MetaStore {
@@ -51,25 +51,27 @@ public final class EtcdMetaStore implements MetaStore {
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
   private final EtcdConfig config;
-  private final Threads threads;
   private final EtcdKeys keys;
-  private final Client client;
+  private final EtcdConnection connection;
+  private final Set<EtcdWatch> watches = ConcurrentHashMap.newKeySet();
   private final ClientEpoch epoch;
   private final TxnPipeline txns;
   private volatile boolean closed;
 
-  private EtcdMetaStore(EtcdConfig config, Threads threads, Rng rng, Client client) {
+  private EtcdMetaStore(EtcdConfig config, Threads threads, Rng rng, ClientBuilder builder) {
     this.config = config;
-    this.threads = threads;
     this.keys = new EtcdKeys(config.root());
-    this.client = client;
+    this.connection =
+        new EtcdConnection(
+            config,
+            threads,
+            rng.nextInt(config.uris().size()),
+            endpoint -> builder.copy().endpoints(endpoint).build(),
+            () -> watches.forEach(EtcdWatch::resume));
     String epochKey =
         config.rootPath() + "/clients/" + String.format(Locale.ROOT, "%016x", rng.nextLong());
-    TxnPipeline.RequestSender sender = this::sendWithTimeout;
-    this.epoch =
-        new ClientEpoch(
-            client.getKVClient(), client.getLeaseClient(), EtcdKeys.bytes(epochKey), sender);
-    this.txns = new TxnPipeline(client.getKVClient(), keys, epoch, sender);
+    this.epoch = new ClientEpoch(connection, EtcdKeys.bytes(epochKey));
+    this.txns = new TxnPipeline(connection, keys, epoch);
   }
 
   /// Creates a store that connects lazily. Requests fail with IO_FAILED while etcd is unreachable.
@@ -78,7 +80,6 @@ public final class EtcdMetaStore implements MetaStore {
   public static EtcdMetaStore open(EtcdConfig config, Threads threads, Rng rng) {
     ClientBuilder builder =
         Client.builder()
-            .endpoints(config.uris())
             .maxInboundMessageSize(MAX_RESPONSE_BYTES)
             .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(PING_TIMEOUT)
@@ -87,39 +88,7 @@ public final class EtcdMetaStore implements MetaStore {
     if (config.authEnabled()) {
       builder.user(EtcdKeys.bytes(config.userName())).password(EtcdKeys.bytes(config.password()));
     }
-    return new EtcdMetaStore(config, threads, rng, builder.build());
-  }
-
-  /// Sends `request` and fails it with IO_FAILED if the request timeout elapses.
-  private <T> CompletableFuture<T> sendWithTimeout(Supplier<CompletableFuture<T>> request) {
-    if (closed) {
-      return CompletableFuture.failedFuture(EtcdErrors.closed());
-    }
-    CompletableFuture<T> response = new CompletableFuture<>();
-    Timers.Cancellable timer =
-        threads
-            .timers()
-            .after(
-                config.requestTimeout(),
-                Runnable::run,
-                () ->
-                    response.completeExceptionally(
-                        EtcdErrors.timedOut(config.endpoints(), config.requestTimeout())));
-    CompletableFuture<T> sent;
-    try {
-      sent = request.get();
-    } catch (RuntimeException e) {
-      sent = CompletableFuture.failedFuture(e);
-    }
-    sent.whenComplete((result, failure) -> {
-      timer.cancel();
-      if (failure == null) {
-        response.complete(result);
-      } else {
-        response.completeExceptionally(Futures.unwrap(failure));
-      }
-    });
-    return response;
+    return new EtcdMetaStore(config, threads, rng, builder);
   }
 
   private static <T> CompletableFuture<T> translateErrors(CompletableFuture<T> result) {
@@ -149,7 +118,7 @@ public final class EtcdMetaStore implements MetaStore {
             .withRevision(revision)
             .build();
     CompletableFuture<GetResponse> read =
-        sendWithTimeout(() -> client.getKVClient().get(keys.rangeStart(rest), option));
+        connection.send(client -> client.getKVClient().get(keys.rangeStart(rest), option));
     return translateErrors(read)
         .thenCompose(response -> {
           response.getKvs().forEach(entry -> found.add(keys.entry(entry)));
@@ -187,13 +156,15 @@ public final class EtcdMetaStore implements MetaStore {
             keys,
             new WatchQueue(executor, listener),
             (revision, attempt) ->
-                client
+                connection
+                    .client()
                     .getWatchClient()
                     .watch(keys.rangeStart(range), option.withRevision(revision).build(), attempt));
+    watches.add(watch);
+    watch.closed().thenRun(() -> watches.remove(watch));
     CompletableFuture<Watch> started =
-        sendWithTimeout(() -> {
-          // Revision 0 means the current one.
-          watch.start(0);
+        connection.send(_ -> {
+          watch.resume();
           return watch.started();
         });
     return translateErrors(started)
@@ -211,20 +182,21 @@ public final class EtcdMetaStore implements MetaStore {
     }
     // Rounds up to whole seconds.
     long seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
-    return translateErrors(sendWithTimeout(() -> client.getLeaseClient().grant(seconds)))
+    return translateErrors(connection.send(client -> client.getLeaseClient().grant(seconds)))
         .thenApply(grant -> new LeaseId(grant.getID()));
   }
 
   @Override
   public CompletableFuture<Void> keepAlive(LeaseId lease) {
     return translateErrors(
-            sendWithTimeout(() -> client.getLeaseClient().keepAliveOnce(lease.value())))
+            connection.send(client -> client.getLeaseClient().keepAliveOnce(lease.value())))
         .thenAccept(_ -> {});
   }
 
   @Override
   public CompletableFuture<Void> revokeLease(LeaseId lease) {
-    return sendWithTimeout(() -> client.getLeaseClient().revoke(lease.value()))
+    return connection
+        .send(client -> client.getLeaseClient().revoke(lease.value()))
         .thenAccept(_ -> {})
         .exceptionallyCompose(failure ->
             EtcdErrors.isLeaseNotFound(failure)
@@ -246,6 +218,6 @@ public final class EtcdMetaStore implements MetaStore {
     }
     closed = true;
     epoch.close();
-    client.close();
+    connection.close();
   }
 }

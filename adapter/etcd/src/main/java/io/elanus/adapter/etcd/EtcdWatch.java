@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// class handles the remaining case. If the missed revisions have been compacted, the watch is
 /// reported as lost.
 ///
-/// Thread-safe, provided that jetcd invokes the callbacks sequentially.
+/// Thread-safe: the revisions are guarded by `this`, which is not held while calling jetcd.
 final class EtcdWatch implements Watch {
   private final EtcdKeys keys;
   private final WatchQueue queue;
   private final WatchStarter starter;
   private final CompletableFuture<Watch> started = new CompletableFuture<>();
+  private final CompletableFuture<Void> closing = new CompletableFuture<>();
   private volatile io.etcd.jetcd.Watch.@Nullable Watcher watcher;
   private volatile @Nullable Attempt current;
   private volatile long startRevision;
@@ -46,12 +47,24 @@ final class EtcdWatch implements Watch {
     return started;
   }
 
-  void start(long revision) {
+  /// Returns a future that completes when the watch is closed.
+  CompletableFuture<Void> closed() {
+    return closing;
+  }
+
+  /// Starts a jetcd watch after the last delivered revision, in place of the previous one.
+  void resume() {
     Attempt attempt = new Attempt();
-    current = attempt;
+    long revision;
+    synchronized (this) {
+      current = attempt;
+      revision = started.isDone() ? seenRevision + 1 : 0;
+    }
     io.etcd.jetcd.Watch.Watcher running = starter.start(revision, attempt);
-    watcher = running;
-    if (closed) {
+    if (attempt == current) {
+      watcher = running;
+    }
+    if (closed || attempt != current) {
       running.close();
     }
   }
@@ -60,8 +73,10 @@ final class EtcdWatch implements Watch {
   private final class Attempt implements io.etcd.jetcd.Watch.Listener {
     @Override
     public void onNext(WatchResponse response) {
-      if (this == current) {
-        onResponse(response);
+      synchronized (EtcdWatch.this) {
+        if (this == current) {
+          onResponse(response);
+        }
       }
     }
 
@@ -115,7 +130,7 @@ final class EtcdWatch implements Watch {
       return;
     }
     if (started.isDone() && String.valueOf(failure.getMessage()).contains("channel closed")) {
-      start(seenRevision + 1); // A broken write has no specific status code.
+      resume(); // A broken write has no specific status code.
     } else {
       terminate(EtcdErrors.translate(failure));
     }
@@ -136,6 +151,7 @@ final class EtcdWatch implements Watch {
   @Override
   public void close() {
     closed = true;
+    closing.complete(null);
     queue.close();
     io.etcd.jetcd.Watch.Watcher running = watcher;
     if (running != null) {

@@ -6,7 +6,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.TxnResult;
 import io.etcd.jetcd.ByteSequence;
-import io.etcd.jetcd.KV;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
@@ -14,7 +13,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends transactions to etcd in submission order. One request is in flight at a time, and it
@@ -28,15 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class TxnPipeline {
   private static final int MAX_WAITING = 65_536;
 
-  /// Sends an etcd request with the configured timeout.
-  interface RequestSender {
-    <T> CompletableFuture<T> sendWithTimeout(Supplier<CompletableFuture<T>> request);
-  }
-
-  private final KV kv;
+  private final EtcdConnection connection;
   private final EtcdKeys keys;
   private final ClientEpoch epoch;
-  private final RequestSender sender;
   private final Object lock = new Object();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
 
@@ -56,11 +48,10 @@ final class TxnPipeline {
 
   private record PendingTxn(Txn txn, CompletableFuture<TxnResult> result) {}
 
-  TxnPipeline(KV kv, EtcdKeys keys, ClientEpoch epoch, RequestSender sender) {
-    this.kv = kv;
+  TxnPipeline(EtcdConnection connection, EtcdKeys keys, ClientEpoch epoch) {
+    this.connection = connection;
     this.keys = keys;
     this.epoch = epoch;
-    this.sender = sender;
   }
 
   CompletableFuture<TxnResult> submit(Txn txn) {
@@ -117,8 +108,10 @@ final class TxnPipeline {
 
   private CompletableFuture<TxnResponse> send(TxnBatch batch, long revision) {
     ByteSequence key = epoch.key();
-    return sender.sendWithTimeout(() ->
-        kv.txn()
+    return connection.sendOnce(client ->
+        client
+            .getKVClient()
+            .txn()
             .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(revision)))
             .Then(batch.operations())
             .commit());

@@ -10,6 +10,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.LeaseId;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.PersistentMetaStoreContract;
 import io.elanus.engine.storage.meta.Txn;
@@ -21,6 +22,10 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.GetOption;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,10 +36,13 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -248,6 +256,88 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
       assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED);
       assertThat(e.isRetriable()).isTrue();
       return false;
+    }
+  }
+
+  /// Stands in for a member of the cluster by relaying to the server, until it is frozen.
+  private static final class Relay implements AutoCloseable {
+    final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    final AtomicLong relayedBytes = new AtomicLong();
+    volatile boolean frozen;
+
+    Relay(Executor executor) throws IOException {
+      executor.execute(() -> accept(executor));
+    }
+
+    private void accept(Executor executor) {
+      try {
+        while (true) {
+          Socket from = listener.accept();
+          Socket to =
+              new Socket(
+                  listener.getInetAddress(), URI.create("//" + server().endpoint()).getPort());
+          sockets.addAll(List.of(from, to));
+          executor.execute(() -> copy(from, to));
+          executor.execute(() -> copy(to, from));
+        }
+      } catch (IOException e) {
+        frozen = true; // Closed.
+      }
+    }
+
+    private void copy(Socket from, Socket to) {
+      byte[] buffer = new byte[4096];
+      try {
+        for (int n; (n = from.getInputStream().read(buffer)) > 0 && !frozen; ) {
+          relayedBytes.addAndGet(n);
+          to.getOutputStream().write(buffer, 0, n);
+        }
+      } catch (IOException e) {
+        return; // Closed by either side.
+      }
+    }
+
+    String endpoint() {
+      return "127.0.0.1:" + listener.getLocalPort();
+    }
+
+    @Override
+    public void close() throws IOException {
+      listener.close();
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  /// The request timeout is shorter than gRPC's keepalive, so only the failover can save a request.
+  @Test
+  void movesRequestsAndWatchesAwayFromFrozenMember() throws Exception {
+    SystemThreads system = Objects.requireNonNull(systemThreads);
+    try (Relay first = new Relay(system.blocking("relay"));
+        Relay second = new Relay(system.blocking("relay"))) {
+      EtcdConfig config =
+          ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "8s")))
+              .withLocation(first.endpoint() + "," + second.endpoint(), root);
+      try (MetaStore client = EtcdMetaStore.open(config, system, new Rng(1))) {
+        ConcurrentListener seen = new ConcurrentListener();
+        await(client.watch("w/", system.loop("watcher", 100), seen));
+        LeaseId lease = await(client.grantLease(Duration.ofMinutes(1)));
+        long before = first.relayedBytes.get();
+        await(client.txn(Txn.put("large", new byte[100_000])));
+        (first.relayedBytes.get() - before >= 100_000 ? first : second).frozen = true;
+
+        await(store.txn(Txn.put("w/missed", bytes("1"))));
+        await(client.keepAlive(lease));
+        assertThat(await(client.txn(Txn.put("w/later", bytes("2")))).succeeded()).isTrue();
+
+        while (seen.events.size() < 2) {
+          assertThat(seen.losses).isEmpty();
+          pause(Duration.ofMillis(5));
+        }
+        assertThat(seen.events).extracting(WatchEvent::key).containsExactly("w/missed", "w/later");
+      }
     }
   }
 

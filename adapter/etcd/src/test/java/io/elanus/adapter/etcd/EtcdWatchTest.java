@@ -41,7 +41,7 @@ final class EtcdWatchTest {
               attempts.add(attempt);
               return new ClosedWatcher();
             });
-    watch.start(0);
+    watch.resume();
     attempts.getFirst().onNext(created(7));
 
     attempts.getFirst().onError(Status.UNKNOWN.withDescription("channel closed").asException());
