@@ -139,7 +139,7 @@ final class EtcdConnection implements AutoCloseable {
           }
           if (failure == null) {
             request.response.complete(result);
-          } else if (target == client) { // Otherwise the move has taken care of the request.
+          } else if (target.equals(client)) { // Otherwise the move has taken care of the request.
             request.response.completeExceptionally(Futures.unwrap(failure));
           }
         });
@@ -155,7 +155,7 @@ final class EtcdConnection implements AutoCloseable {
   }
 
   private synchronized void onResponse(Client from) {
-    if (from == client) {
+    if (from.equals(client)) {
       progress++;
     }
   }
