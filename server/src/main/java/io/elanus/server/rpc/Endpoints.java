@@ -141,7 +141,17 @@ final class Endpoints {
               "QueryCoordService/loadedSegments",
               QueryCoordService.ListLoadedSegments.class,
               QueryCoordService.LoadedSegmentList.class,
-              QueryCoordService::loadedSegments));
+              QueryCoordService::loadedSegments),
+          new Endpoint<>(
+              "QueryCoordService/balance",
+              QueryCoordService.BalanceSegments.class,
+              Done.class,
+              QueryCoordService::balance),
+          new Endpoint<>(
+              "QueryCoordService/unservedShards",
+              QueryCoordService.FindUnservedShards.class,
+              QueryCoordService.UnservedShards.class,
+              QueryCoordService::unservedShards));
 
   private static final List<Endpoint<StreamingService, ?, ?>> STREAMING =
       List.of(

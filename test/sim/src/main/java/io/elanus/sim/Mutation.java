@@ -62,6 +62,8 @@ enum Mutation {
   CACHES_ARE_NOT_INVALIDATED("R-11", 1),
   /// A proxy keeps serving after its session has expired.
   EXPIRED_PROXIES_KEEP_SERVING("R-11", 7),
+  /// The second replica's delegator does not pass deletes on to its sealed segments.
+  SECOND_REPLICA_MISSES_DELETES("R-15", 2),
   /// Reads do not wait for their guarantee timestamp.
   GUARANTEES_ARE_IGNORED("C-01", 4),
   /// Deletes do not reach sealed segments on other nodes.
@@ -147,8 +149,18 @@ enum Mutation {
           request instanceof UpdateView update
               ? withComponent(update, withoutLastSegment(update.view()))
               : request;
+      case SECOND_REPLICA_MISSES_DELETES ->
+          request instanceof UpdateView update && update.replica() == 1
+              ? withComponent(update, withAllDeletesLoaded(update.view()))
+              : request;
       default -> request;
     };
+  }
+
+  /// Returns a view that claims that its segments have all future deletes from delta logs.
+  private static QueryView withAllDeletesLoaded(QueryView view) {
+    return new QueryView(
+        view.version(), view.segments(), view.replaced(), HybridTs.MAX, view.readableFrom());
   }
 
   private static WalMessage withoutWriteId(WalMessage message) {

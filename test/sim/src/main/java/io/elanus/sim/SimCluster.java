@@ -104,6 +104,7 @@ final class SimCluster implements Deployment {
     add(new Slot("stream-b", Role.STREAMING_NODE));
     add(new Slot("query-a", Role.QUERY_NODE));
     add(new Slot("query-b", Role.QUERY_NODE));
+    add(new Slot("query-c", Role.QUERY_NODE));
     add(new Slot("data-a", Role.DATA_NODE));
     add(new Slot("proxy-a", Role.PROXY));
     add(new Slot("proxy-b", Role.PROXY));

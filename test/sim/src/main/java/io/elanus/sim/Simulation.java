@@ -21,6 +21,9 @@ public final class Simulation {
   /// Seeds divisible by this number simulate a standalone server; all others simulate a cluster.
   private static final int STANDALONE_EVERY = 3;
 
+  /// In a cluster, seeds divisible by this number load two replicas.
+  private static final int TWO_REPLICAS_EVERY = 2;
+
   private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration FAULT_DURATION = Duration.ofSeconds(15);
   private static final Duration MAX_HANDOVER_DELAY = Duration.ofMillis(1_500);
@@ -216,6 +219,7 @@ public final class Simulation {
   private CompletableFuture<?> setUp(SimClient client, ProxyApi proxy) {
     String database = SimClient.DATABASE;
     String name = SimClient.COLLECTION;
+    int replicas = deployment instanceof SimCluster && seed % TWO_REPLICAS_EVERY == 0 ? 2 : 1;
     Map<String, String> index =
         Map.of("index_type", "HNSW", "metric_type", "L2", "M", "8", "efConstruction", "40");
     return proxy
@@ -227,7 +231,7 @@ public final class Simulation {
         .thenCompose(_ ->
             proxy.ddl(
                 client.context(),
-                new DdlRequest.Load(database, name, List.of(), /* replicas= */ 0, List.of())))
+                new DdlRequest.Load(database, name, List.of(), replicas, List.of())))
         .thenCompose(_ -> client.readAll(KeyHistory.Level.STRONG));
   }
 

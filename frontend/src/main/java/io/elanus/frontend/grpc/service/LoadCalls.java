@@ -3,6 +3,7 @@ package io.elanus.frontend.grpc.service;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
 import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
@@ -27,9 +28,7 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 
 /// Handles the RPCs that load collections and report their load state and replicas.
 ///
@@ -173,8 +172,8 @@ final class LoadCalls {
         status -> GetReplicasResponse.newBuilder().setStatus(status).build());
   }
 
-  /// Replica IDs are synthetic, counting up from the collection ID. All replicas report the same
-  /// shard leaders.
+  /// Replica IDs are synthetic, counting up from the collection ID. A replica lists its QueryNodes,
+  /// but not the shard leaders, which all replicas have in common.
   private GetReplicasResponse replicas(
       CollectionId collection, QueryCoordService.ShardList shards, List<PartitionMeta> partitions) {
     GetReplicasResponse.Builder out =
@@ -189,27 +188,23 @@ final class LoadCalls {
       if (shards.loadedPartitions().size() < partitions.size()) {
         shards.loadedPartitions().forEach(id -> replica.addPartitionIds(id.value()));
       }
-      Set<Long> nodes = new LinkedHashSet<>();
-      for (QueryCoordService.Shard shard : shards.shards()) {
-        nodes.add(shard.leader().value());
-        replica.addShardReplicas(toShardReplica(shard, placement));
-      }
-      placement.nodes().forEach(node -> nodes.add(node.value()));
-      out.addReplicas(replica.addAllNodeIds(nodes));
+      placement.nodes().forEach(node -> replica.addNodeIds(node.value()));
+      placement.shards().forEach(shard -> replica.addShardReplicas(toShardReplica(shard)));
+      out.addReplicas(replica);
     }
     return out.build();
   }
 
   /// Reports this proxy's address for the leader, because the shard list has only node IDs.
-  private ShardReplica toShardReplica(
-      QueryCoordService.Shard shard, QueryCoordService.Replica replica) {
-    Set<Long> nodes = new LinkedHashSet<>(List.of(shard.leader().value()));
-    replica.nodes().forEach(node -> nodes.add(node.value()));
+  private ShardReplica toShardReplica(QueryCoordService.ReplicaShard served) {
+    QueryCoordService.Shard shard = served.shard();
+    // Without sealed segments, all rows are on the leader.
+    List<NodeId> nodes = served.nodes().isEmpty() ? List.of(shard.leader()) : served.nodes();
     return ShardReplica.newBuilder()
         .setLeaderID(shard.leader().value())
         .setLeaderAddr(localNode.address())
         .setDmChannelName(shard.vchannel().name())
-        .addAllNodeIds(nodes)
+        .addAllNodeIds(nodes.stream().map(NodeId::value).toList())
         .build();
   }
 

@@ -3,6 +3,7 @@ package io.elanus.frontend.grpc.service;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
@@ -25,14 +26,10 @@ import io.elanus.wire.proto.rg.ResourceGroupTransfer;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.ResourceGroupView;
 import io.elanus.wire.service.DdlRequest;
-import io.elanus.wire.service.QueryCoordService.LoadedSegment;
-import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /// Handles the RPCs for resource groups, replica transfer and load balancing.
 ///
@@ -184,56 +181,18 @@ final class ResourceGroupCalls {
                     Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE))));
   }
 
-  /// Validates a LoadBalance request but moves nothing. Segments are assigned by hashing the
-  /// segment and node IDs, so they are already balanced and cannot be moved to a chosen node.
   void balance(LoadBalanceRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
-    String collection = request.getCollectionName();
     GrpcResponses.respondWithStatus(
         observer,
         () ->
-            proxy
-                .listShards(context, database, collection)
-                .thenCombine(
-                    proxy.listLoadedSegments(context, database, collection),
-                    (shards, segments) ->
-                        checkBalance(request, shards.shards(), segments.segments())));
-  }
-
-  /// Throws for an unknown node or segment, or for a move to another node. The result is always
-  /// true and only completes the future.
-  private static boolean checkBalance(
-      LoadBalanceRequest request, List<Shard> shards, List<LoadedSegment> segments) {
-    TreeSet<Long> nodes = new TreeSet<>();
-    shards.forEach(shard -> nodes.add(shard.leader().value()));
-    segments.forEach(segment -> nodes.add(segment.node().value()));
-    long source = request.getSrcNodeID();
-    if (!nodes.contains(source)) {
-      throw nodeNotFound(source, "source node not found in any replica of the collection");
-    }
-    for (long target : request.getDstNodeIDsList()) {
-      if (!nodes.contains(target)) {
-        throw nodeNotFound(target, "destination node not found in the same replica");
-      }
-    }
-    for (long segmentId : request.getSealedSegmentIDsList()) {
-      if (segments.stream()
-          .noneMatch(
-              loaded -> loaded.id().value() == segmentId && loaded.node().value() == source)) {
-        throw DbException.withFields(ErrorCode.SEGMENT_NOT_FOUND, "segment", segmentId)
-            .inContext("segment not found in source node");
-      }
-    }
-    if (request.getDstNodeIDsList().stream().anyMatch(target -> target != source)) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.OPERATION_UNSUPPORTED,
-          "segments are assigned to the nodes of their resource group automatically");
-    }
-    return true;
-  }
-
-  private static DbException nodeNotFound(long node, String reason) {
-    return DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", node).inContext(reason);
+            proxy.balanceSegments(
+                context,
+                database,
+                request.getCollectionName(),
+                new NodeId(request.getSrcNodeID()),
+                request.getDstNodeIDsList().stream().map(NodeId::new).toList(),
+                request.getSealedSegmentIDsList().stream().map(SegmentId::new).toList()));
   }
 }

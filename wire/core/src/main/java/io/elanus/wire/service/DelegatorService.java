@@ -8,14 +8,22 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// The shard delegators of a StreamingNode. A delegator holds a shard's growing segments and fans
 /// reads out to the QueryNodes that hold its sealed segments. Each read sees one complete view of
 /// the shard (rules C-01, C-06, R-23).
 ///
+/// A shard has one delegator per replica, each with its own query view and ServiceTime. Replicas
+/// are numbered from 0 within their collection.
+///
 /// Thread-safe.
 public interface DelegatorService {
-  /// Starts serving a shard, replaying its WAL from the checkpoint. Idempotent.
+  /// In place of a replica's number, selects all delegators of a shard.
+  int ALL_REPLICAS = -1;
+
+  /// Starts serving a shard, replaying its WAL from the checkpoint. Also stops the shard's
+  /// delegators with older views whose replicas the load no longer has. Idempotent.
   ///
   /// @return completes once the delegator has caught up with the WAL
   CompletableFuture<Done> watch(CallContext context, WatchShard request);
@@ -46,14 +54,30 @@ public interface DelegatorService {
   /// @param load the partitions and fields to serve
   /// @param indexes the collection's index definitions
   /// @param view the sealed segments, which must already be loaded
+  /// @param replica the replica that the delegator belongs to
   record WatchShard(
       DataCoordService.ChannelRecovery recovery,
       LoadMeta load,
       List<IndexMeta> indexes,
-      QueryView view) {}
+      QueryView view,
+      int replica) {
+    /// Addresses the first replica.
+    public WatchShard(
+        DataCoordService.ChannelRecovery recovery,
+        LoadMeta load,
+        List<IndexMeta> indexes,
+        QueryView view) {
+      this(recovery, load, indexes, view, /* replica= */ 0);
+    }
+  }
 
-  /// Requests that the shard `vchannel` no longer be served.
-  record UnwatchShard(VChannel vchannel) {}
+  /// Requests that `replica` no longer serve the shard `vchannel`.
+  record UnwatchShard(VChannel vchannel, int replica) {
+    /// Addresses all replicas.
+    public UnwatchShard(VChannel vchannel) {
+      this(vchannel, ALL_REPLICAS);
+    }
+  }
 
   /// The new state of a delegator.
   ///
@@ -61,7 +85,14 @@ public interface DelegatorService {
   /// @param load the partitions and fields to serve
   /// @param indexes the collection's index definitions
   /// @param view the sealed segments, which must already be loaded
-  record UpdateView(VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view) {}
+  /// @param replica the replica that the delegator belongs to
+  record UpdateView(
+      VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view, int replica) {
+    /// Addresses the first replica.
+    public UpdateView(VChannel vchannel, LoadMeta load, List<IndexMeta> indexes, QueryView view) {
+      this(vchannel, load, indexes, view, /* replica= */ 0);
+    }
+  }
 
   /// A version of the distribution of a shard's sealed segments.
   ///
@@ -82,8 +113,13 @@ public interface DelegatorService {
   /// A sealed `segment` and a `node` on which it is loaded.
   record ViewSegment(SegmentId segment, NodeId node) {}
 
-  /// Requests the state of the shard `vchannel`.
-  record FindShardStatus(VChannel vchannel) {}
+  /// Requests the state of the shard `vchannel` in `replica`.
+  record FindShardStatus(VChannel vchannel, int replica) {
+    /// Selects the delegator with the highest ServiceTime.
+    public FindShardStatus(VChannel vchannel) {
+      this(vchannel, ALL_REPLICAS);
+    }
+  }
 
   /// The state of a served shard.
   ///
@@ -93,12 +129,17 @@ public interface DelegatorService {
   /// @param growing the growing segments that the delegator holds
   /// @param shortOfMemory requests that flushed segments replace their growing copies without
   ///   waiting for their indexes
+  /// @param serving what the current view covers; null if the node is of an earlier build
   record ShardStatus(
       VChannel vchannel,
       HybridTs serviceTime,
       long viewVersion,
       List<GrowingStatus> growing,
-      boolean shortOfMemory) {}
+      boolean shortOfMemory,
+      @Nullable Serving serving) {}
+
+  /// The partitions that a delegator serves, as those of `load`, and the QueryNodes that it reads.
+  record Serving(LoadMeta load, List<NodeId> nodes) {}
 
   /// The number of `rows` and the `memoryBytes` of a growing `segment`.
   record GrowingStatus(SegmentId segment, long rows, long memoryBytes) {}

@@ -7,6 +7,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -19,13 +20,44 @@ public interface QueryCoordService {
   CompletableFuture<LoadStatus> loadStatus(CallContext context, FindLoad request);
 
   /// Returns the leader of each shard. Fails with `COLLECTION_NOT_LOADED` if the collection is not
-  /// loaded, or with `COLLECTION_NOT_FULLY_LOADED` while loading is in progress.
+  /// loaded, with `COLLECTION_NOT_FULLY_LOADED` while loading is in progress, or with
+  /// `CHANNEL_NOT_AVAILABLE` while a shard is changing its leader.
   CompletableFuture<ShardList> shards(CallContext context, FindShards request);
 
   /// Lists a collection's loaded segments and their nodes. Fails with `COLLECTION_NOT_LOADED` if it
   /// is not loaded.
   CompletableFuture<LoadedSegmentList> loadedSegments(
       CallContext context, ListLoadedSegments request);
+
+  /// Moves segments to other nodes of their replica, and suspends the replica's automatic balancing
+  /// for ten minutes or until its nodes change.
+  ///
+  /// @return completes once the segments are read from their new nodes. Fails with
+  ///   `COLLECTION_NOT_FULLY_LOADED`, `NODE_NOT_FOUND` or `SEGMENT_NOT_FOUND` before anything
+  ///   moves.
+  CompletableFuture<Done> balance(CallContext context, BalanceSegments request);
+
+  /// Lists the shards of loaded collections that no replica can serve. Collections that have not
+  /// finished their first load are left out. The cost does not depend on the healthy collections.
+  CompletableFuture<UnservedShards> unservedShards(CallContext context, FindUnservedShards request);
+
+  /// Requests that segments leave a node.
+  ///
+  /// @param collectionId the segments' collection
+  /// @param source the node that holds them
+  /// @param targets the nodes to choose from; empty for all others of the replica
+  /// @param segments empty for all of the collection's segments on `source`
+  record BalanceSegments(
+      CollectionId collectionId, NodeId source, List<NodeId> targets, List<SegmentId> segments) {}
+
+  /// Requests at most `limit` of the shards that cannot be read.
+  record FindUnservedShards(int limit) {}
+
+  /// The shard `vchannel` of `collectionId`, and the `reason` why it cannot be read.
+  record UnservedShard(CollectionId collectionId, VChannel vchannel, String reason) {}
+
+  /// The first `shards` that cannot be read, in collection order, and their `total` number.
+  record UnservedShards(List<UnservedShard> shards, int total) {}
 
   /// Requests the load state of `partitions`, or of all of `collectionId` if the list is empty.
   record FindLoad(CollectionId collectionId, List<PartitionId> partitions) {}
@@ -54,25 +86,52 @@ public interface QueryCoordService {
     }
   }
 
-  /// Requests the routing table of the collection `collectionId`.
-  record FindShards(CollectionId collectionId) {}
+  /// Requests the routing table of a collection.
+  ///
+  /// @param collectionId the collection
+  /// @param withPlacement whether to list the nodes and shards of each [Replica]
+  record FindShards(CollectionId collectionId, boolean withPlacement) {
+    /// Requests only what routing needs.
+    public FindShards(CollectionId collectionId) {
+      this(collectionId, /* withPlacement= */ false);
+    }
+  }
 
-  /// The shard `vchannel` and its `leader`, the node that runs its delegator.
+  /// The shard `vchannel` and its `leader`, the node that runs the delegators of all its replicas.
   record Shard(VChannel vchannel, NodeId leader) {}
 
   /// The routing table of a loaded collection.
   ///
   /// @param shards one entry per shard
   /// @param loadedPartitions the partitions that can be read
-  /// @param replicas the placement of the sealed segments
+  /// @param replicas all replicas in the order of their numbers, including those that cannot serve
+  ///   at present
   record ShardList(
       List<Shard> shards, List<PartitionId> loadedPartitions, List<Replica> replicas) {}
 
-  /// A complete copy of a collection's sealed segments.
+  /// A complete copy of a collection, with its own delegators and QueryNodes.
   ///
-  /// @param resourceGroup the hosting group; replicas in the same group share its nodes
-  /// @param nodes the group's nodes that hold some of the segments
-  record Replica(String resourceGroup, List<NodeId> nodes) {}
+  /// @param resourceGroup the hosting group
+  /// @param nodes the nodes assigned to the replica, which no other replica of the collection has
+  /// @param shards the shards that it can serve; null is read as none
+  record Replica(String resourceGroup, List<NodeId> nodes, @Nullable List<ReplicaShard> shards) {
+    public Replica {
+      shards = shards == null ? List.of() : shards; // Earlier builds omit it.
+    }
+
+    /// Describes a replica that serves no shard.
+    public Replica(String resourceGroup, List<NodeId> nodes) {
+      this(resourceGroup, nodes, List.of());
+    }
+
+    @Override
+    public List<ReplicaShard> shards() {
+      return Objects.requireNonNull(shards);
+    }
+  }
+
+  /// A `shard` of one replica, and the `nodes` from which it reads sealed segments.
+  record ReplicaShard(Shard shard, List<NodeId> nodes) {}
 
   /// Requests the loaded segments of the collection `collectionId`.
   record ListLoadedSegments(CollectionId collectionId) {}

@@ -34,17 +34,50 @@ public sealed interface ReadRequest {
   /// an empty string to match all rows.
   String filter();
 
+  /// Returns the same read, addressed to `replica`.
+  default ReadRequest withReplica(int replica) {
+    Scope old = scope();
+    Scope scope =
+        new Scope(old.vchannel, old.collectionId, old.partitions, old.ignoreGrowing, replica);
+    return switch (this) {
+      case Search s ->
+          new Search(
+              scope,
+              s.guarantee,
+              s.filter,
+              s.target,
+              s.outputs,
+              s.grouping,
+              s.boosting,
+              s.outputLimit);
+      case Query q -> new Query(scope, q.guarantee, q.filter, q.outputs, q.limit, q.outputLimit);
+      case CountTerms terms -> new CountTerms(scope, terms.guarantee, terms.field, terms.terms);
+      case Count count -> new Count(scope, count.guarantee, count.filter);
+    };
+  }
+
   /// The data that a read covers.
   ///
   /// @param vchannel the shard
   /// @param collectionId the shard's collection
   /// @param partitions empty for all loaded partitions
   /// @param ignoreGrowing whether to skip growing segments
+  /// @param replica the replica whose delegator executes the read
   record Scope(
       VChannel vchannel,
       CollectionId collectionId,
       List<PartitionId> partitions,
-      boolean ignoreGrowing) {
+      boolean ignoreGrowing,
+      int replica) {
+    /// Creates a scope in the first replica.
+    public Scope(
+        VChannel vchannel,
+        CollectionId collectionId,
+        List<PartitionId> partitions,
+        boolean ignoreGrowing) {
+      this(vchannel, collectionId, partitions, ignoreGrowing, /* replica= */ 0);
+    }
+
     public Scope {
       partitions = List.copyOf(partitions);
     }

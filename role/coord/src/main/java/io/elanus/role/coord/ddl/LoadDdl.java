@@ -177,7 +177,7 @@ final class LoadDdl {
     }
     try {
       return groups.placeReplicas(
-          Math.max(1, replicas), requested, /* checkCapacity= */ current == null);
+          Math.max(1, replicas), requested, current == null ? List.of() : current.replicaGroups());
     } catch (DbException e) {
       throw request.partitions().isEmpty()
           ? e.inContext("call query coordinator LoadCollection")

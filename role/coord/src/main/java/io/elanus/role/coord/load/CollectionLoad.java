@@ -7,6 +7,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.role.coord.load.ReplicaNodes.NodeSet;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
@@ -17,13 +18,14 @@ import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryCoordService.LoadStatus;
 import io.elanus.wire.service.QueryCoordService.LoadedSegment;
 import io.elanus.wire.service.QueryCoordService.Replica;
+import io.elanus.wire.service.QueryCoordService.ReplicaShard;
 import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.service.QueryCoordService.ShardList;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -54,7 +56,14 @@ final class CollectionLoad {
   private LoadMeta meta;
   private final List<Waiter> waiters = new ArrayList<>();
   private final long startedNanos;
-  private List<ReplicaNodes.GroupAssignment> lastAssignments = List.of();
+  private final boolean mayBeServing;
+
+  /// The replicas by number. One that the load no longer has stays here without nodes.
+  private final List<ReplicaPlacement> replicas = new ArrayList<>();
+
+  /// Whether the resource groups have no nodes; see [NodeTopology.Layout].
+  private boolean isBorrowing;
+
   private boolean releasing;
   private boolean everLoaded;
 
@@ -76,9 +85,11 @@ final class CollectionLoad {
     this.meta = meta;
     this.onReleased = onReleased;
     this.startedNanos = context.loop.nanoTime();
+    this.mayBeServing = mayBeServing;
     for (VChannel vchannel : collection.vchannels()) {
-      shards.put(vchannel, new ShardLoad(context, this, vchannel, mayBeServing));
+      shards.put(vchannel, new ShardLoad(context, this, vchannel));
     }
+    refreshNodes();
   }
 
   CollectionId id() {
@@ -101,22 +112,80 @@ final class CollectionLoad {
     return shards.get(vchannel);
   }
 
-  /// Returns the nodes that are currently available to the replicas.
-  List<ReplicaNodes.GroupAssignment> assignments() {
-    return context.replicaNodes.of(meta);
+  boolean mayBeServing() {
+    return mayBeServing;
   }
 
-  /// Returns whether the assignments have changed since the previous call.
-  boolean refreshAssignments() {
-    List<ReplicaNodes.GroupAssignment> before = lastAssignments;
-    lastAssignments = assignments();
-    return !lastAssignments.equals(before);
+  boolean wasEverLoaded() {
+    return everLoaded;
+  }
+
+  /// Gives the replicas their current nodes, and returns whether the shards have to react.
+  boolean refreshNodes() {
+    NodeTopology.Layout layout = context.topology.layoutOf(meta);
+    List<NodeSet> sets = layout.replicas();
+    boolean changed = isBorrowing != layout.borrowed();
+    isBorrowing = layout.borrowed();
+    while (replicas.size() < sets.size()) {
+      ReplicaPlacement added = new ReplicaPlacement(replicas.size(), context.weights);
+      replicas.add(added);
+      shards.values().forEach(shard -> shard.addReplica(added));
+      changed = true;
+    }
+    for (int i = 0; i < replicas.size(); i++) {
+      changed |=
+          replicas.get(i).setNodes(i < sets.size() && !releasing ? sets.get(i) : NodeSet.EMPTY);
+    }
+    return changed;
+  }
+
+  /// Returns whether the replica should be serving. Without any node, the first one can still serve
+  /// shards that have no sealed segments.
+  boolean isWanted(ReplicaPlacement replica) {
+    return !replica.nodes().nodes().isEmpty() || (isBorrowing && replica.number() == 0);
+  }
+
+  /// Returns the replica that `node` is assigned to, or null.
+  @Nullable ReplicaPlacement replicaOf(NodeId node) {
+    return replicas.stream()
+        .filter(replica -> replica.nodes().contains(node))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /// Returns the replicas whose segments the balancer may move.
+  List<ReplicaPlacement> balanceableReplicas() {
+    long now = context.loop.nanoTime();
+    return isBorrowing || !everLoaded
+        ? List.of()
+        : replicas.stream()
+            .filter(
+                replica -> replica.nodes().nodes().size() > 1 && !replica.isBalancingSuspended(now))
+            .toList();
+  }
+
+  /// Returns whether the replica reads a segment from the node where it is placed.
+  boolean isServed(ReplicaPlacement replica, ReplicaPlacement.Placed placed) {
+    return viewOf(Objects.requireNonNull(shards.get(placed.vchannel())), replica)
+        .contains(placed.segment(), placed.node());
+  }
+
+  /// Returns whether the replica reads the segment from `node`.
+  boolean reads(ReplicaPlacement replica, SegmentId segment, NodeId node) {
+    return shards.values().stream()
+        .anyMatch(shard -> viewOf(shard, replica).contains(segment, node));
+  }
+
+  private static PlannedView viewOf(ShardLoad shard, ReplicaPlacement replica) {
+    return shard.replicas().get(replica.number()).view();
   }
 
   /// Returns the QueryNodes in the current views.
   SortedSet<NodeId> servingNodes() {
     TreeSet<NodeId> serving = new TreeSet<>();
-    shards.values().forEach(shard -> shard.view().segments().values().forEach(serving::addAll));
+    for (ShardLoad shard : shards.values()) {
+      shard.replicas().forEach(replica -> serving.addAll(replica.session.viewNodes()));
+    }
     return serving;
   }
 
@@ -125,11 +194,13 @@ final class CollectionLoad {
       shards.values().forEach(ShardLoad::replicasChanged);
     }
     meta = newMeta;
+    refreshNodes();
     step();
   }
 
   void release() {
     releasing = true;
+    refreshNodes();
     completeWaiters(/* evenIfLoading= */ true);
     context.loop.post(this::step);
   }
@@ -213,14 +284,15 @@ final class CollectionLoad {
 
   private boolean isLoaded(Collection<PartitionId> partitions) {
     for (ShardLoad shard : shards.values()) {
-      if (shard.leader() == null || !partitions.stream().allMatch(shard::isLoaded)) {
+      if (!shard.isServiceable() || !partitions.stream().allMatch(shard::isLoaded)) {
         return false;
       }
     }
     return true;
   }
 
-  /// Returns the load state of the partitions in `filter`, or of all if it is empty.
+  /// Returns the load state of the partitions in `filter`, or of all if it is empty. They are
+  /// loading again while no replica can serve a shard.
   LoadStatus status(List<PartitionId> filter) {
     SortedSet<PartitionId> requested = partitions();
     SortedSet<PartitionId> selected = new TreeSet<>(requested);
@@ -251,15 +323,19 @@ final class CollectionLoad {
   /// Returns the shard leaders and the served partitions, omitting partitions that are still
   /// loading.
   ///
-  /// @throws DbException COLLECTION_NOT_FULLY_LOADED if a shard has no leader or no partition is
-  ///   served
-  ShardList routes() {
+  /// @throws DbException CHANNEL_NOT_AVAILABLE while a shard is changing its leader or is being
+  ///   taken over, or COLLECTION_NOT_FULLY_LOADED if it has had no leader or no partition is served
+  ShardList routes(boolean withPlacement) {
     List<Shard> routes = new ArrayList<>();
     SortedSet<PartitionId> served = partitions();
     for (ShardLoad shard : shards.values()) {
       NodeId leader = shard.leader();
-      if (leader == null) {
-        throw notFullyLoaded();
+      if (leader == null || shard.needsDiscovery()) {
+        throw (everLoaded || shard.needsDiscovery()) && !shard.loader().hasCorruptData()
+            ? DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", shard.vchannel())
+                .inContext(whyUnserved(shard))
+                .asRetriable()
+            : notFullyLoaded();
       }
       routes.add(new Shard(shard.vchannel(), leader));
       served.removeIf(partition -> !shard.serves(partition));
@@ -267,21 +343,44 @@ final class CollectionLoad {
     if (served.isEmpty() && !partitions().isEmpty()) {
       throw notFullyLoaded();
     }
-    return new ShardList(routes, List.copyOf(served), replicas());
+    List<Replica> described = new ArrayList<>();
+    for (String group : meta.replicaGroups()) {
+      described.add(
+          withPlacement
+              ? describe(group, replicas.get(described.size()), routes)
+              : new Replica(group, List.of()));
+    }
+    return new ShardList(routes, List.copyOf(served), described);
   }
 
-  /// Describes the replicas. Those of one resource group list the same nodes, because nodes are not
-  /// divided among replicas: [SegmentPlacement] picks distinct nodes for each segment.
-  private List<Replica> replicas() {
-    Set<NodeId> serving = servingNodes();
-    List<Replica> replicas = new ArrayList<>();
-    for (ReplicaNodes.GroupAssignment assignment : assignments()) {
-      List<NodeId> nodes = assignment.nodes().stream().filter(serving::contains).toList();
-      for (int i = 0; i < assignment.replicas(); i++) {
-        replicas.add(new Replica(assignment.resourceGroup(), nodes));
+  private Replica describe(String group, ReplicaPlacement replica, List<Shard> routes) {
+    List<ReplicaShard> served = new ArrayList<>();
+    for (Shard route : routes) {
+      ShardReplica shard =
+          Objects.requireNonNull(shards.get(route.vchannel())).replicas().get(replica.number());
+      if (shard.isServiceable()) {
+        served.add(new ReplicaShard(route, List.copyOf(shard.session.viewNodes())));
       }
     }
-    return replicas;
+    List<NodeId> nodes =
+        isBorrowing
+            ? served.stream().flatMap(shard -> shard.nodes().stream()).distinct().sorted().toList()
+            : replica.nodes().nodes();
+    return new Replica(group, nodes, served);
+  }
+
+  /// Explains why no replica can serve the shard.
+  String whyUnserved(ShardLoad shard) {
+    if (shard.channelOwner() == null) {
+      return "no StreamingNode serves its channel";
+    }
+    if (context.topology.queryNodes().isEmpty()) {
+      return "no QueryNode is available";
+    }
+    String failure = shard.loader().failureReason();
+    return failure != null
+        ? failure
+        : Objects.requireNonNullElse(shard.failureReason(), "its segments are being loaded");
   }
 
   private DbException notFullyLoaded() {
@@ -312,7 +411,7 @@ final class CollectionLoad {
   List<LoadedSegment> loadedSegments() {
     List<LoadedSegment> found = new ArrayList<>();
     for (ShardLoad shard : shards.values()) {
-      for (SegmentId segment : shard.view().segments().keySet()) {
+      for (SegmentId segment : shard.loader().distribution.segments()) {
         SegmentRecord record = context.dataCoord.segmentCatalog().of(id).record(segment);
         if (record != null) {
           shard

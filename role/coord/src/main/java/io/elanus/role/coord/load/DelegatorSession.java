@@ -1,8 +1,10 @@
 package io.elanus.role.coord.load;
 
+import java.util.Set;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
@@ -18,6 +20,9 @@ import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,12 +30,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes the calls to one shard's delegator and tracks the state that they leave it in.
+/// Makes the calls to the delegator of one replica of a shard, and tracks the state that they leave
+/// it in.
 ///
 /// To *watch* a shard is to make a delegator consume its VChannel and serve it. A *view* is a query
 /// view: the sealed segments that the delegator reads, and their nodes.
 ///
 /// At most one call is in flight. After a failure the caller must wait for [#backoffNanos].
+///
+/// In UNKNOWN, a new coordinator first [discovers][#discover] whether a delegator still serves its
+/// predecessor's view. Reads are routed to such an *inherited* delegator until it is watched.
 ///
 /// | state | event | next state |
 /// | --- | --- | --- |
@@ -72,15 +81,28 @@ final class DelegatorSession {
   private final Duration timeout;
   private final ExponentialBackoff backoff;
   private final VChannel vchannel;
+  private final int replica;
   private final Runnable onCallFinished;
 
   private State state;
   private QueryViewState views = QueryViewState.EMPTY;
 
-  /// The target of the last watch, whether or not it succeeded.
+  /// The QueryNodes of the acknowledged or inherited view.
+  private Set<NodeId> viewNodes = new TreeSet<>();
+
+  /// While the shard is not watched: what a delegator serves for certain if there is one, or null
+  /// if there is none.
+  private @Nullable PlannedView unconfirmed;
+
+  private boolean needsDiscovery;
+  private boolean inherited;
+
+  /// The target of the last watch or discovery, whether or not it succeeded.
   private @Nullable NodeId node;
 
-  private boolean callInFlight;
+  /// Identifies the call in flight, or is null.
+  private @Nullable Object callInFlight;
+
   private int failures;
   private @Nullable String failureReason;
   private long notBeforeNanos;
@@ -97,6 +119,7 @@ final class DelegatorSession {
       ServiceRegistry<DelegatorService> delegators,
       LoadConfig config,
       VChannel vchannel,
+      int replica,
       boolean mayBeServing,
       Runnable onCallFinished) {
     this.loop = loop;
@@ -104,6 +127,9 @@ final class DelegatorSession {
     this.timeout = config.channelTimeout();
     this.backoff = config.backoff();
     this.vchannel = vchannel;
+    this.replica = replica;
+    this.needsDiscovery = mayBeServing;
+    this.unconfirmed = mayBeServing ? PlannedView.EMPTY : null;
     this.onCallFinished = onCallFinished;
     this.state = mayBeServing ? State.UNKNOWN : State.UNWATCHED;
     this.notBeforeNanos = loop.nanoTime();
@@ -123,12 +149,100 @@ final class DelegatorSession {
   }
 
   boolean isCallInFlight() {
-    return callInFlight;
+    return callInFlight != null;
   }
 
-  /// Returns the node that serves the shard, or null if the shard is not watched.
+  /// Returns the node that serves the shard, or null if it is neither watched nor inherited.
   @Nullable NodeId leader() {
-    return isWatched() ? node : null;
+    return isWatched() || inherited ? node : null;
+  }
+
+  boolean needsDiscovery() {
+    return needsDiscovery;
+  }
+
+  boolean isInherited() {
+    return inherited;
+  }
+
+  @Nullable PlannedView unconfirmedView() {
+    return unconfirmed;
+  }
+
+  /// Returns the QueryNodes that the leader reads from.
+  Set<NodeId> viewNodes() {
+    return viewNodes;
+  }
+
+  /// Returns whether a delegator is known to serve the partition.
+  boolean serves(PartitionId partition) {
+    return leader() != null && !mayServeWithout(partition);
+  }
+
+  /// Returns whether a delegator may be answering reads with a view that lacks the partition.
+  boolean mayServeWithout(PartitionId partition) {
+    return isWatched()
+        ? !views.serves(partition)
+        : unconfirmed != null && !unconfirmed.serves(partition);
+  }
+
+  /// Starts afresh if the channel has moved to `owner`, without waiting for a call to the previous
+  /// owner or for its backoff.
+  void followChannel(@Nullable NodeId owner) {
+    if (owner != null && node != null && !owner.equals(node)) {
+      callInFlight = null;
+      node = null;
+      invalidateWatch("its channel moved");
+      resetBackoff();
+    }
+  }
+
+  /// Makes the next call due now, because the cause of earlier failures may be gone.
+  void resetBackoff() {
+    failures = 0;
+    notBeforeNanos = loop.nanoTime();
+  }
+
+  /// Asks the channel's `owner` whether it has a delegator from a previous coordinator.
+  void discover(NodeId owner) {
+    node = owner;
+    call(
+        "status of " + vchannel,
+        context ->
+            delegators
+                .node(owner)
+                .status(context, new FindShardStatus(vchannel, replica))
+                .thenApply(Optional::of)
+                .exceptionallyCompose(failure ->
+                    isShardLost(CallOutcome.errorOf(failure))
+                        ? CompletableFuture.completedFuture(Optional.empty())
+                        : CompletableFuture.failedFuture(failure)),
+        (Optional<ShardStatus> status) -> {
+          needsDiscovery = false;
+          if (status.isEmpty()) {
+            unconfirmed = null;
+          }
+          status.map(ShardStatus::serving).ifPresent(this::inherit);
+        });
+  }
+
+  private void inherit(DelegatorService.Serving serving) {
+    inherited = true;
+    unconfirmed = PlannedView.ofPartitions(serving.load());
+    viewNodes = new TreeSet<>(serving.nodes());
+  }
+
+  private void onAcked(PlannedView view) {
+    forgetDelegator();
+    views = QueryViewState.of(view);
+    view.segments().values().forEach(viewNodes::addAll);
+  }
+
+  private void forgetDelegator() {
+    views = QueryViewState.EMPTY;
+    viewNodes = new TreeSet<>();
+    unconfirmed = null;
+    inherited = false;
   }
 
   /// Returns the tick up to which the delegator had consumed the WAL when it was last polled.
@@ -159,14 +273,16 @@ final class DelegatorSession {
   void watch(NodeId target, WatchShard request, PlannedView view, Runnable onAcked) {
     Invariant.check(!isWatched(), "cannot watch %s in state %s", vchannel, state);
     node = target;
+    unconfirmed = unconfirmed == null ? view : view.mergedWith(unconfirmed);
     call(
         "watch " + vchannel,
         context -> delegators.node(target).watch(context, request),
         _ -> {
           transitionTo(state == State.UNKNOWN ? State.OUT_OF_SYNC : State.IN_SYNC);
-          views = QueryViewState.of(view);
+          onAcked(view);
           log.atInfo()
               .addKeyValue("vchannel", vchannel)
+              .addKeyValue("replica", replica)
               .addKeyValue("node", target)
               .addKeyValue("segments", view.segments().size())
               .log("shard is watched");
@@ -183,7 +299,7 @@ final class DelegatorSession {
         context -> delegators.node(leader).updateView(context, request),
         _ -> {
           transitionTo(State.IN_SYNC);
-          views = QueryViewState.of(view);
+          onAcked(view);
           onAcked.run();
         });
   }
@@ -198,10 +314,10 @@ final class DelegatorSession {
   }
 
   /// Checks that the delegator still serves the shard and refreshes its memory pressure, at most
-  /// once per [#PROBE_INTERVAL].
-  void probe() {
+  /// once per `interval`.
+  void probe(Duration interval) {
     long now = loop.nanoTime();
-    if (isWatched() && !callInFlight && now - lastProbeNanos >= PROBE_INTERVAL.toNanos()) {
+    if (isWatched() && !isCallInFlight() && now - lastProbeNanos >= interval.toNanos()) {
       lastProbeNanos = now;
       fetchStatus(status -> underMemoryPressure = status.shortOfMemory());
     }
@@ -211,7 +327,7 @@ final class DelegatorSession {
     NodeId leader = requireLeader();
     call(
         "status of " + vchannel,
-        context -> delegators.node(leader).status(context, new FindShardStatus(vchannel)),
+        context -> delegators.node(leader).status(context, new FindShardStatus(vchannel, replica)),
         (ShardStatus status) -> {
           serviceTime = status.serviceTime();
           onStatus.accept(status);
@@ -228,28 +344,44 @@ final class DelegatorSession {
         : null;
   }
 
-  void unwatch(NodeId target) {
+  /// Stops this replica's delegator, or those of all replicas, on `target`.
+  void unwatch(NodeId target, boolean allReplicas) {
+    UnwatchShard request =
+        new UnwatchShard(vchannel, allReplicas ? DelegatorService.ALL_REPLICAS : replica);
+    // The delegator may be gone even if the call fails.
+    if (isWatched()) {
+      transitionTo(State.UNKNOWN);
+      unconfirmed =
+          views.unacked() == null ? views.acked() : views.unacked().mergedWith(views.acked());
+      views = QueryViewState.EMPTY;
+    }
+    inherited = false;
     call(
         "unwatch " + vchannel,
-        context -> delegators.node(target).unwatch(context, new UnwatchShard(vchannel)),
+        context -> delegators.node(target).unwatch(context, request),
         _ -> markUnwatched());
   }
 
   void markUnwatched() {
     transitionTo(State.UNWATCHED);
     node = null;
-    views = QueryViewState.EMPTY;
+    needsDiscovery = false;
+    serviceTime = HybridTs.ZERO;
+    underMemoryPressure = false;
+    forgetDelegator();
   }
 
   /// Discards the watch, so that the shard is watched again.
-  void invalidateWatch(String reason) {
+  private void invalidateWatch(String reason) {
     log.atInfo()
         .addKeyValue("vchannel", vchannel)
+        .addKeyValue("replica", replica)
         .addKeyValue("reason", reason)
         .log("shard must be watched again");
     transitionTo(State.UNKNOWN);
-    views = QueryViewState.EMPTY;
+    needsDiscovery = false;
     serviceTime = HybridTs.ZERO;
+    forgetDelegator();
   }
 
   private void transitionTo(State next) {
@@ -269,14 +401,18 @@ final class DelegatorSession {
 
   private <T> void call(
       String description, Function<CallContext, CompletableFuture<T>> call, Consumer<T> onSuccess) {
-    Invariant.check(!callInFlight, "a call for %s is already in flight", vchannel);
-    callInFlight = true;
+    Invariant.check(!isCallInFlight(), "a call for %s is already in flight", vchannel);
+    Object token = new Object();
+    callInFlight = token;
     loop.call(
         description,
         timeout,
         call,
         (CallOutcome<T> outcome) -> {
-          callInFlight = false;
+          if (!token.equals(callInFlight)) {
+            return; // The channel has moved since.
+          }
+          callInFlight = null;
           switch (outcome) {
             case CallOutcome.Success<T>(var value) -> {
               failures = 0;
@@ -302,6 +438,7 @@ final class DelegatorSession {
     }
     if (!isWatched()) {
       transitionTo(State.UNKNOWN);
+      inherited &= !isShardLost(error);
     } else if (isShardLost(error)) {
       invalidateWatch("the delegator no longer serves it");
     } else {

@@ -46,8 +46,14 @@ public record LoadConfig(
             value = "queryCoord.checkInterval",
             unit = "ms",
             defaultValue = "1s",
-            doc = "Interval between checks for nodes that have joined or left.")
-        Duration checkInterval) {
+            doc = "Interval between checks of resource groups and of the segment balance.")
+        Duration checkInterval,
+    @Key(
+            value = "queryCoord.autoBalance",
+            defaultValue = "true",
+            doc =
+                "Whether segments move between the QueryNodes of a replica to even out their load.")
+        boolean autoBalance) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
 
   ExponentialBackoff backoff() {

@@ -13,7 +13,7 @@ import io.elanus.wire.service.ServiceRegistry;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// The dependencies, load slots and view version counter that all shards share.
+/// The dependencies, node state and view version counter that all shards share.
 ///
 /// Confined to the coordinator's data loop.
 final class LoadContext {
@@ -32,6 +32,9 @@ final class LoadContext {
   final ExponentialBackoff backoff;
   final LoadSlots slots;
   final Coalescer<ShardLoad> steps;
+  final NodeTopology topology;
+  final SegmentInventory inventory;
+  final NodeWeights weights = new NodeWeights();
 
   /// The loads that have taken a step since a node check last found them settled.
   final TreeSet<CollectionId> unsettled = new TreeSet<>();
@@ -58,6 +61,8 @@ final class LoadContext {
     this.backoff = config.backoff();
     this.slots = new LoadSlots(config.loadsPerNode());
     this.steps = new Coalescer<>(loop, ShardLoad::segmentCount, ShardLoad::stepNow);
+    this.topology = new NodeTopology(this);
+    this.inventory = new SegmentInventory(this);
   }
 
   /// Makes all later versions larger than `version`. A new TSO timestamp exceeds every version of a

@@ -2,7 +2,6 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.id.NodeId;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.TreeMap;
 
 /// Limits the number of concurrent segment loads on each QueryNode.
@@ -11,18 +10,18 @@ import java.util.TreeMap;
 final class LoadSlots {
   private final int perNode;
   private final TreeMap<NodeId, Integer> inUse = new TreeMap<>();
-  private final LinkedHashSet<ShardLoad> waiting = new LinkedHashSet<>();
+  private final TreeMap<NodeId, LinkedHashSet<ShardLoad>> waiting = new TreeMap<>();
 
   LoadSlots(int perNode) {
     this.perNode = perNode;
   }
 
   /// Acquires a slot on `node`. If none is free, returns false and calls [ShardLoad#onSlotReleased]
-  /// when the next slot is released.
+  /// when it is the shard's turn.
   boolean tryAcquire(NodeId node, ShardLoad shard) {
     int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {
-      waiting.add(shard);
+      waiting.computeIfAbsent(node, _ -> new LinkedHashSet<>()).add(shard);
       return false;
     }
     inUse.put(node, busy + 1);
@@ -31,8 +30,13 @@ final class LoadSlots {
 
   void release(NodeId node) {
     inUse.computeIfPresent(node, (_, busy) -> busy == 1 ? null : busy - 1);
-    List<ShardLoad> waiters = List.copyOf(waiting);
-    waiting.clear();
-    waiters.forEach(ShardLoad::onSlotReleased);
+    while (inUse.getOrDefault(node, 0) < perNode && waiting.containsKey(node)) {
+      LinkedHashSet<ShardLoad> shards = waiting.get(node);
+      ShardLoad next = shards.removeFirst();
+      if (shards.isEmpty()) {
+        waiting.remove(node);
+      }
+      next.onSlotReleased();
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import java.util.ArrayList;
@@ -49,6 +50,18 @@ record PlannedView(
     replaced = Collections.unmodifiableSortedSet(new TreeSet<>(replaced));
     partitions = Collections.unmodifiableSortedSet(new TreeSet<>(partitions));
     indexes = List.copyOf(indexes);
+  }
+
+  /// Returns a view of which nothing is known but the partitions of `load`.
+  static PlannedView ofPartitions(LoadMeta load) {
+    return new PlannedView(
+        EMPTY.segments,
+        EMPTY.replaced,
+        new TreeSet<>(load.partitions()),
+        load.wholeCollection(),
+        List.of(),
+        HybridTs.ZERO,
+        HybridTs.ZERO);
   }
 
   boolean serves(PartitionId partition) {

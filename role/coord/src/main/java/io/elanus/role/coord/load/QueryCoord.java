@@ -30,16 +30,17 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService.HeldSegment;
-import io.elanus.wire.service.QueryNodeService.HeldSegments;
-import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -56,11 +57,25 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// share.
   private static final int SEGMENTS_PER_CHECK = 20;
 
+  /// The number of loads that each check balances and probes, in rotation.
+  private static final int LOADS_PER_CHECK = 250;
+
+  /// The shortest time between probes of a delegator when a proxy asks for its route.
+  private static final Duration ROUTE_PROBE_INTERVAL = Duration.ofMillis(200);
+
+  /// The time between probes of replicated shards. Proxies do not report the loss of one replica.
+  private static final Duration REPLICA_PROBE_INTERVAL = Duration.ofSeconds(10);
+
+  /// The balancer waits this long after the start, until all shards have placed their segments.
+  private static final Duration BALANCE_START_DELAY = Duration.ofSeconds(5);
+
   private final DataLoop loop;
   private final CatalogView catalog;
   private final TsoService tso;
   private final LoadContext loadContext;
   private final NodeTopology topology;
+  private final SegmentBalancer balancer;
+  private final AtomicBoolean isTopologyEventPending = new AtomicBoolean();
   private final LoadConfig config;
   private final Leadership leadership;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
@@ -68,6 +83,11 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   /// A timestamp allocated when this coordinator started.
   private HybridTs startedTs = HybridTs.MAX;
+
+  private long startedNanos;
+
+  /// The last load that a check has visited in rotation.
+  private CollectionId lastVisited = new CollectionId(0);
 
   private int checksUntilInventory;
   private boolean started;
@@ -98,7 +118,8 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
             replicaNodes,
             isBeingAltered,
             config);
-    this.topology = new NodeTopology(loadContext);
+    this.topology = loadContext.topology;
+    this.balancer = new SegmentBalancer(loadContext);
     SegmentListener listener = this::onSegmentsChanged;
     SegmentUsage usage = this::isUsed;
     dataCoord.attach(listener, usage);
@@ -120,6 +141,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   private void begin() {
     started = true;
+    startedNanos = loop.nanoTime();
+    loadContext.queryNodes.onChange(this::onMembershipChanged);
+    loadContext.delegators.onChange(this::onMembershipChanged);
+    followTopology();
     for (LoadMeta load : catalog.loads()) {
       reconcile(load.collectionId());
     }
@@ -132,55 +157,96 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
   }
 
-  /// Runs periodically. Steps the shards that are being released or are affected by a change of
-  /// nodes, and occasionally looks for stray segments. Settled loads are visited only after such a
-  /// change.
-  private void checkNodes() {
-    if (topology.pollChange()) {
-      loadContext.unsettled.addAll(loads.keySet());
+  /// Runs on any thread. Events that arrive while one is queued are handled together.
+  private void onMembershipChanged() {
+    if (isTopologyEventPending.compareAndSet(false, true)) {
+      loop.post(() -> {
+        isTopologyEventPending.set(false);
+        followTopology();
+      });
     }
-    List<NodeId> nodes = loadContext.queryNodes.nodes();
+  }
+
+  /// If the nodes have changed, steps the shards that are affected, without any backoff.
+  private void followTopology() {
+    if (!started || closed || !topology.refresh()) {
+      return;
+    }
+    loadContext.weights.setLiveNodes(topology.queryNodes());
+    loadContext.inventory.setLiveNodes(topology.queryNodes());
+    for (CollectionLoad load : List.copyOf(loads.values())) {
+      load.shards().forEach(ShardLoad::resetBackoff);
+      if (!check(load, load.refreshNodes())) {
+        loadContext.unsettled.add(load.id());
+      }
+    }
+    topology.stoppingNodes().forEach(this::findStrays);
+  }
+
+  /// Runs periodically. Detects changes of resource groups, steps the shards that have not settled,
+  /// balances some loads, and occasionally looks for stray segments.
+  private void checkNodes() {
+    if (closed) {
+      return;
+    }
+    followTopology();
     for (CollectionId id : List.copyOf(loadContext.unsettled)) {
       CollectionLoad load = loads.get(id);
-      if (load == null || check(load, nodes)) {
+      if (load == null || check(load, /* changed= */ false)) {
         loadContext.unsettled.remove(id);
       }
     }
+    visitNextLoads();
     if (--checksUntilInventory <= 0) {
       checksUntilInventory = CHECKS_PER_INVENTORY;
-      nodes.forEach(this::findStrays);
+      topology.queryNodes().forEach(this::findStrays);
     }
+    topology.stoppingNodes().forEach(this::findStrays);
     scheduleCheck();
   }
 
   /// Steps the shards of `load` that need it, and returns whether the load is settled.
-  private boolean check(CollectionLoad load, List<NodeId> nodes) {
-    topology.track(load);
-    boolean changed = load.refreshAssignments();
+  private boolean check(CollectionLoad load, boolean changed) {
     boolean settled = !load.isReleasing();
     for (ShardLoad shard : load.shards()) {
-      if (changed || load.isReleasing() || shard.isAffectedByNodeChange(nodes)) {
+      if (changed || load.isReleasing() || shard.needsStep()) {
         shard.step();
       }
-      settled &= shard.isSettled(nodes);
+      settled &= shard.isSettled();
     }
     return settled;
   }
 
-  /// Looks for strays: copies left by a previous coordinator, or by a load that completed after it
-  /// had timed out.
+  private void visitNextLoads() {
+    List<CollectionLoad> next = new ArrayList<>();
+    var remaining = loads.tailMap(lastVisited, /* inclusive= */ false).values().iterator();
+    while (next.size() < LOADS_PER_CHECK && remaining.hasNext()) {
+      next.add(remaining.next());
+    }
+    lastVisited = remaining.hasNext() ? next.getLast().id() : new CollectionId(0);
+    if (loop.nanoTime() - startedNanos >= BALANCE_START_DELAY.toNanos()) {
+      balancer.balance(next);
+    }
+    for (CollectionLoad load : next) {
+      if (load.meta().replicas() > 1) {
+        load.shards().forEach(shard -> shard.probe(REPLICA_PROBE_INTERVAL));
+      }
+    }
+  }
+
+  /// Looks for strays: copies left by a previous coordinator, by a node's previous session, or by a
+  /// load that completed after it had timed out.
   private void findStrays(NodeId node) {
-    loop.call(
-        "segments of node " + node,
+    loadContext.inventory.listForStrays(
+        node,
         config.checkInterval().multipliedBy(CHECKS_PER_INVENTORY),
-        context -> loadContext.queryNodes.node(node).segments(context, new ListHeldSegments()),
-        (CallOutcome<HeldSegments> outcome) -> {
+        held -> {
           // Without leadership, unknown copies may belong to the next coordinator.
-          if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)
-              && !closed
-              && leadership.isHeld()) {
-            checksUntilInventory += held.segments().size() / SEGMENTS_PER_CHECK;
-            held.segments().stream()
+          if (!closed && leadership.isHeld()) {
+            if (!topology.stoppingNodes().contains(node)) {
+              checksUntilInventory += held.size() / SEGMENTS_PER_CHECK;
+            }
+            held.stream()
                 .collect(groupingBy(copy -> copy.location().vchannel(), TreeMap::new, toList()))
                 .forEach((vchannel, copies) -> releaseStrays(node, vchannel, copies));
           }
@@ -235,10 +301,15 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// Watches shards again where necessary, after PChannels were reassigned or reopened.
   public void ownersChanged() {
     loop.post(() -> {
+      followTopology();
+      // A channel that was reopened on the same node is no change of the topology.
       for (CollectionLoad load : List.copyOf(loads.values())) {
         for (ShardLoad shard : load.shards()) {
-          shard.step();
-          shard.probe();
+          shard.resetBackoff();
+          if (shard.needsStep()) {
+            shard.step();
+          }
+          shard.probe(DelegatorSession.PROBE_INTERVAL);
         }
       }
     });
@@ -248,7 +319,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   @Override
   public void loadChanged(LoadMeta load) {
-    loop.post(() -> reconcile(load.collectionId()));
+    loop.post(() -> {
+      followTopology(); // The resource groups may have just been changed for this load.
+      reconcile(load.collectionId());
+    });
   }
 
   @Override
@@ -318,6 +392,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     CollectionLoad load =
         new CollectionLoad(loadContext, collection, target, mayBeServing, () -> onReleased(id));
     loads.put(id, load);
+    loadContext.unsettled.add(id);
     return load;
   }
 
@@ -354,15 +429,15 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         : load.shard(location.vchannel());
   }
 
-  /// Returns whether the segment is in its shard's view, or its partition is not loaded. Must be
-  /// called on the data loop.
+  /// Returns whether the segment is in all views of its shard, or its partition is not loaded. Must
+  /// be called on the data loop.
   public boolean isServed(SegmentMeta.Location location, SegmentId segment) {
     ShardLoad shard = shardOf(location);
-    return shard == null || shard.view().segments().containsKey(segment);
+    return shard == null || shard.isServed(segment);
   }
 
-  /// Returns whether the segment has a copy that may be part of a view, or its partition is not
-  /// loaded. Must be called on the data loop.
+  /// Returns whether each replica has a copy of the segment that may be part of a view, or its
+  /// partition is not loaded. Must be called on the data loop.
   public boolean isReady(SegmentRecord record) {
     ShardLoad shard = shardOf(record.meta().location());
     return shard == null || shard.isReady(record);
@@ -420,10 +495,9 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   public CompletableFuture<ShardList> shards(CallContext context, FindShards request) {
     return serve(() -> {
       CollectionLoad load = requireLoad(request.collectionId());
-      ShardList routes = load.routes();
       // The proxy may be refreshing its routes because a delegator lost its shard.
-      load.shards().forEach(ShardLoad::probe);
-      return CompletableFuture.completedFuture(routes);
+      load.shards().forEach(shard -> shard.probe(ROUTE_PROBE_INTERVAL));
+      return CompletableFuture.completedFuture(load.routes(request.withPlacement()));
     });
   }
 
@@ -433,5 +507,44 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return serve(() ->
         CompletableFuture.completedFuture(
             new LoadedSegmentList(requireLoad(request.collectionId()).loadedSegments())));
+  }
+
+  @Override
+  public CompletableFuture<Done> balance(CallContext context, BalanceSegments request) {
+    return serve(() -> {
+      followTopology();
+      CollectionLoad load = loads.get(request.collectionId());
+      if (load == null
+          || load.isReleasing()
+          || load.status(List.of()).state() != LoadState.LOADED) {
+        throw DbException.withFields(
+            ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", request.collectionId());
+      }
+      return balancer.balance(context, load, request);
+    });
+  }
+
+  @Override
+  public CompletableFuture<UnservedShards> unservedShards(
+      CallContext context, FindUnservedShards request) {
+    return serve(() -> {
+      List<UnservedShard> found = new ArrayList<>();
+      int total = 0;
+      // A load with an unserved shard is never settled.
+      for (CollectionId id : loadContext.unsettled) {
+        CollectionLoad load = loads.get(id);
+        if (load == null
+            || load.isReleasing()
+            || (!load.wasEverLoaded() && load.meta().createdTs().isAfter(startedTs))) {
+          continue;
+        }
+        for (ShardLoad shard : load.shards()) {
+          if (!shard.isServiceable() && total++ < request.limit()) {
+            found.add(new UnservedShard(id, shard.vchannel(), load.whyUnserved(shard)));
+          }
+        }
+      }
+      return CompletableFuture.completedFuture(new UnservedShards(found, total));
+    });
   }
 }

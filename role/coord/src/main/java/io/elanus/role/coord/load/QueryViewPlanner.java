@@ -34,7 +34,7 @@ final class QueryViewPlanner {
     /// Returns whether any node holds the segment or has a call for it in flight.
     boolean isKnown(SegmentId segment);
 
-    /// Returns whether any node holds a copy that is not being released.
+    /// Returns whether a node that stays in the replica holds a copy that is not being released.
     boolean isLoaded(SegmentId segment);
 
     /// Returns whether no index build is pending for the segment.

@@ -2,18 +2,30 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.id.NodeId;
 import io.elanus.wire.meta.LoadMeta;
+import java.util.Collections;
 import java.util.List;
 
-/// Resolves the resource groups of a load's replicas to QueryNodes.
+/// Assigns QueryNodes to the replicas of a load.
 ///
 /// Thread-safe.
 @FunctionalInterface
 public interface ReplicaNodes {
-  /// Returns one assignment per resource group that has replicas of `load`, ordered by name.
-  List<GroupAssignment> of(LoadMeta load);
+  /// Returns the nodes of each replica of `load`, in the order of [LoadMeta#replicaGroups]. The
+  /// sets are disjoint, and depend on nothing else of `load`.
+  List<NodeSet> of(LoadMeta load);
 
-  /// The replicas that share the nodes of one resource group.
+  /// The nodes of one replica.
   ///
-  /// @param nodes the group's current nodes, which may be fewer than `replicas`, or none
-  record GroupAssignment(String resourceGroup, int replicas, List<NodeId> nodes) {}
+  /// @param nodes in ascending order; empty if the group has fewer nodes than replicas
+  record NodeSet(String resourceGroup, List<NodeId> nodes) {
+    static final NodeSet EMPTY = new NodeSet("", List.of());
+
+    public NodeSet {
+      nodes = nodes.stream().sorted().toList();
+    }
+
+    boolean contains(NodeId node) {
+      return Collections.binarySearch(nodes, node) >= 0;
+    }
+  }
 }

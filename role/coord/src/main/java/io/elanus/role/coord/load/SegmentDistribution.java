@@ -131,17 +131,9 @@ final class SegmentDistribution {
     put(segment, node, ABSENT);
   }
 
-  /// Marks the copies on all other nodes as lost.
+  /// Forgets the copies on all other nodes, without waiting for their calls.
   void retainNodes(Set<NodeId> liveNodes) {
-    TreeMap<SegmentId, List<NodeId>> lost = new TreeMap<>();
-    copies.forEach((segment, byNode) -> {
-      if (!liveNodes.containsAll(byNode.keySet())) {
-        lost.put(
-            segment, byNode.keySet().stream().filter(node -> !liveNodes.contains(node)).toList());
-      }
-    });
-    lost.forEach((segment, nodes) ->
-        nodes.forEach(
-            node -> put(segment, node, new Copy(/* loaded= */ null, copy(segment, node).call()))));
+    copies.values().forEach(byNode -> byNode.keySet().removeIf(node -> !liveNodes.contains(node)));
+    copies.values().removeIf(TreeMap::isEmpty);
   }
 }

@@ -24,19 +24,18 @@ import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Loads and releases the sealed segments of one shard on QueryNodes.
+/// Loads and releases the sealed segments of one shard on QueryNodes. It serves all replicas,
+/// because a node that changes its replica holds one copy for both.
 ///
 /// A *copy* is a sealed segment loaded on one QueryNode. The *view* is the shard's query view,
 /// which lists the copies that its delegator reads.
@@ -45,17 +44,21 @@ import org.slf4j.LoggerFactory;
 /// is rebuilt. Any other failure is reported and retried with backoff.
 ///
 /// Confined to the coordinator's data loop.
-final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
+final class SegmentLoadScheduler {
   private static final Logger log = LoggerFactory.getLogger(SegmentLoadScheduler.class);
 
   private final LoadContext loadContext;
   private final CollectionId collection;
   private final ShardLoad shard;
   final SegmentDistribution distribution = new SegmentDistribution();
-  private List<ReplicaNodes.GroupAssignment> assignments = List.of();
 
   /// The segments that the last [#ensureLoaded] found due and that wait for a slot, by node.
   private final TreeMap<NodeId, Queue<SegmentId>> queued = new TreeMap<>();
+
+  /// A copy that a replica needs.
+  ///
+  /// @param receivesDeletes whether that replica's delegator forwards deletes to it
+  record TargetCopy(SegmentRecord record, NodeId node, boolean receivesDeletes) {}
 
   SegmentLoadScheduler(LoadContext loadContext, CollectionId collection, ShardLoad shard) {
     this.loadContext = loadContext;
@@ -65,26 +68,15 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
 
   /// Starts loading each copy that is missing, has outdated indexes or lacks delta logs. Copies in
   /// the view are not reloaded for new delta logs, because the delegator forwards deletes to them.
-  void ensureLoaded(
-      Collection<SegmentRecord> targetSegments,
-      List<ReplicaNodes.GroupAssignment> currentAssignments) {
+  void ensureLoaded(List<TargetCopy> targets) {
     queued.clear();
-    distribution.retainNodes(new TreeSet<>(loadContext.queryNodes.nodes()));
-    if (loadContext.catalog.collection(collection) == null) {
-      return;
-    }
-    assignments = currentAssignments;
     long now = loadContext.loop.nanoTime();
     Set<CopyId> targetCopies = new TreeSet<>();
-    for (SegmentRecord record : targetSegments) {
-      SegmentMeta indexed = loadContext.dataCoord.withFinishedIndexes(record);
-      for (NodeId node : targetNodes(record.id())) {
-        CopyId copy = new CopyId(record.id(), node);
-        targetCopies.add(copy);
-        SegmentMeta target = withoutCorruptIndexes(indexed, copy);
-        if (!distribution.isBusy(record.id(), node) && !isComplete(record, target, node)) {
-          enqueueIfDue(copy, now);
-        }
+    for (TargetCopy target : targets) {
+      CopyId copy = new CopyId(target.record.id(), target.node);
+      targetCopies.add(copy);
+      if (!distribution.isBusy(copy.segment(), copy.node()) && !isComplete(target, copy)) {
+        enqueueIfDue(copy, now);
       }
     }
     distribution.failures.keySet().retainAll(targetCopies);
@@ -123,58 +115,18 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
     });
   }
 
-  private boolean isComplete(SegmentRecord record, SegmentMeta target, NodeId node) {
-    LoadedCopy current = distribution.copyOn(node, record.id());
+  private boolean isComplete(TargetCopy target, CopyId copy) {
+    LoadedCopy current = distribution.copyOn(copy.node(), copy.segment());
+    SegmentMeta indexed = loadContext.dataCoord.withFinishedIndexes(target.record);
     return current != null
-        && current.files().indexPaths().equals(pathsOf(target))
-        && isReady(record, node);
-  }
-
-  /// Returns a new set of the nodes that should hold a segment. If the resource groups have no
-  /// nodes, the segment stays where it is or falls back to any node, so that it remains readable.
-  SortedSet<NodeId> targetNodes(SegmentId segment) {
-    SortedSet<NodeId> nodes = SegmentPlacement.of(segment, assignments);
-    if (nodes.isEmpty()) {
-      nodes.addAll(distribution.copiesOf(segment).keySet());
-    }
-    return nodes.isEmpty()
-        ? SegmentPlacement.of(
-            segment,
-            List.of(
-                new ReplicaNodes.GroupAssignment(
-                    /* resourceGroup= */ "", /* replicas= */ 1, loadContext.queryNodes.nodes())))
-        : nodes;
-  }
-
-  /// Prefers copies on the segment's target nodes, and falls back to any ready copy.
-  @Override
-  public SortedSet<NodeId> readyNodes(SegmentRecord record) {
-    SortedSet<NodeId> ready = new TreeSet<>(distribution.copiesOf(record.id()).keySet());
-    ready.removeIf(node -> !isReady(record, node));
-    SortedSet<NodeId> preferred = new TreeSet<>(ready);
-    preferred.retainAll(targetNodes(record.id()));
-    return preferred.isEmpty() ? ready : preferred;
-  }
-
-  @Override
-  public boolean isKnown(SegmentId segment) {
-    return distribution.isKnown(segment);
-  }
-
-  @Override
-  public boolean isLoaded(SegmentId segment) {
-    return !distribution.copiesOf(segment).isEmpty();
-  }
-
-  @Override
-  public boolean isIndexed(SegmentRecord record) {
-    return loadContext.dataCoord.isIndexed(record);
+        && current.files().indexPaths().equals(pathsOf(withoutCorruptIndexes(indexed, copy)))
+        && isReady(target);
   }
 
   /// Returns whether the copy is loaded and either has or will receive all its deletes.
-  private boolean isReady(SegmentRecord record, NodeId node) {
-    return distribution.copiesOf(record.id()).containsKey(node)
-        && (shard.receivesDeletes(record.id(), node) || hasAllDeltas(record, node));
+  boolean isReady(TargetCopy copy) {
+    return distribution.copiesOf(copy.record.id()).containsKey(copy.node)
+        && (copy.receivesDeletes || hasAllDeltas(copy.record, copy.node));
   }
 
   /// Returns whether the copy was loaded with every delta log that may affect it.
@@ -369,12 +321,15 @@ final class SegmentLoadScheduler implements QueryViewPlanner.Availability {
   /// them or has left the cluster.
   void release(Map<NodeId, List<SegmentId>> copies, Runnable callback) {
     copies.forEach((node, segments) ->
-        segments.forEach(segment -> distribution.onReleaseStarted(segment, node)));
+        segments.forEach(segment -> {
+          distribution.onReleaseStarted(segment, node);
+          loadContext.inventory.forget(segment, node);
+        }));
     copies.forEach((node, segments) -> release(node, segments, /* attempt= */ 1, callback));
   }
 
   private void release(NodeId node, List<SegmentId> segments, int attempt, Runnable callback) {
-    if (!loadContext.queryNodes.nodes().contains(node)) {
+    if (!loadContext.topology.queryNodes().contains(node)) {
       onReleased(node, segments, callback);
       return;
     }

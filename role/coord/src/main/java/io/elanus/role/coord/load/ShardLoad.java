@@ -1,25 +1,19 @@
 package io.elanus.role.coord.load;
 
-import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
-import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
-import io.elanus.role.coord.load.QueryViewPlanner.Target;
 import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
+import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
-import io.elanus.wire.meta.LoadMeta;
-import io.elanus.wire.service.DataCoordService.ChannelRecovery;
-import io.elanus.wire.service.DelegatorService.QueryView;
-import io.elanus.wire.service.DelegatorService.UpdateView;
-import io.elanus.wire.service.DelegatorService.WatchShard;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -28,56 +22,54 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Reconciles one shard with its load. Each [#step] takes the target from a [QueryViewPlanner],
-/// loads segments through the [SegmentLoadScheduler], and publishes views through the
-/// [DelegatorSession].
+/// Reconciles one shard with its load. Each [#step] lets every [ShardReplica] plan its segments,
+/// loads them through the [SegmentLoadScheduler], lets the replicas update their delegators, and
+/// releases the copies that none of them needs.
 ///
 /// A *copy* is a sealed segment loaded on one QueryNode.
 ///
-/// | phase | condition | action |
-/// | --- | --- | --- |
-/// | not watched | all live segments loaded, collection not being altered | `watch` |
-/// | watched | segments, partitions or indexes changed | `updateView` |
-/// | releasing | no call in flight | `unwatch`, release all segments, close |
-///
 /// Confined to the coordinator's data loop.
 final class ShardLoad {
-  private static final Duration ALTER_RETRY_DELAY = Duration.ofMillis(50);
-  private static final Duration NO_OWNER_RETRY_DELAY = Duration.ofSeconds(1);
-
-  /// Load progress, counted in segment copies plus one for the channel.
+  /// Load progress, counted in segment copies plus one for the channel of each replica.
   record Progress(long done, long target) {}
 
   private final LoadContext context;
   private final CollectionLoad load;
   private final VChannel vchannel;
-  private final DelegatorSession session;
   private final SegmentLoadScheduler loader;
-  private final ReplicaProgress replicas;
+  private final List<ShardReplica> replicas = new ArrayList<>();
+
+  /// The partitions that all wanted replicas have served at some point.
+  private final Set<PartitionId> replicated = new TreeSet<>();
+
   private Timers.@Nullable Cancellable stepTimer;
   private long stepAtNanos;
   private boolean closed;
 
-  /// Creates the reconciler, which is idle until the first [#step].
-  ///
-  /// @param mayBeServing whether a delegator may still serve a previous coordinator's view
-  ShardLoad(LoadContext context, CollectionLoad load, VChannel vchannel, boolean mayBeServing) {
+  /// Creates the reconciler, which has no replicas and is idle until the first [#step].
+  ShardLoad(LoadContext context, CollectionLoad load, VChannel vchannel) {
     this.context = context;
     this.load = load;
     this.vchannel = vchannel;
-    this.session =
-        new DelegatorSession(
-            context.loop, context.delegators, context.config, vchannel, mayBeServing, this::step);
     this.loader = new SegmentLoadScheduler(context, load.id(), this);
-    this.replicas = new ReplicaProgress(loader);
+  }
+
+  void addReplica(ReplicaPlacement placement) {
+    replicas.add(new ShardReplica(context, load, this, placement));
+  }
+
+  /// Returns the replicas by number, including those that the load no longer has.
+  List<ShardReplica> replicas() {
+    return replicas;
   }
 
   VChannel vchannel() {
     return vchannel;
   }
 
+  /// Returns the node with the shard's delegators, or null if no replica has one.
   @Nullable NodeId leader() {
-    return session.leader();
+    return replicas.stream().anyMatch(ShardReplica::hasLeader) ? channelOwner() : null;
   }
 
   boolean isClosed() {
@@ -88,90 +80,131 @@ final class ShardLoad {
     return loader;
   }
 
-  /// Returns the last acknowledged view.
-  PlannedView view() {
-    return session.views().acked();
-  }
-
-  /// Returns why the shard cannot be watched or its view cannot be updated, or null.
+  /// Returns why a replica cannot be watched or its view cannot be updated, or null.
   @Nullable String failureReason() {
-    return session.failureReason();
+    return replicas.stream()
+        .filter(ShardReplica::isWanted)
+        .map(replica -> replica.session.failureReason())
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
   }
 
-  /// Returns whether the partition is readable, for which one copy of each segment is enough.
+  boolean needsDiscovery() {
+    return replicas.stream().anyMatch(replica -> replica.session.needsDiscovery());
+  }
+
+  boolean isServiceable() {
+    return replicas.stream().anyMatch(ShardReplica::isServiceable);
+  }
+
+  boolean isServedByWantedReplica() {
+    return replicas.stream().anyMatch(replica -> replica.isWanted() && replica.isServiceable());
+  }
+
+  /// Returns whether the partition is readable. A proxy may send a read to any replica, so none may
+  /// be serving a view without it.
   boolean serves(PartitionId partition) {
-    return session.views().serves(partition);
+    boolean served = false;
+    for (ShardReplica replica : replicas) {
+      if (replica.session.mayServeWithout(partition)) {
+        return false;
+      }
+      served |= replica.session.serves(partition);
+    }
+    return served;
   }
 
   /// Returns whether the partition is served and has been fully replicated at least once.
   boolean isLoaded(PartitionId partition) {
-    return serves(partition) && replicas.isComplete(partition);
+    return serves(partition) && replicated.contains(partition);
   }
 
-  /// Returns whether the segment has a copy that may be part of a view.
+  /// Returns whether every wanted replica has a copy of the segment that may be part of a view.
   boolean isReady(SegmentRecord record) {
-    return !loader.readyNodes(record).isEmpty();
+    return replicas.stream()
+        .noneMatch(replica -> replica.isWanted() && replica.readyNodes(record).isEmpty());
   }
 
-  boolean receivesDeletes(SegmentId segment, NodeId node) {
-    return session.views().receivesDeletes(segment, node);
+  /// Returns whether every read finds the segment, whichever replica it is sent to.
+  boolean isServed(SegmentId segment) {
+    List<ShardReplica> answering =
+        replicas.stream()
+            .filter(
+                replica -> replica.session.isWatched() || replica.session.unconfirmedView() != null)
+            .toList();
+    return !answering.isEmpty()
+        && answering.stream().allMatch(replica -> replica.view().segments().containsKey(segment));
   }
 
   /// Returns whether a delegator or QueryNode may still use the segment; true if in doubt.
   boolean isUsed(SegmentId segment) {
     return !closed
-        && (!session.isWatched()
-            || session.views().mayContain(segment)
-            || loader.isKnown(segment)
-            || planner().mayHaveGrowingCopy(segment));
+        && (loader.distribution.isKnown(segment)
+            || replicas.stream().anyMatch(replica -> replica.isUsed(segment)));
   }
 
-  /// Returns the loaded copies of a segment that are in the view, by node.
+  /// Returns the copies of a segment that are on live nodes and in a view, by node.
   SortedMap<NodeId, LoadedCopy> servedCopies(SegmentId segment) {
     SortedMap<NodeId, LoadedCopy> copies = new TreeMap<>(loader.distribution.copiesOf(segment));
-    copies.keySet().removeIf(node -> !view().contains(segment, node));
+    copies
+        .keySet()
+        .removeIf(
+            node -> !context.topology.queryNodes().contains(node) || !isInView(segment, node));
     return copies;
   }
 
+  private boolean isInView(SegmentId segment, NodeId node) {
+    return replicas.stream().anyMatch(replica -> replica.view().contains(segment, node));
+  }
+
   Progress progress(Set<PartitionId> partitions) {
-    boolean isServed = session.isWatched() && partitions.stream().allMatch(this::serves);
-    long done = isServed ? 1 : 0;
-    long target = 1;
-    for (SegmentRecord record : stored().recordsOf(vchannel)) {
-      PartitionId partition = record.meta().location().partitionId();
-      if (record.isLive() && partitions.contains(partition) && !isLoaded(partition)) {
-        ReplicaProgress.Copies copies = replicas.of(record);
-        done += copies.loaded();
-        target += copies.target();
+    boolean isServiceable = isServiceable();
+    long done = 0;
+    long target = 0;
+    for (ShardReplica replica : replicas) {
+      if (!replica.isWanted()) {
+        continue;
+      }
+      target++;
+      done +=
+          replica.isServiceable() && partitions.stream().allMatch(replica.session::serves) ? 1 : 0;
+      for (SegmentRecord record : stored().recordsOf(vchannel)) {
+        PartitionId partition = record.meta().location().partitionId();
+        if (record.isLive()
+            && partitions.contains(partition)
+            && !(isServiceable && isLoaded(partition))) {
+          target++;
+          done += replica.isInPlace(record.id()) ? 1 : 0;
+        }
       }
     }
     return new Progress(done, target);
   }
 
-  /// Returns whether the shard needs a step because it is not watched, its channel has moved, or
-  /// its view contains a node that is not among `queryNodes`.
-  boolean isAffectedByNodeChange(List<NodeId> queryNodes) {
-    if (closed || session.isCallInFlight()) {
-      return false;
-    }
-    return !session.isWatched()
-        || hasMovedTo(channelOwner())
-        || view().segments().values().stream().anyMatch(nodes -> !queryNodes.containsAll(nodes));
+  /// Returns whether a replica has not caught up with the current nodes.
+  boolean needsStep() {
+    return !closed && replicas.stream().anyMatch(ShardReplica::needsStep);
   }
 
   /// Returns whether the shard needs no step until an event or a change of nodes occurs.
-  boolean isSettled(List<NodeId> queryNodes) {
-    return !session.isCallInFlight() && !isAffectedByNodeChange(queryNodes);
+  boolean isSettled() {
+    return !needsStep() && replicas.stream().noneMatch(replica -> replica.session.isCallInFlight());
   }
 
+  /// Reports the shard as loading until the new set of replicas is complete.
   void replicasChanged() {
-    replicas.reset();
+    replicated.clear();
   }
 
-  /// Checks that the delegator still serves the shard. Probes are rate limited.
-  void probe() {
+  void resetBackoff() {
+    replicas.forEach(replica -> replica.session.resetBackoff());
+  }
+
+  /// Checks that the delegators still serve the shard, at most once per `interval`.
+  void probe(Duration interval) {
     if (!closed) {
-      session.probe();
+      replicas.forEach(replica -> replica.session.probe(interval));
     }
   }
 
@@ -226,165 +259,79 @@ final class ShardLoad {
       return;
     }
     context.unsettled.add(load.id());
+    loader.distribution.retainNodes(context.topology.queryNodes());
+    NodeId owner = channelOwner();
+    replicas.forEach(replica -> replica.session.followChannel(owner));
     if (load.isReleasing()) {
-      stepRelease();
+      stepRelease(owner);
       return;
     }
     if (context.catalog.collection(load.id()) == null) {
       return; // The collection was dropped; its release follows.
     }
-    NodeId owner = channelOwner();
-    if (session.isWatched() && !session.isCallInFlight() && hasMovedTo(owner)) {
-      session.invalidateWatch("its channel moved");
-    }
-    Target target = target();
-    loader.ensureLoaded(target.segments(), load.assignments());
-    if (!session.isCallInFlight() && !deferForBackoff()) {
-      if (session.isWatched()) {
-        tryUpdateView(target);
-      } else {
-        tryWatch(owner, target);
-      }
-    }
-    releaseUnneeded(target);
-    if (target.reliesOnGrowingCopies() || session.isUnderMemoryPressure()) {
-      probe();
-      scheduleStep(DelegatorSession.PROBE_INTERVAL);
-    }
-    replicas.update(target.partitions(), this::serves, target.segments());
+    List<TargetCopy> copies = new ArrayList<>();
+    replicas.forEach(replica -> replica.plan(copies));
+    loader.ensureLoaded(copies);
+    replicas.forEach(replica -> replica.reconcile(owner));
+    releaseAllExcept(
+        (segment, node) -> replicas.stream().anyMatch(replica -> replica.needs(segment, node)));
+    updateReplicated();
     load.onShardProgress();
   }
 
-  /// Schedules a step and returns true if the next delegator call is not due yet.
-  private boolean deferForBackoff() {
-    long waitNanos = session.backoffNanos();
-    if (waitNanos > 0) {
-      scheduleStep(Duration.ofNanos(waitNanos));
+  /// A partition stays replicated if a copy or a replica is lost later. What an inherited delegator
+  /// serves counts as replicated, so that a new coordinator does not report it as loading.
+  private void updateReplicated() {
+    SortedSet<PartitionId> pending = load.partitions();
+    replicated.retainAll(pending);
+    for (ShardReplica replica : replicas) {
+      if (replica.session.isInherited()) {
+        pending.stream().filter(replica.session::serves).forEach(replicated::add);
+      }
     }
-    return waitNanos > 0;
+    pending.removeAll(replicated);
+    for (ShardReplica replica : replicas) {
+      if (replica.isWanted() && !pending.isEmpty()) {
+        replica.retainComplete(pending);
+      }
+    }
+    replicated.addAll(pending);
   }
 
-  /// Makes the delegator on `owner` consume and serve the shard, once all target segments are
-  /// loaded.
-  private void tryWatch(@Nullable NodeId owner, Target target) {
-    if (owner == null) {
-      session.deferWatch("no node serves channel " + vchannel.pchannel());
-      scheduleStep(NO_OWNER_RETRY_DELAY);
-      return;
-    }
-    if (context.isBeingAltered.test(load.id())) {
-      // The alter message may precede the checkpoint while the catalog still has the old schema.
-      // The delegator would then never see the change.
-      session.deferWatch("the collection is being altered");
-      scheduleStep(ALTER_RETRY_DELAY);
-      return;
-    }
-    QueryViewPlanner planner = planner();
-    if (!planner.isReady(target)) {
-      return; // Each finished segment load triggers another step.
-    }
-    ChannelRecovery recovery;
-    try {
-      recovery = context.dataCoord.recovery(vchannel);
-    } catch (DbException e) {
-      session.deferWatch(e.getMessage()); // The collection was just dropped; its release follows.
-      return;
-    }
-    PlannedView next =
-        planner.initialView(
-            target,
-            load.meta().wholeCollection(),
-            context.catalog.indexes(load.id()),
-            recovery.checkpoint());
-    QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next));
-    session.watch(
-        owner,
-        new WatchShard(recovery, loadOf(next), next.indexes(), queryView),
-        next,
-        this::notifyUsageChanged);
-  }
-
-  /// Sends the next query view if it has changed or lets the delegator trim its delete buffer. If
-  /// the delegator has not consumed enough of the WAL for it, polls its progress instead.
-  private void tryUpdateView(Target target) {
-    QueryViewPlanner planner = planner();
-    PlannedView next =
-        planner.nextView(
-            target,
-            load.meta().wholeCollection(),
-            context.catalog.indexes(load.id()),
-            context.dataCoord.waitingForImport(),
-            session.serviceTime());
-    boolean isUnchanged =
-        session.state() == DelegatorSession.State.IN_SYNC
-            && next.isSatisfiedBy(view())
-            && !next.deltaTick().isAfter(view().deltaTick());
-    if (isUnchanged && !planner.canTrimDeleteBuffer()) {
-      return;
-    }
-    HybridTs required =
-        isUnchanged ? stored().checkpointTick(vchannel) : planner.requiredServiceTime(next);
-    if (required.isAfter(session.serviceTime())) {
-      session.pollServiceTime(required);
-      return;
-    }
-    QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next));
-    session.updateView(
-        new UpdateView(vchannel, loadOf(next), next.indexes(), queryView),
-        next,
-        this::notifyUsageChanged);
-  }
-
-  /// Releases the copies that neither the target nor a possibly installed query view needs.
-  private void releaseUnneeded(Target target) {
-    if (session.isCallInFlight()) {
-      return;
-    }
-    SortedSet<SegmentId> needed = session.views().segments();
-    target.segments().forEach(record -> needed.add(record.id()));
-    boolean isViewUncertain = !session.isWatched() || session.views().unacked() != null;
-    releaseAllExcept((segment, node) ->
-        needed.contains(segment)
-            && (isViewUncertain
-                || view().contains(segment, node)
-                || loader.targetNodes(segment).contains(node)));
-  }
-
-  /// Releases the segments among `held` that this coordinator has neither loaded on nor assigned to
-  /// `node`. Does nothing while the delegator's view is uncertain; [QueryCoord] lists the node's
+  /// Releases the segments among `held` that this coordinator has neither loaded nor placed on
+  /// `node`. Does nothing while a delegator's view is uncertain; [QueryCoord] lists the node's
   /// segments again later.
   void releaseStrays(NodeId node, List<SegmentId> held) {
-    if (!load.isReleasing()
-        && (session.state() != DelegatorSession.State.IN_SYNC || session.isCallInFlight())) {
+    if (!load.isReleasing() && !replicas.stream().allMatch(ShardLoad::hasKnownView)) {
       return;
     }
     SortedSet<SegmentId> strays = new TreeSet<>(held);
-    strays.removeIf(
-        segment -> loader.distribution.isKnown(segment, node) || view().contains(segment, node));
-    for (SegmentRecord record : target().segments()) {
-      if (loader.targetNodes(record.id()).contains(node)) {
-        strays.remove(record.id());
-      }
-    }
+    strays.removeIf(segment ->
+        loader.distribution.isKnown(segment, node)
+            || isInView(segment, node)
+            || replicas.stream().anyMatch(replica -> replica.isPlacedOn(segment, node)));
     if (!strays.isEmpty()) {
       loader.release(Map.of(node, List.copyOf(strays)), this::onReleased);
     }
   }
 
+  private static boolean hasKnownView(ShardReplica replica) {
+    return replica.isIdle()
+        || (replica.session.state() == DelegatorSession.State.IN_SYNC
+            && replica.session.views().unacked() == null);
+  }
+
   /// Takes the next step of a release: unwatches the shard, then releases its copies, then closes.
-  private void stepRelease() {
-    if (session.isCallInFlight() || loader.distribution.isBusy()) {
+  private void stepRelease(@Nullable NodeId owner) {
+    if (loader.distribution.isBusy()) {
       return;
     }
-    NodeId node = session.nodeToUnwatch(channelOwner());
-    if (node != null) {
-      if (!deferForBackoff()) {
-        session.unwatch(node);
-      }
-      return;
+    boolean unwatched = true;
+    for (ShardReplica replica : replicas) {
+      // A previous coordinator may have had more replicas than this one knows of.
+      unwatched &= replica.tryUnwatch(owner, /* allReplicas= */ true);
     }
-    session.markUnwatched();
-    if (!releaseAllExcept((_, _) -> false)) {
+    if (unwatched && !releaseAllExcept((_, _) -> false)) {
       close();
       load.onShardReleased();
     }
@@ -409,31 +356,15 @@ final class ShardLoad {
     step();
   }
 
-  private void notifyUsageChanged() {
+  void notifyUsageChanged() {
     context.loop.post(() -> context.dataCoord.onUsageChanged(load.id()));
   }
 
-  private LoadMeta loadOf(PlannedView next) {
-    return load.meta().withPartitions(next.wholeCollection(), List.copyOf(next.partitions()));
+  @Nullable NodeId channelOwner() {
+    return context.topology.owner(vchannel.pchannel());
   }
 
-  private @Nullable NodeId channelOwner() {
-    return context.owners.owner(vchannel.pchannel());
-  }
-
-  private boolean hasMovedTo(@Nullable NodeId owner) {
-    return owner != null && !owner.equals(session.leader());
-  }
-
-  private Target target() {
-    return planner().target(load.partitions(), session.isUnderMemoryPressure());
-  }
-
-  private QueryViewPlanner planner() {
-    return new QueryViewPlanner(vchannel, stored(), session.views(), loader);
-  }
-
-  private CollectionSegments stored() {
+  CollectionSegments stored() {
     return context.dataCoord.segmentCatalog().of(load.id());
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.role.coord.resourcegroup;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
@@ -11,17 +12,23 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/// Tracks which live QueryNodes belong to which resource group. Membership is persisted because
-/// recomputing it after a failover could give a different result and move segments needlessly.
+/// Tracks which live QueryNodes belong to which resource group, and to which replica within it.
+/// Stopping nodes belong to none. Membership is persisted because recomputing it after a failover
+/// could give a different result and move segments needlessly.
 ///
 /// Thread-safe: the membership is replaced atomically.
 public final class ResourceGroupManager implements ReplicaNodes {
@@ -34,9 +41,9 @@ public final class ResourceGroupManager implements ReplicaNodes {
   private final ServiceRegistry<?> queryNodes;
   private final FencedStore store;
   private final AtomicReference<Membership> membership =
-      new AtomicReference<>(Membership.restored(Map.of()));
+      new AtomicReference<>(Membership.restored(GroupNodes.NONE));
   private final AtomicBoolean persisting = new AtomicBoolean();
-  private volatile Map<String, List<NodeId>> persisted = Map.of();
+  private volatile GroupNodes persisted = GroupNodes.NONE;
 
   public ResourceGroupManager(Catalog catalog, ServiceRegistry<?> queryNodes, FencedStore store) {
     this.catalog = catalog;
@@ -50,7 +57,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
         .get(NODES_KEY)
         .thenAccept(found ->
             found.ifPresent(entry -> {
-              persisted = WireJson.read(entry.value(), GroupNodes.class).nodes();
+              persisted = WireJson.read(entry.value(), GroupNodes.class);
               membership.set(Membership.restored(persisted));
             }));
   }
@@ -73,21 +80,24 @@ public final class ResourceGroupManager implements ReplicaNodes {
   Membership refresh() {
     // Read the inputs inside the update, so that a stale read cannot undo a newer assignment.
     Membership current =
-        membership.updateAndGet(
-            before -> before.next(catalog.resourceGroups(), queryNodes.nodes()));
+        membership.updateAndGet(before -> before.next(catalog.resourceGroups(), usableNodes()));
     persist();
     return current;
+  }
+
+  private List<NodeId> usableNodes() {
+    return queryNodes.nodes().stream().filter(node -> !queryNodes.isStopping(node)).toList();
   }
 
   /// Keeps at most one write in flight so that writes cannot be reordered. The next call retries a
   /// failed write.
   private void persist() {
-    if (membership.get().nodes().equals(persisted) || !persisting.compareAndSet(false, true)) {
+    if (membership.get().stored().equals(persisted) || !persisting.compareAndSet(false, true)) {
       return;
     }
-    Map<String, List<NodeId>> current = membership.get().nodes();
+    GroupNodes current = membership.get().stored();
     store
-        .put(NODES_KEY, WireJson.write(new GroupNodes(current)))
+        .put(NODES_KEY, WireJson.write(current))
         .whenComplete((_, failure) -> {
           if (failure == null) {
             persisted = current;
@@ -99,35 +109,68 @@ public final class ResourceGroupManager implements ReplicaNodes {
         });
   }
 
-  /// The stored form: nodes by group name.
-  record GroupNodes(Map<String, List<NodeId>> nodes) {}
+  /// The stored form: nodes by group name, and their splits among replicas.
+  record GroupNodes(Map<String, List<NodeId>> nodes, @Nullable List<ReplicaSplit> splits) {
+    static final GroupNodes NONE = new GroupNodes(Map.of(), List.of());
+  }
 
-  /// Nodes by group name, and the inputs from which they were computed.
+  /// Nodes by group name, their splits, and the inputs from which they were computed.
   record Membership(
-      List<ResourceGroupMeta> groups, List<NodeId> liveNodes, Map<String, List<NodeId>> nodes) {
-    private static Membership restored(Map<String, List<NodeId>> nodes) {
-      return new Membership(List.of(), List.of(), nodes);
+      List<ResourceGroupMeta> groups,
+      List<NodeId> liveNodes,
+      Map<String, List<NodeId>> nodes,
+      List<ReplicaSplit> splits) {
+    private static Membership restored(GroupNodes stored) {
+      // Earlier builds omit the splits.
+      return new Membership(
+          List.of(), List.of(), stored.nodes, Objects.requireNonNullElse(stored.splits, List.of()));
+    }
+
+    private GroupNodes stored() {
+      return new GroupNodes(nodes, splits);
     }
 
     private Membership next(List<ResourceGroupMeta> currentGroups, List<NodeId> currentNodes) {
-      return currentGroups.equals(groups) && currentNodes.equals(liveNodes)
-          ? this
-          : new Membership(
-              currentGroups,
-              currentNodes,
-              NodeAssignment.rebalance(currentGroups, currentNodes, nodes));
+      if (currentGroups.equals(groups) && currentNodes.equals(liveNodes)) {
+        return this;
+      }
+      Map<String, List<NodeId>> next = NodeAssignment.rebalance(currentGroups, currentNodes, nodes);
+      return new Membership(
+          currentGroups,
+          currentNodes,
+          next,
+          splits.stream()
+              .map(split -> split.withNodes(next.getOrDefault(split.group(), List.of())))
+              .toList());
+    }
+
+    /// Returns the stored split, or the one to store.
+    private ReplicaSplit split(String group, int replicas) {
+      return splits.stream()
+          .filter(split -> split.isFor(group, replicas))
+          .findFirst()
+          .orElseGet(() -> ReplicaSplit.of(group, replicas, nodes.getOrDefault(group, List.of())));
+    }
+
+    /// Returns a copy with the given split, and with those of the others that `isUsed` matches.
+    private Membership withSplit(String group, int replicas, Predicate<ReplicaSplit> isUsed) {
+      List<ReplicaSplit> kept = new ArrayList<>(splits);
+      kept.removeIf(split -> split.isFor(group, replicas) || !isUsed.test(split));
+      kept.add(split(group, replicas));
+      return new Membership(groups, liveNodes, nodes, List.copyOf(kept));
     }
   }
 
   /// Returns the resource group of each replica, sorted by name.
   ///
   /// @param groupNames empty for the default group, one group for all replicas, or one per replica
-  /// @param checkCapacity whether to reject more replicas than a group has nodes. Skipped while no
-  ///   QueryNode is alive, so that a load can wait for the first one.
+  /// @param current the groups of the replicas that are loaded already. A group needs a node for
+  ///   each replica only if it gains some, and not while no QueryNode is alive, so that a load can
+  ///   wait for the first one.
   /// @throws DbException PARAMETER_INVALID for too many replicas or a wrong number of groups,
-  ///   RESOURCE_GROUP_NOT_FOUND for an unknown group, or RESOURCE_GROUP_NODE_NOT_ENOUGH if the
-  ///   capacity check fails
-  public List<String> placeReplicas(int replicas, List<String> groupNames, boolean checkCapacity) {
+  ///   RESOURCE_INSUFFICIENT for more replicas than the cluster has nodes, RESOURCE_GROUP_NOT_FOUND
+  ///   for an unknown group, or RESOURCE_GROUP_NODE_NOT_ENOUGH for more than a group has
+  public List<String> placeReplicas(int replicas, List<String> groupNames, List<String> current) {
     if (replicas > MAX_REPLICAS) {
       throw DbException.invalid("replica number", "at most " + MAX_REPLICAS, replicas);
     }
@@ -143,12 +186,21 @@ public final class ResourceGroupManager implements ReplicaNodes {
           default -> groupNames.stream().sorted().toList();
         };
     Map<String, List<NodeId>> nodes = nodes();
-    boolean anyNodeAlive = nodes.values().stream().anyMatch(members -> !members.isEmpty());
+    int total = nodes.values().stream().mapToInt(List::size).sum();
+    if (total > 0 && replicas > Math.max(total, current.size())) {
+      throw DbException.withFields(
+              ErrorCode.RESOURCE_INSUFFICIENT,
+              "currentQueryNode",
+              total,
+              "expectedQueryNode",
+              replicas)
+          .inContext("when load " + replicas + " replica count");
+    }
     for (String group : new TreeSet<>(placed)) {
       require(group);
       int available = nodes.getOrDefault(group, List.of()).size();
       int required = Collections.frequency(placed, group);
-      if (checkCapacity && anyNodeAlive && required > available) {
+      if (total > 0 && required > Math.max(available, Collections.frequency(current, group))) {
         throw CatalogErrors.notEnoughNodes(group, available, required);
       }
     }
@@ -156,18 +208,33 @@ public final class ResourceGroupManager implements ReplicaNodes {
   }
 
   @Override
-  public List<GroupAssignment> of(LoadMeta load) {
-    Map<String, List<NodeId>> nodes = nodes();
+  public List<NodeSet> of(LoadMeta load) {
+    refresh();
     List<String> placed = load.replicaGroups();
-    return new TreeSet<>(placed)
-        .stream()
-            .map(group -> assignmentOf(group, placed, nodes.getOrDefault(group, List.of())))
-            .toList();
+    List<NodeSet> sets = new ArrayList<>();
+    // The groups are sorted, so the replicas of each are adjacent.
+    for (String group : new LinkedHashSet<>(placed)) {
+      split(group, Collections.frequency(placed, group))
+          .replicas()
+          .forEach(nodes -> sets.add(new NodeSet(group, nodes)));
+    }
+    return sets;
   }
 
-  private static GroupAssignment assignmentOf(
-      String group, List<String> placed, List<NodeId> nodes) {
-    return new GroupAssignment(group, Collections.frequency(placed, group), nodes);
+  /// Returns the group's split among `replicas`. A new one is stored, in place of unused ones.
+  private ReplicaSplit split(String group, int replicas) {
+    Membership current = membership.get();
+    if (replicas > 1 && current.splits.stream().noneMatch(split -> split.isFor(group, replicas))) {
+      current = membership.updateAndGet(before -> before.withSplit(group, replicas, this::isUsed));
+      persist();
+    }
+    return current.split(group, replicas);
+  }
+
+  private boolean isUsed(ReplicaSplit split) {
+    return catalog.loads().stream()
+        .anyMatch(load ->
+            Collections.frequency(load.replicaGroups(), split.group()) == split.replicas().size());
   }
 
   /// Returns the number of replicas by group name and collection name.

@@ -156,6 +156,28 @@ class ResourceGroupDdlTest {
     assertThat(group(instance, DEFAULT).replicas()).isEmpty();
   }
 
+  private static DdlRequest load(int replicas) {
+    return new DdlRequest.Load(DB, "c", List.of(), replicas, List.of(), List.of());
+  }
+
+  @Test
+  void rejectsMoreReplicasThanNodesUnlessTheyAreLoadedAlready() {
+    fixture.queryNodes = List.of(NODE_1, NODE_2);
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    instance.ddl(index("c", "vec", ""));
+    String message =
+        "call query coordinator LoadCollection: when load 3 replica count: service resource"
+            + " insufficient[currentQueryNode=2][expectedQueryNode=3]";
+
+    assertThat(instance.expectFailure(load(3))).hasMessage(message);
+    instance.ddl(load(2));
+    assertThat(instance.expectFailure(load(3))).hasMessage(message);
+
+    fixture.queryNodes = List.of(NODE_1);
+    instance.ddl(load(2));
+  }
+
   @Test
   void loadUsesDatabaseReplicaProperties() {
     fixture.queryNodes = List.of(NODE_1, NODE_2);

@@ -36,6 +36,7 @@ class DelegatorSessionTest {
           fixture.delegators,
           LoadConfig.DEFAULT,
           SHARD_0,
+          /* replica= */ 0,
           /* mayBeServing= */ false,
           () -> {});
   private long version;
@@ -46,7 +47,7 @@ class DelegatorSessionTest {
     assertThat(session.state()).isEqualTo(State.IN_SYNC);
     assertThat(session.leader()).isEqualTo(STREAMING_NODE);
 
-    session.unwatch(STREAMING_NODE);
+    session.unwatch(STREAMING_NODE, /* allReplicas= */ false);
     fixture.threads.pump();
     assertThat(session.state()).isEqualTo(State.UNWATCHED);
     assertThat(session.nodeToUnwatch(STREAMING_NODE)).isNull();

@@ -34,35 +34,39 @@ import io.elanus.wire.service.DataCoordService.CompactCollection;
 import io.elanus.wire.service.DataCoordService.CompactionOptions;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.FindShards;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Simulates random flushes, compactions, loads, releases, failures, node losses and coordinator
-/// restarts.
+/// Simulates random flushes, compactions, loads, releases, failures, changes of replicas, segment
+/// moves, the loss, draining and rejoining of nodes, and coordinator restarts.
 ///
-/// After every view change, each flushed row of a served partition must be present exactly once: in
-/// its own segment, in a compaction output, or in a growing copy. Once faults stop, the nodes must
-/// converge to the load in the catalog.
+/// After every view change, each flushed row of a served partition must be present exactly once in
+/// each replica: in its own segment, in a compaction output, or in a growing copy. Once faults
+/// stop, the nodes must converge to the load in the catalog.
 ///
 /// A *growing copy* is the growing segment from which the delegator serves flushed rows until a
 /// query view replaces it.
 class LoadSimulationTest {
   private static final int STEPS = 250;
-  private static final NodeId SECOND_NODE = new NodeId(9);
   private static final int INDEX_FINISHED = 3;
 
   /// The number of slices per segment, which compactions may move to different outputs.
@@ -106,7 +110,16 @@ class LoadSimulationTest {
     /// The contents of each compaction output.
     private final TreeMap<SegmentId, List<RowSlice>> compacted = new TreeMap<>();
 
-    private final FakeQueryNode secondNode;
+    /// The nodes by every id that they have had. The first one never leaves.
+    private final TreeMap<NodeId, FakeQueryNode> nodesById = new TreeMap<>();
+
+    /// The current or last id of each of the three nodes.
+    private final List<NodeId> ids = new ArrayList<>();
+
+    /// The replica of each of the three nodes, or -1 for none.
+    private final int[] replicaOfNode = new int[3];
+
+    private int replicas = 1;
 
     /// The next segment id, which is also the clock: segment `id` has the ticks `10 * id` to `10 *
     /// id + 9`.
@@ -120,9 +133,10 @@ class LoadSimulationTest {
       this.fixture = new DataCoordFixture(/* shards= */ 2, new TestThreads(rng.split("threads")));
       fixture.delegators.add(STREAMING_NODE, delegator);
       fixture.dataNode.autoComplete = false;
-      fixture.queryNode.autoComplete = false;
-      secondNode = fixture.addQueryNode(SECOND_NODE.value());
-      secondNode.autoComplete = false;
+      ids.addAll(List.of(QUERY_NODE, new NodeId(9), new NodeId(10)));
+      nodesById.put(QUERY_NODE, fixture.queryNode);
+      ids.subList(1, 3).forEach(id -> nodesById.put(id, fixture.addQueryNode(id.value())));
+      fixture.allQueryNodes.forEach(node -> node.autoComplete = false);
       fixture.createIndex(1, VECTOR_FIELD, "HNSW");
       fixture.clusterBy(/* rows= */ 3000);
     }
@@ -138,9 +152,9 @@ class LoadSimulationTest {
     }
 
     private void applyRandomAction() {
-      switch (rng.nextInt(25)) {
+      switch (rng.nextInt(30)) {
         case 0, 1, 2 -> flush();
-        case 3, 4, 5, 6 -> finishLoad();
+        case 3, 4, 5, 6, 27, 28, 29 -> finishLoad();
         case 7, 8 -> finishBuild();
         case 9, 10 -> finishCompaction();
         case 11 -> checkpoint(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
@@ -155,8 +169,8 @@ class LoadSimulationTest {
         case 17 -> fixture.threads.advance(Duration.ofMillis(rng.nextInt(8000)));
         case 18 -> fixture.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
         case 19 -> restart();
-        case 20 -> toggleSecondNode();
-        case 21 -> delegator.shards.clear();
+        case 20 -> toggleNode(1 + rng.nextInt(2));
+        case 21 -> delegator.shards.keySet().removeIf(_ -> Seeds.oneIn(rng, 2));
         case 22 -> {
           if (Seeds.oneIn(rng, 3)) {
             truncate(rng.nextInt(2) == 0 ? SHARD_0 : SHARD_1);
@@ -168,24 +182,34 @@ class LoadSimulationTest {
                   CONTEXT, new CompactCollection(COLLECTION_ID, CompactionOptions.CLUSTERING));
         }
         case 24 -> reassignReplicas();
+        case 25 -> fixture.queryNodes.stop(ids.get(1 + rng.nextInt(2)));
+        case 26 -> {
+          var _ =
+              fixture.queryCoord.balance(
+                  CONTEXT,
+                  new QueryCoordService.BalanceSegments(
+                      COLLECTION_ID, ids.get(rng.nextInt(3)), List.of(), List.of()));
+        }
         default -> throw new AssertionError();
       }
     }
 
-    /// Reassigns the replicas to random nodes, which may be down.
+    /// Deals the nodes, which may be down, out among one to three replicas.
     private void reassignReplicas() {
-      List<NodeId> first = List.of(QUERY_NODE);
-      List<NodeId> both = List.of(QUERY_NODE, SECOND_NODE);
-      fixture.replicaNodes =
-          switch (rng.nextInt(5)) {
-            case 0 -> List.of(new ReplicaNodes.GroupAssignment("g", /* replicas= */ 1, first));
-            case 1 ->
-                List.of(
-                    new ReplicaNodes.GroupAssignment("g", /* replicas= */ 1, List.of(SECOND_NODE)));
-            case 2 -> List.of(new ReplicaNodes.GroupAssignment("g", /* replicas= */ 2, both));
-            case 3 -> List.of(new ReplicaNodes.GroupAssignment("g", /* replicas= */ 1, List.of()));
-            default -> List.of();
-          };
+      replicas = 1 + rng.nextInt(3);
+      Arrays.setAll(replicaOfNode, _ -> Seeds.oneIn(rng, 5) ? -1 : rng.nextInt(replicas));
+      publishReplicas();
+    }
+
+    private void publishReplicas() {
+      fixture.assignReplicas(
+          IntStream.range(0, replicas)
+              .mapToObj(replica ->
+                  IntStream.range(0, 3)
+                      .filter(i -> replicaOfNode[i] == replica)
+                      .mapToObj(ids::get)
+                      .toList())
+              .toList());
     }
 
     private void flush() {
@@ -219,7 +243,7 @@ class LoadSimulationTest {
     }
 
     private void finishLoad() {
-      FakeQueryNode node = rng.nextInt(2) == 0 ? fixture.queryNode : secondNode;
+      FakeQueryNode node = fixture.allQueryNodes.get(rng.nextInt(3));
       if (!node.pendingLoads.isEmpty()) {
         FakeQueryNode.PendingLoad load =
             node.pendingLoads.get(rng.nextInt(node.pendingLoads.size()));
@@ -311,7 +335,7 @@ class LoadSimulationTest {
               partitions.isEmpty(),
               partitions,
               List.of(),
-              /* replicas= */ 1,
+              replicas,
               new HybridTs(1));
       fixture.catalog.loads.put(COLLECTION_ID, load);
       fixture.queryCoord.loadChanged(load);
@@ -321,41 +345,43 @@ class LoadSimulationTest {
       if (Seeds.oneIn(rng, 2)) {
         // These tasks are lost. Compactions finish, but their responses are ignored.
         fixture.dataNode.builds.clear();
-        fixture.queryNode.pendingLoads.clear();
-        secondNode.pendingLoads.clear();
+        fixture.allQueryNodes.forEach(node -> node.pendingLoads.clear());
         fixture.restart();
       }
     }
 
-    private void toggleSecondNode() {
-      NodeId id = SECOND_NODE;
-      if (fixture.queryNodes.nodes().contains(id)) {
-        fixture.queryNodes.remove(id);
-        secondNode.loaded.clear();
-        secondNode.pendingLoads.clear();
-      } else if (Seeds.oneIn(rng, 3)) {
-        fixture.queryNodes.add(id, secondNode);
+    /// Removes a node, or lets it join under a new id, with or without its segments.
+    private void toggleNode(int index) {
+      FakeQueryNode node = fixture.allQueryNodes.get(index);
+      if (fixture.queryNodes.nodes().contains(ids.get(index))) {
+        fixture.queryNodes.remove(ids.get(index));
+        List.copyOf(node.pendingLoads)
+            .forEach(load -> node.fail(load, ErrorCode.NODE_NOT_AVAILABLE));
+        return;
       }
+      if (Seeds.oneIn(rng, 2)) {
+        node.loaded.clear();
+      }
+      NodeId id = new NodeId(nodesById.lastKey().value() + 1);
+      nodesById.put(id, node);
+      ids.set(index, id);
+      publishReplicas();
+      fixture.queryNodes.add(id, node);
     }
 
     /// Stops the faults, requests a load, lets all pending work finish and checks convergence.
     private void settle() {
       faultsDisabled = true;
-      fixture.queryNode.autoComplete = true;
-      secondNode.autoComplete = true;
-      if (fixture.queryNodes.nodes().size() == 1) {
-        fixture.queryNodes.add(SECOND_NODE, secondNode);
-      }
+      fixture.allQueryNodes.forEach(node -> node.autoComplete = true);
       reassignReplicas();
-      if (fixture.replicaNodes.stream().allMatch(assignment -> assignment.nodes().isEmpty())) {
-        fixture.replicaNodes = List.of();
-      }
+      replicaOfNode[0] = rng.nextInt(replicas);
+      publishReplicas();
       load();
       for (int i = 0; i < 40; i++) {
         report();
         checkpoint(SHARD_0);
         checkpoint(SHARD_1);
-        while (!fixture.queryNode.pendingLoads.isEmpty() || !secondNode.pendingLoads.isEmpty()) {
+        while (fixture.allQueryNodes.stream().anyMatch(node -> !node.pendingLoads.isEmpty())) {
           finishLoad();
         }
         while (!fixture.dataNode.builds.isEmpty()) {
@@ -389,12 +415,14 @@ class LoadSimulationTest {
       }
       assertThat(rows)
           .isEqualTo(originals.values().stream().mapToLong(o -> o.meta().stats().rows()).sum());
-      TreeSet<SegmentId> viewed = new TreeSet<>();
-      delegator.shards.values().forEach(shard -> viewed.addAll(shard.viewed()));
-      assertThat(viewed).as("views of %s", delegator.shards).isEqualTo(expected);
-      delegator.shards.values().forEach(this::assertPlacement);
-      assertThat(fixture.queryNode.loaded.keySet()).isEqualTo(viewedOn(QUERY_NODE));
-      assertThat(secondNode.loaded.keySet()).isEqualTo(viewedOn(SECOND_NODE));
+      for (int replica = 0; replica < 3; replica++) {
+        assertReplica(replica, expected);
+      }
+      for (NodeId node : fixture.queryNodes.nodes()) {
+        assertThat(nodeOf(node).loaded.keySet())
+            .as("segments of %s", node)
+            .isEqualTo(viewedOn(node));
+      }
       delegator.shards.values().forEach(shard -> assertThat(servedGrowing(shard)).isEmpty());
       assertThat(fixture.indexStatus().state()).isEqualTo(INDEX_FINISHED);
     }
@@ -408,18 +436,27 @@ class LoadSimulationTest {
           .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private void assertPlacement(Shard shard) {
-      List<ReplicaNodes.GroupAssignment> assignments =
-          fixture.replicaNodes.isEmpty()
-              ? List.of(
-                  new ReplicaNodes.GroupAssignment(
-                      "g", /* replicas= */ 1, fixture.queryNodes.nodes()))
-              : fixture.replicaNodes;
-      for (SegmentId segment : shard.viewed()) {
-        assertThat(shard.view().segments())
-            .filteredOn(copy -> copy.segment().equals(segment))
-            .extracting(DelegatorService.ViewSegment::node)
-            .containsExactlyInAnyOrderElementsOf(SegmentPlacement.of(segment, assignments));
+    private FakeQueryNode nodeOf(NodeId id) {
+      return Objects.requireNonNull(nodesById.get(id));
+    }
+
+    /// Asserts that a replica reads all segments from its own nodes, or has no delegators if it has
+    /// no nodes.
+    private void assertReplica(int replica, Set<SegmentId> expected) {
+      List<NodeId> nodes = new ArrayList<>(fixture.nodesOf(replica, replicas));
+      nodes.retainAll(fixture.queryNodes.nodes());
+      nodes.removeIf(fixture.queryNodes::isStopping);
+      List<Shard> shards =
+          Stream.of(SHARD_0, SHARD_1)
+              .map(vchannel -> delegator.shards.get(new Key(vchannel, replica)))
+              .filter(Objects::nonNull)
+              .toList();
+      assertThat(shards).as("shards of replica %s", replica).hasSize(nodes.isEmpty() ? 0 : 2);
+      if (!nodes.isEmpty()) {
+        assertThat(shards.stream().flatMap(shard -> shard.view().segments().stream()))
+            .allMatch(copy -> nodes.contains(copy.node()))
+            .extracting(DelegatorService.ViewSegment::segment)
+            .containsExactlyInAnyOrderElementsOf(expected);
       }
     }
 
@@ -438,6 +475,11 @@ class LoadSimulationTest {
       return compacted.getOrDefault(segment, RowSlice.of(segment));
     }
 
+    private record Key(VChannel vchannel, int replica) {
+      static final Comparator<Key> ORDER =
+          Comparator.comparing(Key::vchannel).thenComparingInt(Key::replica);
+    }
+
     private record Shard(
         DelegatorService.QueryView view, LoadMeta load, TreeSet<SegmentId> growing) {
       List<SegmentId> viewed() {
@@ -450,26 +492,29 @@ class LoadSimulationTest {
 
     /// A delegator that models growing copies, loses responses, and checks every view it receives.
     private final class SimDelegator implements DelegatorService {
-      final TreeMap<VChannel, Shard> shards = new TreeMap<>();
+      final TreeMap<Key, Shard> shards = new TreeMap<>(Key.ORDER);
       private final TreeMap<SegmentId, HybridTs> truncated = new TreeMap<>();
 
       /// The highest legal delta tick per shard: the reported ServiceTime or the watch checkpoint.
-      final TreeMap<VChannel, HybridTs> deltaLimits = new TreeMap<>();
+      final TreeMap<Key, HybridTs> deltaLimits = new TreeMap<>(Key.ORDER);
 
       private final TreeMap<Long, Set<DelegatorService.ViewSegment>> copiesByDelta =
           new TreeMap<>();
 
+      /// Returns the shard's delegators from `firstReplica` on.
+      private SortedMap<Key, Shard> replicasOf(VChannel vchannel, int firstReplica) {
+        return shards.subMap(new Key(vchannel, firstReplica), new Key(vchannel, Integer.MAX_VALUE));
+      }
+
       void addGrowingCopy(SegmentMeta meta) {
-        Shard shard = shards.get(meta.location().vchannel());
-        if (shard != null) {
-          shard.growing().add(meta.id());
-        }
+        replicasOf(meta.location().vchannel(), 0)
+            .values()
+            .forEach(shard -> shard.growing().add(meta.id()));
       }
 
       /// Marks growing copies as truncated. They are kept until a view excludes older reads.
       void truncate(VChannel vchannel, HybridTs tick) {
-        Shard shard = shards.get(vchannel);
-        if (shard != null) {
+        for (Shard shard : replicasOf(vchannel, 0).values()) {
           shard.growing().forEach(segment -> truncated.put(segment, tick));
         }
       }
@@ -486,8 +531,10 @@ class LoadSimulationTest {
         if (!faultsDisabled && Seeds.oneIn(rng, 6)) {
           return CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
         }
-        deltaLimits.merge(from.vchannel(), from.tick(), HybridTs::max);
-        if (!shards.containsKey(from.vchannel())) {
+        replicasOf(from.vchannel(), request.load().replicas()).clear();
+        Key key = new Key(from.vchannel(), request.replica());
+        deltaLimits.merge(key, from.tick(), HybridTs::max);
+        if (!shards.containsKey(key)) {
           TreeSet<SegmentId> growing = new TreeSet<>();
           for (Original original : originals.values()) {
             if (original.vchannel().equals(from.vchannel())
@@ -496,27 +543,32 @@ class LoadSimulationTest {
             }
           }
           request.recovery().segments().forEach(segment -> growing.remove(segment.id()));
-          shards.put(from.vchannel(), new Shard(request.view(), request.load(), growing));
-          assertEachRowServedOnce(from.vchannel());
+          shards.put(key, new Shard(request.view(), request.load(), growing));
+          assertEachRowServedOnce(key);
         }
         return maybeLoseResponse();
       }
 
       @Override
       public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
-        shards.remove(request.vchannel());
+        if (request.replica() == ALL_REPLICAS) {
+          replicasOf(request.vchannel(), 0).clear();
+        } else {
+          shards.remove(new Key(request.vchannel(), request.replica()));
+        }
         return maybeLoseResponse();
       }
 
       @Override
       public CompletableFuture<Done> updateView(CallContext context, UpdateView request) {
-        Shard shard = shards.get(request.vchannel());
+        Key key = new Key(request.vchannel(), request.replica());
+        Shard shard = shards.get(key);
         if (shard == null) {
           return CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
         }
         assertThat(request.view().version()).isGreaterThan(shard.view().version());
         assertThat(request.view().deltaTick().isAtLeast(shard.view().deltaTick())).isTrue();
-        HybridTs limit = deltaLimits.getOrDefault(request.vchannel(), HybridTs.ZERO);
+        HybridTs limit = deltaLimits.getOrDefault(key, HybridTs.ZERO);
         assertThat(
                 HybridTs.max(shard.view().deltaTick(), limit).isAtLeast(request.view().deltaTick()))
             .isTrue();
@@ -529,8 +581,8 @@ class LoadSimulationTest {
             .removeIf(id ->
                 truncated.containsKey(id)
                     && request.view().readableFrom().isAtLeast(truncated.get(id)));
-        shards.put(request.vchannel(), next);
-        assertEachRowServedOnce(request.vchannel());
+        shards.put(key, next);
+        assertEachRowServedOnce(key);
         return maybeLoseResponse();
       }
 
@@ -539,9 +591,13 @@ class LoadSimulationTest {
       private void checkDeletes(
           DelegatorService.QueryView before, DelegatorService.QueryView next) {
         for (DelegatorService.ViewSegment copy : next.segments()) {
-          FakeQueryNode node = copy.node().equals(QUERY_NODE) ? fixture.queryNode : secondNode;
-          var loaded = node.loaded.get(copy.segment());
-          if (loaded == null || before.segments().contains(copy)) {
+          if (!fixture.queryNodes.nodes().contains(copy.node())) {
+            continue;
+          }
+          var loaded =
+              Objects.requireNonNull(
+                  nodeOf(copy.node()).loaded.get(copy.segment()), "copy in view");
+          if (before.segments().contains(copy)) {
             continue;
           }
           for (DeltaLogMeta delta :
@@ -563,8 +619,9 @@ class LoadSimulationTest {
         copiesByDelta.put(delta, copies);
       }
 
-      private void assertEachRowServedOnce(VChannel vchannel) {
-        Shard shard = shards.get(vchannel);
+      private void assertEachRowServedOnce(Key key) {
+        VChannel vchannel = key.vchannel();
+        Shard shard = shards.get(key);
         if (shard == null) {
           return;
         }
@@ -594,10 +651,11 @@ class LoadSimulationTest {
 
       @Override
       public CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request) {
-        Shard shard = shards.get(request.vchannel());
+        Key key = new Key(request.vchannel(), request.replica());
+        Shard shard = shards.get(key);
         HybridTs serviceTime = new HybridTs(nextId * 10 - (faultsDisabled ? 0 : rng.nextInt(100)));
         if (shard != null) {
-          deltaLimits.merge(request.vchannel(), serviceTime, HybridTs::max);
+          deltaLimits.merge(key, serviceTime, HybridTs::max);
         }
         return shard == null
             ? CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE))
@@ -607,7 +665,10 @@ class LoadSimulationTest {
                     serviceTime,
                     shard.view().version(),
                     List.of(),
-                    Seeds.oneIn(rng, 4)));
+                    Seeds.oneIn(rng, 4),
+                    new Serving(
+                        shard.load(),
+                        shard.view().segments().stream().map(ViewSegment::node).toList())));
       }
     }
   }

@@ -34,6 +34,7 @@ import io.elanus.wire.service.QueryCoordService.ListLoadedSegments;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryCoordService.LoadStatus;
 import io.elanus.wire.service.QueryCoordService.Replica;
+import io.elanus.wire.service.QueryCoordService.ReplicaShard;
 import io.elanus.wire.service.QueryCoordService.Shard;
 import io.elanus.wire.service.QueryCoordService.ShardList;
 import java.time.Duration;
@@ -88,7 +89,13 @@ class QueryCoordTest {
             new ShardList(
                 List.of(new Shard(SHARD_0, STREAMING_NODE), new Shard(SHARD_1, STREAMING_NODE)),
                 List.of(PARTITION_1, PARTITION_2),
-                List.of(new Replica(ResourceGroupMeta.DEFAULT.name(), List.of()))));
+                List.of(
+                    new Replica(
+                        ResourceGroupMeta.DEFAULT.name(),
+                        List.of(QUERY_NODE),
+                        List.of(
+                            new ReplicaShard(new Shard(SHARD_0, STREAMING_NODE), List.of()),
+                            new ReplicaShard(new Shard(SHARD_1, STREAMING_NODE), List.of()))))));
   }
 
   /// The delegator could otherwise start after an alter message that the catalog does not reflect.
@@ -138,7 +145,7 @@ class QueryCoordTest {
     fixture.load();
     for (int id = 1; id <= many; id++) {
       if (id == few) {
-        fixture.replicaLookups = 0;
+        fixture.ownerLookups = 0;
       }
       fixture.flush(id, /* rows= */ 10);
     }
@@ -153,7 +160,7 @@ class QueryCoordTest {
 
     assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADED);
     assertThat(fixture.idsInView(SHARD_0)).hasSize(many);
-    assertThat(fixture.replicaLookups).isLessThan(50);
+    assertThat(fixture.ownerLookups).isLessThan(200);
   }
 
   @Test
@@ -688,6 +695,52 @@ class QueryCoordTest {
 
     assertThat(other.shards).containsOnlyKeys(SHARD_0, SHARD_1);
     assertThat(fixture.shards().shards().getFirst().leader()).isEqualTo(new NodeId(8));
+  }
+
+  @Test
+  void newChannelOwnerWaitsForNeitherBackoffNorCallsToTheOldOne() {
+    fixture.delegator.failure = DbException.of(ErrorCode.NODE_NOT_AVAILABLE);
+    fixture.load();
+    fixture.threads.advance(Duration.ofSeconds(30));
+    FakeDelegator frozen = new FakeDelegator(_ -> {});
+    frozen.hangs = true;
+    moveChannelsTo(8, frozen);
+    FakeDelegator healthy = new FakeDelegator(_ -> {});
+
+    moveChannelsTo(9, healthy);
+
+    assertThat(healthy.shards).containsOnlyKeys(SHARD_0, SHARD_1);
+  }
+
+  private void moveChannelsTo(long node, FakeDelegator delegator) {
+    fixture.delegators.add(new NodeId(node), delegator);
+    fixture.channelOwner = new NodeId(node);
+    fixture.queryCoord.ownersChanged();
+    fixture.threads.pump();
+  }
+
+  @Test
+  void channelReopenedOnTheSameNodeIsWatchedWithoutBackoff() {
+    fixture.delegator.failure = DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE);
+    fixture.load();
+    fixture.threads.advance(Duration.ofSeconds(30));
+    fixture.delegator.failure = null;
+
+    fixture.queryCoord.ownersChanged();
+    fixture.threads.pump();
+
+    assertThat(fixture.delegator.shards).containsOnlyKeys(SHARD_0, SHARD_1);
+  }
+
+  /// Proxies retry a routing error until their deadline, but wait only briefly for a load.
+  @Test
+  void shardWithoutLeaderIsARoutingErrorOnceLoaded() {
+    fixture.load();
+    fixture.delegators.remove(STREAMING_NODE);
+    fixture.threads.pump();
+
+    assertRejected(ErrorCode.CHANNEL_NOT_AVAILABLE, "no StreamingNode serves its channel");
+    assertThat(fixture.loadStatus().state()).isEqualTo(LoadState.LOADING);
   }
 
   @Test

@@ -3,6 +3,8 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.AnalyzerRequest;
@@ -30,6 +32,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
 import java.util.Collection;
 import java.util.List;
@@ -373,6 +376,20 @@ final class AuthorizingProxy implements ProxyApi {
     return authorizer
         .requireCollection(context, database, collection)
         .thenCompose(_ -> delegate.listShards(context, database, collection));
+  }
+
+  @Override
+  public CompletableFuture<Done> balanceSegments(
+      CallContext context,
+      String database,
+      String collection,
+      NodeId source,
+      List<NodeId> targets,
+      List<SegmentId> segments) {
+    return authorizer
+        .requireCollection(context, database, collection)
+        .thenCompose(_ ->
+            delegate.balanceSegments(context, database, collection, source, targets, segments));
   }
 
   @Override

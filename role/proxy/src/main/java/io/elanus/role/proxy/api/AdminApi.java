@@ -1,5 +1,7 @@
 package io.elanus.role.proxy.api;
 
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
@@ -8,8 +10,10 @@ import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -84,6 +88,18 @@ public interface AdminApi {
   /// the collection is not loaded, or with COLLECTION_NOT_FULLY_LOADED while it is loading.
   CompletableFuture<QueryCoordService.ShardList> listShards(
       CallContext context, String database, String collection);
+
+  /// Moves loaded segments between the nodes of a replica; see [QueryCoordService#balance].
+  ///
+  /// @param targets the nodes to choose from; empty for all others of the replica
+  /// @param segments empty for all of the collection's segments on `source`
+  CompletableFuture<Done> balanceSegments(
+      CallContext context,
+      String database,
+      String collection,
+      NodeId source,
+      List<NodeId> targets,
+      List<SegmentId> segments);
 
   /// Returns the size in bytes of the persisted segments of every partition.
   CompletableFuture<DataCoordService.StoredSizes> storedSizes(CallContext context);

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.cache;
 
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.QueryCoordService;
 import java.util.List;
@@ -14,11 +15,14 @@ import org.jspecify.annotations.Nullable;
 /// The shard leaders, loaded partitions and indexes of a loaded collection. The indexes supply the
 /// metric of a search.
 ///
-/// Immutable.
+/// Thread-safe.
+///
+/// @param selectors by shard; empty if the collection has one replica
 public record CollectionRoute(
     List<QueryCoordService.Shard> shards,
     Set<PartitionId> loadedPartitions,
-    Map<FieldId, IndexMeta> indexes) {
+    Map<FieldId, IndexMeta> indexes,
+    Map<VChannel, ReplicaSelector> selectors) {
   public CollectionRoute {
     shards = List.copyOf(shards);
     loadedPartitions = new TreeSet<>(loadedPartitions);

@@ -1,13 +1,16 @@
 package io.elanus.role.proxy.cache;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -15,9 +18,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
 
-/// Caches the routes of loaded collections. An entry is loaded on a miss and evicted after a DDL or
-/// a routing error. Loads that race with an invalidation are handled as in [CollectionCache].
+/// Caches the routes of loaded collections. An entry is loaded on a miss and evicted after a DDL.
+/// After a routing error it is refreshed in the background, so reads need no coordinator to ride
+/// out a transient fault. Loads that race with an invalidation are handled as in [CollectionCache].
 ///
 /// A route ([CollectionRoute]) lists the shard leaders, loaded partitions and indexes of a
 /// collection.
@@ -25,12 +30,19 @@ import java.util.concurrent.ConcurrentMap;
 /// Thread-safe.
 public final class RouteCache {
   private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
+  private static final Set<ErrorCode> NO_ROUTE =
+      Set.of(
+          ErrorCode.COLLECTION_NOT_FOUND,
+          ErrorCode.COLLECTION_NOT_LOADED,
+          ErrorCode.COLLECTION_NOT_FULLY_LOADED);
 
   private final QueryCoordService query;
   private final DataCoordService data;
   private final Clock clock;
   private final ConcurrentMap<CollectionId, CompletableFuture<CollectionRoute>> routes =
       new ConcurrentHashMap<>();
+
+  private final Set<CollectionId> refreshing = ConcurrentHashMap.newKeySet();
 
   public RouteCache(QueryCoordService query, DataCoordService data, Clock clock) {
     this.query = query;
@@ -71,30 +83,65 @@ public final class RouteCache {
           query.shards(context, new QueryCoordService.FindShards(id));
       CompletableFuture<DataCoordService.IndexList> indexes =
           data.indexes(context, new DataCoordService.ListIndexes(id));
-      return shards.thenCombine(indexes, RouteCache::route);
+      return shards.thenCombine(indexes, this::route);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private static CollectionRoute route(
+  private CollectionRoute route(
       QueryCoordService.ShardList shards, DataCoordService.IndexList indexes) {
     Map<FieldId, IndexMeta> byField = new TreeMap<>();
     for (DataCoordService.IndexStatus status : indexes.indexes()) {
       byField.putIfAbsent(status.index().fieldId(), status.index());
     }
-    return new CollectionRoute(shards.shards(), Set.copyOf(shards.loadedPartitions()), byField);
+    Map<VChannel, ReplicaSelector> selectors = new TreeMap<>();
+    int replicas = shards.replicas().size();
+    if (replicas > 1) {
+      for (QueryCoordService.Shard shard : shards.shards()) {
+        selectors.put(shard.vchannel(), new ReplicaSelector(replicas, clock.nanoTime()));
+      }
+    }
+    return new CollectionRoute(
+        shards.shards(), Set.copyOf(shards.loadedPartitions()), byField, selectors);
+  }
+
+  /// Starts to replace `suspect`, unless that has happened or is in progress. It stays in use until
+  /// the coordinator returns another route or reports that the collection has none.
+  public void refresh(CallContext context, CollectionId id, CollectionRoute suspect) {
+    CompletableFuture<CollectionRoute> cached = entryOf(id, suspect);
+    if (cached == null || !refreshing.add(id)) {
+      return;
+    }
+    load(new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId()), id)
+        .whenComplete((route, failure) -> {
+          if (failure == null) {
+            routes.replace(id, cached, CompletableFuture.completedFuture(route));
+          } else if (NO_ROUTE.contains(WireStatus.classify(failure).code())) {
+            routes.remove(id, cached);
+          }
+          refreshing.remove(id);
+        });
   }
 
   /// Evicts `stale` unless a different route has already replaced it.
   public void invalidateIfSame(CollectionId id, CollectionRoute stale) {
-    CompletableFuture<CollectionRoute> cached = routes.get(id);
-    if (cached != null
-        && cached.isDone()
-        && !cached.isCompletedExceptionally()
-        && cached.join().equals(stale)) {
+    CompletableFuture<CollectionRoute> cached = entryOf(id, stale);
+    if (cached != null) {
       routes.remove(id, cached);
     }
+  }
+
+  /// Returns the cache's entry if it holds `route`, and otherwise null.
+  private @Nullable CompletableFuture<CollectionRoute> entryOf(
+      CollectionId id, CollectionRoute route) {
+    CompletableFuture<CollectionRoute> cached = routes.get(id);
+    return cached != null
+            && cached.isDone()
+            && !cached.isCompletedExceptionally()
+            && cached.join().equals(route)
+        ? cached
+        : null;
   }
 
   /// Evicts the route of a collection, or its load in flight.

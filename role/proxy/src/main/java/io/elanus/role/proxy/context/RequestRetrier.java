@@ -6,6 +6,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.Timers;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
@@ -15,13 +16,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Retries the proxy's calls to other roles. Delays grow exponentially from 5 to 500 ms, and no
-/// delay extends past the request's deadline.
+/// Retries the proxy's calls to other roles. Delays grow exponentially from 5 to 500 ms, or to 100
+/// ms for reads of shards. No delay extends past the request's deadline.
 ///
 /// Thread-safe.
 public final class RequestRetrier {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(5), Duration.ofMillis(500));
+  private static final ExponentialBackoff READ_BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(5), Duration.ofMillis(100));
   private static final int MAX_STALE_SNAPSHOT_ATTEMPTS = 4;
   private static final int MAX_MEMORY_RETRIES = 10;
 
@@ -61,18 +64,31 @@ public final class RequestRetrier {
     return onError(context, RequestRetrier::isRoutingError, call);
   }
 
-  /// Retries `call` after routing errors, and for up to 10 seconds while the collection is loading.
-  /// This lets a client read immediately after requesting a load.
+  /// Retries a read of shards after routing errors, and while the coordinator is changing.
+  public <T> CompletableFuture<T> onReadRoutingError(
+      CallContext context, Supplier<CompletableFuture<T>> call) {
+    return retry(context, RequestRetrier::isReadRoutingError, READ_BACKOFF, call);
+  }
+
+  private static boolean isReadRoutingError(DbException error) {
+    return isRoutingError(error)
+        || error.code() == ErrorCode.SERVICE_NOT_READY
+        || error.code() == ErrorCode.SERVICE_UNAVAILABLE;
+  }
+
+  /// Like [#onReadRoutingError], and also retries for up to 10 seconds while the collection is
+  /// loading. This lets a client read immediately after requesting a load.
   public <T> CompletableFuture<T> onRoutingErrorOrLoading(
       CallContext context, Supplier<CompletableFuture<T>> call) {
     long until = threads.clock().nanoTime() + MAX_LOAD_WAIT.toNanos();
-    return onError(
+    return retry(
         context,
         error ->
-            isRoutingError(error)
+            isReadRoutingError(error)
                 || (error.code() == ErrorCode.COLLECTION_NOT_FULLY_LOADED
                     && error.isRetriable() // False if the data is corrupt.
                     && threads.clock().nanoTime() - until < 0),
+        READ_BACKOFF,
         call);
   }
 
@@ -80,10 +96,23 @@ public final class RequestRetrier {
   /// after 60 seconds.
   public <T> CompletableFuture<T> onError(
       CallContext context, Predicate<DbException> retriable, Supplier<CompletableFuture<T>> call) {
+    return retry(context, retriable, BACKOFF, call);
+  }
+
+  private <T> CompletableFuture<T> retry(
+      CallContext context,
+      Predicate<DbException> retriable,
+      ExponentialBackoff backoff,
+      Supplier<CompletableFuture<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long giveUpNanos = threads.clock().nanoTime() + MAX_RETRY_TIME.toNanos();
-    attempt(context, retriable, call, result, /* retries= */ 0, giveUpNanos);
+    attempt(context, retriable, backoff, call, result, /* retries= */ 0, giveUpNanos);
     return result;
+  }
+
+  /// Runs `task` after `delay`, on the executor of retries.
+  public Timers.Cancellable schedule(Duration delay, Runnable task) {
+    return threads.timers().after(delay, executor, task);
   }
 
   /// Runs a client's read as [#onStaleSnapshot] does, and also retries it if it had to yield its
@@ -136,6 +165,7 @@ public final class RequestRetrier {
   private <T> void attempt(
       CallContext context,
       Predicate<DbException> retriable,
+      ExponentialBackoff backoff,
       Supplier<CompletableFuture<T>> call,
       CompletableFuture<T> result,
       int retries,
@@ -151,7 +181,7 @@ public final class RequestRetrier {
         result.complete(value);
         return;
       }
-      Duration delay = BACKOFF.delay(retries);
+      Duration delay = backoff.delay(retries);
       boolean inTime =
           context.deadline().remaining(threads.clock()).compareTo(delay) > 0
               && threads.clock().nanoTime() - giveUpNanos < 0;
@@ -161,12 +191,9 @@ public final class RequestRetrier {
         return;
       }
 
-      threads
-          .timers()
-          .after(
-              delay,
-              executor,
-              () -> attempt(context, retriable, call, result, retries + 1, giveUpNanos));
+      schedule(
+          delay,
+          () -> attempt(context, retriable, backoff, call, result, retries + 1, giveUpNanos));
     });
   }
 

@@ -2,6 +2,8 @@ package io.elanus.role.proxy.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.access.AccessManager;
@@ -40,6 +42,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
 import java.util.Collection;
 import java.util.List;
@@ -433,7 +436,30 @@ final class RequestDispatcher implements ProxyApi {
         context,
         database,
         collection,
-        id -> services.query().shards(context, new QueryCoordService.FindShards(id)));
+        id ->
+            services
+                .query()
+                .shards(context, new QueryCoordService.FindShards(id, /* withPlacement= */ true)));
+  }
+
+  @Override
+  public CompletableFuture<Done> balanceSegments(
+      CallContext context,
+      String database,
+      String collection,
+      NodeId source,
+      List<NodeId> targets,
+      List<SegmentId> segments) {
+    return onCollection(
+        Operation.LOAD_BALANCE,
+        context,
+        database,
+        collection,
+        id ->
+            services
+                .query()
+                .balance(
+                    context, new QueryCoordService.BalanceSegments(id, source, targets, segments)));
   }
 
   @Override

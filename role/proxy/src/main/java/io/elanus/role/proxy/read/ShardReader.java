@@ -11,6 +11,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
+import io.elanus.role.proxy.cache.ReplicaSelector;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.context.RequestRetrier;
@@ -33,7 +34,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
-/// and retries when a shard has moved.
+/// chooses replicas, and retries when a shard has moved.
 ///
 /// A route ([CollectionRoute]) lists the shard leaders, loaded partitions and indexes of a
 /// collection.
@@ -170,7 +171,7 @@ public final class ShardReader {
                 outputs,
                 /* limit= */ -1);
     return deps.retry()
-        .onRoutingError(
+        .onReadRoutingError(
             context, () -> readOnce(context, collection, partitions, shards::contains, request))
         .thenCompose(responses ->
             mergeRows(context, collection, responses, /* offset= */ 0, /* limit= */ -1));
@@ -195,7 +196,7 @@ public final class ShardReader {
     return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
   }
 
-  /// Makes one attempt on the shards that pass `shardFilter`. A routing error evicts the cached
+  /// Makes one attempt on the shards that pass `shardFilter`. A routing error refreshes the cached
   /// route.
   private CompletableFuture<List<ReadResponse>> readOnce(
       CallContext context,
@@ -210,7 +211,7 @@ public final class ShardReader {
               send(context, route, shardFilter, request);
           return responses.whenComplete((_, failure) -> {
             if (failure != null && RequestRetrier.isRoutingError(failure)) {
-              deps.caches().routes().invalidateIfSame(collection.id(), route);
+              deps.caches().routes().refresh(context, collection.id(), route);
             }
           });
         });
@@ -254,7 +255,13 @@ public final class ShardReader {
     List<CompletableFuture<ReadResponse>> calls = new ArrayList<>(shards.size());
     for (QueryCoordService.Shard shard : shards) {
       if (shardFilter.test(shard.vchannel())) {
-        calls.add(send(context, shard, request.apply(route, shard)));
+        ReadRequest read = request.apply(route, shard);
+        ReplicaSelector selector = route.selectors().get(shard.vchannel());
+        calls.add(
+            selector == null
+                ? send(context, shard, read)
+                : new HedgedRead(context, read, selector, (c, r) -> send(c, shard, r), deps.retry())
+                    .start());
       }
     }
     if (calls.size() == 1) {
@@ -284,7 +291,7 @@ public final class ShardReader {
     }
   }
 
-  /// Reports an unknown leader as a failed future, so that the route is invalidated.
+  /// Reports an unknown leader as a failed future, so that the route is refreshed.
   private CompletableFuture<ReadResponse> send(
       CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
 

@@ -52,6 +52,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -115,6 +116,11 @@ public final class FakeCluster {
   public CollectionMeta meta;
   public int collectionLookups;
   public int routeLookups;
+  public int replicas = 1;
+
+  /// Whether route lookups get no response.
+  public boolean isCoordinatorAway;
+
   public long nextTs = FIRST_TS;
   public long nextId = FIRST_ID;
   public int tsoCalls;
@@ -330,6 +336,9 @@ public final class FakeCluster {
             switch (request) {
               case QueryCoordService.FindShards find -> {
                 routeLookups++;
+                if (isCoordinatorAway) {
+                  yield new CompletableFuture<>();
+                }
                 if (!loaded) {
                   yield CompletableFuture.failedFuture(
                       DbException.withFields(
@@ -348,7 +357,8 @@ public final class FakeCluster {
                     new QueryCoordService.ShardList(
                         shards,
                         List.of(DEFAULT_PARTITION),
-                        List.of(
+                        Collections.nCopies(
+                            replicas,
                             new QueryCoordService.Replica(
                                 ResourceGroupMeta.DEFAULT.name(), List.of(leader)))));
               }

@@ -394,6 +394,33 @@ class ReadTasksTest {
   }
 
   @Test
+  void retriesWithCachedRouteWhileCoordinatorIsAway() {
+    proxy.search(CONTEXT, search(params())).join();
+    cluster.isCoordinatorAway = true;
+    for (int i = 0; i < 3; i++) {
+      cluster.readFailures.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
+    }
+
+    cluster.threads.await(proxy.search(CONTEXT, search(params())), Duration.ofSeconds(1));
+
+    assertThat(cluster.routeLookups).isEqualTo(2);
+  }
+
+  @Test
+  void readsRotateAmongReplicasAndFailOverWithoutDelay() {
+    cluster.replicas = 2;
+    proxy.search(CONTEXT, search(params())).join();
+    proxy.search(CONTEXT, search(params())).join();
+    assertThat(cluster.reads)
+        .extracting(read -> read.scope().replica())
+        .containsExactlyInAnyOrder(0, 1);
+
+    cluster.readFailures.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
+    assertThat(proxy.search(CONTEXT, search(params()))).isCompleted();
+    assertThat(cluster.routeLookups).isEqualTo(1);
+  }
+
+  @Test
   void waitsBrieflyForLoadingCollection() {
     cluster.loadingUntilNanos =
         cluster.threads.clock().nanoTime() + Duration.ofSeconds(5).toNanos();

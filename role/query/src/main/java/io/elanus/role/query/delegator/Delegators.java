@@ -11,15 +11,20 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.micrometer.core.instrument.Meter;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel.
-/// There is one instance per StreamingNode.
+/// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel and
+/// replica. There is one instance per StreamingNode. The replicas of a shard share the memory of
+/// its growing rows, and nothing else.
 ///
 /// To *watch* a shard is to start consuming its WAL and serving its reads. The coordinator's query
 /// view lists the shard's sealed segments and their nodes.
@@ -35,8 +40,17 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final WorkPool deleteWorkers;
   private final GrowingEncoder encoder;
   private final KernelWarmer warmer;
-  private final Map<VChannel, ShardDelegator> shards = new ConcurrentHashMap<>();
+  private final AtomicInteger readsInFlight = new AtomicInteger();
+  private final ConcurrentNavigableMap<Key, ShardDelegator> shards = new ConcurrentSkipListMap<>();
   private final Map<PChannel, Served> pchannels = new ConcurrentHashMap<>();
+
+  private record Key(VChannel vchannel, int replica) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      int order = vchannel.compareTo(other.vchannel);
+      return order == 0 ? Integer.compare(replica, other.replica) : order;
+    }
+  }
 
   /// The shards of one PChannel, and the gauge of their largest lag.
   private record Served(Set<ShardDelegator> shards, Meter lagGauge) {}
@@ -105,11 +119,16 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   private CompletableFuture<Done> watch(WatchShard request) {
     VChannel vchannel = request.recovery().checkpoint().vchannel();
-    ShardDelegator existing = shards.get(vchannel);
+    // A previous coordinator may have failed before it stopped the replicas that were removed.
+    for (ShardDelegator removed : select(vchannel, request.load().replicas(), Integer.MAX_VALUE)) {
+      removed.stopIfOlderThan(request.view().version());
+    }
+    Key key = new Key(vchannel, request.replica());
+    ShardDelegator existing = shards.get(key);
     if (existing == null) {
       ShardDelegator created =
           new ShardDelegator(request, deps, encoder, deleteWorkers, this::remove);
-      existing = shards.putIfAbsent(vchannel, created);
+      existing = shards.putIfAbsent(key, created);
       if (existing == null) {
         deps.metrics().addShards(1);
         addToLagGauge(created);
@@ -121,12 +140,25 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     // The shard is already watched, for example after a coordinator restart. Only the view can be
     // newer.
     ShardDelegator shard = existing;
-    UpdateView update = new UpdateView(vchannel, request.load(), request.indexes(), request.view());
+    UpdateView update =
+        new UpdateView(vchannel, request.load(), request.indexes(), request.view(), key.replica);
     return shard.update(update).thenCompose(switched -> shard.caughtUp());
   }
 
+  private List<ShardDelegator> select(VChannel vchannel, int replica) {
+    return replica == ALL_REPLICAS
+        ? select(vchannel, 0, Integer.MAX_VALUE)
+        : select(vchannel, replica, replica);
+  }
+
+  /// Returns the delegators of the replicas `first` to `last`, inclusive.
+  private List<ShardDelegator> select(VChannel vchannel, int first, int last) {
+    return List.copyOf(
+        shards.subMap(new Key(vchannel, first), true, new Key(vchannel, last), true).values());
+  }
+
   private void remove(ShardDelegator closed) {
-    if (shards.remove(closed.vchannel(), closed)) {
+    if (shards.remove(new Key(closed.vchannel(), closed.replica()), closed)) {
       deps.metrics().addShards(-1);
       removeFromLagGauge(closed);
     }
@@ -134,8 +166,11 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> unwatch(CallContext context, UnwatchShard request) {
-    ShardDelegator shard = shards.get(request.vchannel());
-    return shard == null ? CompletableFuture.completedFuture(Done.INSTANCE) : shard.stop();
+    return CompletableFuture.allOf(
+            select(request.vchannel(), request.replica()).stream()
+                .map(ShardDelegator::stop)
+                .toArray(CompletableFuture[]::new))
+        .thenApply(_ -> Done.INSTANCE);
   }
 
   @Override
@@ -144,7 +179,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   }
 
   private CompletableFuture<Done> updateView(UpdateView request) {
-    ShardDelegator shard = shards.get(request.vchannel());
+    ShardDelegator shard = shards.get(new Key(request.vchannel(), request.replica()));
     if (shard == null) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.vchannel()));
     }
@@ -157,7 +192,8 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   @Override
   public CompletableFuture<ReadResponse> read(CallContext context, ReadRequest request) {
-    ShardDelegator shard = shards.get(request.scope().vchannel());
+    ShardDelegator shard =
+        shards.get(new Key(request.scope().vchannel(), request.scope().replica()));
     if (shard == null) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.scope().vchannel()));
     }
@@ -173,12 +209,23 @@ public final class Delegators implements DelegatorService, AutoCloseable {
             .with("message.vchannel", request.scope().vchannel().name())
             .with("guarantee.timetick", request.guarantee().guaranteeTs().value())
             .with("filter", request.filter());
-    return span.endAfter(shard.read(context.withSpan(span), request));
+    CompletableFuture<ReadResponse> response = shard.read(context.withSpan(span), request);
+    readsInFlight.incrementAndGet();
+    response.whenComplete((_, _) -> readsInFlight.decrementAndGet());
+    return span.endAfter(response);
+  }
+
+  /// Returns whether no read is in flight.
+  public boolean isIdle() {
+    return readsInFlight.get() == 0;
   }
 
   @Override
   public CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request) {
-    ShardDelegator shard = shards.get(request.vchannel());
+    ShardDelegator shard =
+        select(request.vchannel(), request.replica()).stream()
+            .max(Comparator.comparing(ShardDelegator::serviceTime))
+            .orElse(null);
     if (shard == null) {
       return CompletableFuture.failedFuture(ShardDelegator.unavailable(request.vchannel()));
     }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
@@ -17,7 +18,9 @@ import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -32,7 +35,10 @@ import org.jspecify.annotations.Nullable;
 /// the cluster. Skipping a dead node is safe because node ids are never reused. Waiting for it
 /// could deadlock, since the view that replaces it may itself wait for ServiceTime.
 ///
-/// Confined to the delegator's event loop.
+/// While a call is failing, ServiceTime may stand still for as long as a session lasts. Reads do
+/// not wait for that: they fail with a routing error, so that the proxy turns to another replica.
+///
+/// Confined to the delegator's event loop, except for [#failure].
 final class DeleteForwarder {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
@@ -43,11 +49,16 @@ final class DeleteForwarder {
   private final ServiceRegistry<QueryNodeService> nodes;
   private final BiPredicate<NodeId, SegmentId> isNeeded;
   private final Consumer<HybridTs> advance;
+  private final Consumer<DbException> onStalled;
   private final ArrayDeque<PendingTick> pendingTicks = new ArrayDeque<>();
 
   /// The acknowledgements of the deletes sent since the last [#advanceWhenAcked].
   private List<CompletableFuture<Done>> inFlight = new ArrayList<>();
 
+  /// The number of unacknowledged deletes that have failed at least once.
+  private int failing;
+
+  private volatile @Nullable DbException failure;
   private boolean closed;
 
   /// A time tick that becomes the ServiceTime once `acks` and those of all earlier ones complete.
@@ -58,11 +69,14 @@ final class DeleteForwarder {
   /// @param isNeeded tests whether a node's copy of a segment is in the current or the next query
   ///   view
   /// @param advance sets the shard's ServiceTime
+  /// @param onStalled receives the [#failure] after each failed call
   DeleteForwarder(
       Loop loop,
       DelegatorDeps deps,
       BiPredicate<NodeId, SegmentId> isNeeded,
-      Consumer<HybridTs> advance) {
+      Consumer<HybridTs> advance,
+      Consumer<DbException> onStalled) {
+    this.onStalled = onStalled;
     this.loop = loop;
     this.timers = deps.threads().timers();
     this.clock = deps.threads().clock();
@@ -71,16 +85,22 @@ final class DeleteForwarder {
     this.advance = advance;
   }
 
+  /// Returns the retriable error for reads that need a later ServiceTime, or null unless deletes
+  /// are failing to reach a node.
+  @Nullable DbException failure() {
+    return failure;
+  }
+
   /// Sends deletes and returns their acknowledgement, which the next [#advanceWhenAcked] also waits
   /// for.
   CompletableFuture<Done> send(NodeId node, ApplyDeletes deletes) {
     CompletableFuture<Done> ack = new CompletableFuture<>();
-    attempt(node, deletes, ack);
+    attempt(node, deletes, ack, /* isRetry= */ false);
     inFlight.add(ack);
     return ack;
   }
 
-  private void attempt(NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack) {
+  private void attempt(NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack, boolean isRetry) {
     CompletableFuture<Done> call;
     try {
       CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "forward deletes");
@@ -88,13 +108,38 @@ final class DeleteForwarder {
     } catch (RuntimeException e) {
       call = CompletableFuture.failedFuture(e);
     }
-    call.whenComplete((done, failure) -> {
-      if (failure == null || isNodeGone(failure)) {
+    call.whenComplete((_, error) -> {
+      if (error == null || isNodeGone(error)) {
         ack.complete(Done.INSTANCE);
       } else {
-        timers.after(RETRY_DELAY, loop, () -> retry(node, deletes, ack));
+        loop.post(
+            () -> {
+              if (!isRetry) {
+                failing++;
+                ack.thenRun(() -> loop.post(this::onRecovered, timers));
+              }
+              onFailed(node, error);
+              timers.after(RETRY_DELAY, loop, () -> retry(node, deletes, ack));
+            },
+            timers);
       }
     });
+  }
+
+  private void onFailed(NodeId node, Throwable cause) {
+    DbException error =
+        DbException.withFields(ErrorCode.NODE_NOT_AVAILABLE, "node", node)
+            .inContext("failed to forward deletes")
+            .asRetriable()
+            .causedBy(cause);
+    failure = error;
+    onStalled.accept(error);
+  }
+
+  private void onRecovered() {
+    if (--failing == 0) {
+      failure = null;
+    }
   }
 
   private static boolean isNodeGone(Throwable failure) {
@@ -111,7 +156,7 @@ final class DeleteForwarder {
     if (closed || needed.isEmpty()) {
       ack.complete(Done.INSTANCE);
     } else {
-      attempt(node, deletes.withSegments(needed), ack);
+      attempt(node, deletes.withSegments(needed), ack, /* isRetry= */ true);
     }
   }
 

@@ -201,19 +201,25 @@ final class GuaranteeWaitQueue {
 
   /// Fails all current waiters and rejects future ones.
   void close(Throwable reason) {
-    List<Waiter> all = new ArrayList<>();
     synchronized (lock) {
       closeCause = reason;
+    }
+    failAll(ShardDelegator.unavailable(vchannel).causedBy(reason));
+  }
+
+  /// Fails all current waiters.
+  void failAll(DbException reason) {
+    List<Waiter> all = new ArrayList<>();
+    synchronized (lock) {
       queue.forEach(entry -> all.add(entry.waiter));
       queue.clear();
+      timerDeadline = Deadline.NONE;
       if (timer != null) {
         timer.cancel();
         timer = null;
       }
     }
     metrics.addWaitingReads(-all.size());
-    for (Waiter waiter : all) {
-      waiter.onFailure(ShardDelegator.unavailable(vchannel).causedBy(reason));
-    }
+    all.forEach(waiter -> waiter.onFailure(reason));
   }
 }

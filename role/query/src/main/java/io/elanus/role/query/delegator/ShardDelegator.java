@@ -16,6 +16,7 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.GrowingStatus;
 import io.elanus.wire.service.DelegatorService.QueryView;
+import io.elanus.wire.service.DelegatorService.Serving;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
@@ -35,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Serves one shard: applies its WAL to growing and sealed segments, tracks ServiceTime, and
-/// switches query views.
+/// Serves one replica of a shard: applies its WAL to growing and sealed segments, tracks
+/// ServiceTime, and switches query views.
 ///
 /// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL. A
 /// [QueryView] is the coordinator's assignment of sealed segments to nodes; its delta tick is the
@@ -54,6 +55,7 @@ final class ShardDelegator implements WalTail.Listener {
   private static final int MAILBOX_CAPACITY = 65_536;
 
   private final VChannel vchannel;
+  private final int replica;
   private final DelegatorDeps deps;
   private final GrowingEncoder encoder;
   private final Loop loop;
@@ -108,11 +110,13 @@ final class ShardDelegator implements WalTail.Listener {
       Consumer<ShardDelegator> onClose) {
     this.encoder = encoder;
     this.vchannel = request.recovery().checkpoint().vchannel();
+    this.replica = request.replica();
     this.deps = deps;
     this.growing = new GrowingSegmentSet(deps.rows());
     this.deletes = new DeleteBuffer(deps.memory());
     this.onClose = onClose;
-    this.loop = deps.threads().loop("query/delegator/" + vchannel, MAILBOX_CAPACITY);
+    this.loop =
+        deps.threads().loop("query/delegator/" + vchannel + "/" + replica, MAILBOX_CAPACITY);
     this.waiters =
         new GuaranteeWaitQueue(
             vchannel,
@@ -121,7 +125,8 @@ final class ShardDelegator implements WalTail.Listener {
             deps.threads().timers(),
             loop,
             deps.metrics());
-    this.forwarder = new DeleteForwarder(loop, deps, this::isNeeded, this::advanceServiceTime);
+    this.forwarder =
+        new DeleteForwarder(loop, deps, this::isNeeded, this::advanceServiceTime, waiters::failAll);
     this.applier = new DeleteApplier(loop, deps.threads().timers(), deleteWorkers, forwarder);
     this.schema =
         ShardSchema.of(
@@ -137,6 +142,10 @@ final class ShardDelegator implements WalTail.Listener {
 
   VChannel vchannel() {
     return vchannel;
+  }
+
+  int replica() {
+    return replica;
   }
 
   HybridTs serviceTime() {
@@ -374,6 +383,7 @@ final class ShardDelegator implements WalTail.Listener {
     if (!caughtUp.isDone() && tick.isAtLeast(catchUpTo)) {
       log.atInfo()
           .addKeyValue("vchannel", vchannel)
+          .addKeyValue("replica", replica)
           .addKeyValue("serviceTime", tick)
           .log("delegator caught up and is serving reads");
       caughtUp.complete(Done.INSTANCE);
@@ -493,6 +503,7 @@ final class ShardDelegator implements WalTail.Listener {
     old.release();
     log.atInfo()
         .addKeyValue("vchannel", vchannel)
+        .addKeyValue("replica", replica)
         .addKeyValue("version", queryView.version())
         .addKeyValue("segments", queryView.segments().size())
         .addKeyValue("bufferedDeleteBytes", deletes.sizeBytes())
@@ -536,6 +547,10 @@ final class ShardDelegator implements WalTail.Listener {
                   + " ms, at most "
                   + deps.config().maxTimestampLag().toMillis()
                   + " ms is allowed"));
+    }
+    DbException stalled = forwarder.failure();
+    if (stalled != null) {
+      return CompletableFuture.failedFuture(stalled);
     }
     read.register();
     read.startWaitSpan(now);
@@ -591,7 +606,12 @@ final class ShardDelegator implements WalTail.Listener {
         }
       }
       return new ShardStatus(
-          vchannel, serviceTime.get(), current.version(), status, isUnderMemoryPressure(status));
+          vchannel,
+          serviceTime.get(),
+          current.version(),
+          status,
+          isUnderMemoryPressure(status),
+          new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())));
     } finally {
       current.unpin();
     }
@@ -609,6 +629,13 @@ final class ShardDelegator implements WalTail.Listener {
   }
 
   // Shutdown
+
+  void stopIfOlderThan(long viewVersion) {
+    ShardReadView current = view;
+    if (current != null && current.version() < viewVersion) {
+      stop();
+    }
+  }
 
   CompletableFuture<Done> stop() {
     CompletableFuture<Done> result = new CompletableFuture<>();
@@ -657,6 +684,7 @@ final class ShardDelegator implements WalTail.Listener {
     }
     log.atInfo()
         .addKeyValue("vchannel", vchannel)
+        .addKeyValue("replica", replica)
         .addKeyValue("reason", String.valueOf(reason.getMessage()))
         .log("delegator closed");
     loop.close();

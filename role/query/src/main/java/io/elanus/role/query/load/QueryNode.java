@@ -399,6 +399,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return segments.acquire(id);
   }
 
+  /// Returns whether the node holds no segment.
+  public boolean isIdle() {
+    return segments.stream().findAny().isEmpty();
+  }
+
   /// Releases all segments and stops the loader threads. Idempotent.
   @Override
   public void close() {

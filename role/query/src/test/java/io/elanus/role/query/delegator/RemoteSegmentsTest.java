@@ -1,6 +1,7 @@
 package io.elanus.role.query.delegator;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.FieldId;
@@ -11,6 +12,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.query.delegator.TestShard.Row;
+import io.elanus.role.query.load.QueryNode;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.SegmentMeta;
@@ -19,6 +21,7 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
@@ -144,9 +147,106 @@ class RemoteSegmentsTest {
     CompletableFuture<ReadResponse> read = shard.query(tick);
     threads.pump();
     assertThat(read).isNotDone();
-    remote.failPaused();
-    threads.advance(Duration.ofMillis(150));
+    remote.resumeAll();
     assertThat(TestShard.rowsOf(threads.await(read))).containsExactly("11:1");
+  }
+
+  @Test
+  void readsFailInsteadOfWaitingWhileDeletesCannotBeForwarded() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
+    serveFrom(remote, new Row(10, 1, 1), new Row(11, 1, 5));
+    remote.pause("applyDeletes");
+    HybridTs tick = shard.delete(10);
+    CompletableFuture<ReadResponse> waiting = shard.query(tick);
+    threads.pump();
+    assertThat(shard.delegators.isIdle()).isFalse();
+
+    remote.failPaused();
+    threads.pump();
+    for (CompletableFuture<ReadResponse> read : List.of(waiting, shard.query(tick))) {
+      assertThat(read.exceptionNow())
+          .hasMessage("failed to forward deletes: node not available[node=2]");
+    }
+    assertThat(shard.delegators.isIdle()).isTrue();
+
+    threads.advance(Duration.ofMillis(150));
+    assertThat(TestShard.rowsOf(threads.await(shard.query(shard.delete(12)))))
+        .containsExactly("11:1");
+  }
+
+  @Test
+  void frozenNodeDoesNotHoldBackAnotherReplica() {
+    InterceptedQueryNode frozen = new InterceptedQueryNode(shard.newQueryNode());
+    SegmentMeta meta = serveFrom(frozen, new Row(10, 1, 1), new Row(11, 1, 5));
+    threads.await(shard.load(TestShard.NODE, meta));
+    shard.viewSegments.set(0, new ViewSegment(meta.id(), TestShard.NODE));
+    threads.await(shard.watchReplica(1, /* replicas= */ 2));
+    frozen.pause("applyDeletes");
+
+    shard.insert(2, new Row(12, 1, 3));
+    HybridTs tick = shard.delete(10);
+    CompletableFuture<ReadResponse> stuck = shard.count(tick);
+
+    assertThat(countIn(1, tick)).isEqualTo(2);
+    assertThat(stuck).isNotDone();
+    assertThat(status().serviceTime()).isGreaterThanOrEqualTo(tick);
+  }
+
+  private long countIn(int replica, HybridTs tick) {
+    ReadRequest count =
+        new ReadRequest.Count(
+            TestShard.scope(), new ReadRequest.Guarantee(tick, /* readTs= */ null), "");
+    return ((ReadResponse.Counted)
+            threads.await(
+                shard.delegators.read(CallContext.background("count"), count.withReplica(replica))))
+        .rows();
+  }
+
+  @Test
+  void newerWatchStopsTheReplicasThatWereRemoved() {
+    threads.await(shard.watchReplica(1, /* replicas= */ 2));
+    threads.await(shard.watchReplica(0, /* replicas= */ 1));
+    assertThat(countIn(1, shard.tail.lastTick())).isZero();
+
+    shard.version++;
+    threads.await(shard.watchReplica(0, /* replicas= */ 1));
+    threads.pump();
+
+    assertThatThrownBy(() -> countIn(1, shard.tail.lastTick()))
+        .hasMessageContaining("channel not available");
+  }
+
+  /// One of the missed deletes is in a delta log by then, and the other in the delete buffer.
+  @Test
+  void rejoinedNodeReusesItsCopyAndCatchesUpOnDeletes() {
+    QueryNode node = shard.newQueryNode();
+    SegmentMeta meta =
+        serveFrom(
+            new InterceptedQueryNode(node),
+            new Row(10, 1, 1),
+            new Row(11, 1, 5),
+            new Row(12, 1, 6));
+    shard.nodes.remove(REMOTE_NODE);
+    shard.delete(10);
+    shard.storeDeletes();
+    threads.await(shard.updateView());
+    shard.delete(11);
+    threads.pump();
+    assertThat(shard.store.deleteAll(meta.path() + "/")).isPositive();
+
+    NodeId rejoined = new NodeId(3);
+    shard.nodes.put(rejoined, new InterceptedQueryNode(node));
+    threads.await(shard.load(rejoined, meta));
+    shard.viewSegments.set(0, new ViewSegment(meta.id(), rejoined));
+    threads.await(shard.updateView());
+
+    assertThat(rows()).containsExactly("12:1");
+    assertThat(node.isIdle()).isFalse();
+    threads.await(
+        node.release(
+            CallContext.background("release"),
+            new QueryNodeService.ReleaseSegments(List.of(meta.id()))));
+    assertThat(node.isIdle()).isTrue();
   }
 
   @Test

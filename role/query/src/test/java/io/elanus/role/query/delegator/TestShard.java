@@ -65,6 +65,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -371,6 +372,15 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
   }
 
   CompletableFuture<Done> watch(MessageId from) {
+    return watch(from, load(), /* replica= */ 0);
+  }
+
+  /// Watches the shard from its beginning as one of `replicas`.
+  CompletableFuture<Done> watchReplica(int replica, int replicas) {
+    return watch(new MessageId(0), load().withGroups(Collections.nCopies(replicas, "g")), replica);
+  }
+
+  private CompletableFuture<Done> watch(MessageId from, LoadMeta load, int replica) {
     ChannelRecovery recovery =
         new ChannelRecovery(
             collection(),
@@ -378,7 +388,7 @@ final class TestShard implements ServiceRegistry<QueryNodeService> {
             List.of(),
             List.of());
     return delegators.watch(
-        CallContext.background("watch"), new WatchShard(recovery, load(), indexes, view()));
+        CallContext.background("watch"), new WatchShard(recovery, load, indexes, view(), replica));
   }
 
   /// Sends the next view version, built from `viewSegments` and `replaced`.

@@ -1,0 +1,163 @@
+package io.elanus.role.coord.load;
+
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.wire.service.QueryNodeService.HeldSegment;
+import io.elanus.wire.service.QueryNodeService.HeldSegments;
+import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/// Asks the QueryNodes which segments they hold.
+///
+/// Every node is *surveyed* when this coordinator first sees it, because it may have copies from a
+/// previous coordinator or from before it rejoined. Placement waits for the survey and prefers
+/// these copies. They are only hints: a copy is not read before a load has brought it up to date.
+///
+/// Confined to the coordinator's data loop.
+final class SegmentInventory {
+  /// Longer than a session lasts, so that placement rarely proceeds without a live node's response.
+  private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration SURVEY_RETRY_DELAY = Duration.ofMillis(100);
+
+  /// How long the balancer has to claim the copies of a new node before they count as strays.
+  private static final Duration CLAIM_PERIOD = Duration.ofSeconds(10);
+
+  private static final class Node {
+    final long seenNanos;
+    List<SegmentId> segments = List.of();
+    boolean isListing;
+
+    Node(long seenNanos) {
+      this.seenNanos = seenNanos;
+    }
+  }
+
+  private final LoadContext context;
+  private final TreeMap<NodeId, Node> nodes = new TreeMap<>();
+  private final TreeMap<SegmentId, List<NodeId>> holders = new TreeMap<>();
+  private final TreeSet<NodeId> surveying = new TreeSet<>();
+  private final LinkedHashSet<ShardLoad> waiting = new LinkedHashSet<>();
+
+  SegmentInventory(LoadContext context) {
+    this.context = context;
+  }
+
+  /// Surveys the nodes that have joined, and forgets those that have left.
+  void setLiveNodes(SortedSet<NodeId> live) {
+    for (NodeId id : live) {
+      if (!nodes.containsKey(id)) {
+        Node node = new Node(context.loop.nanoTime());
+        nodes.put(id, node);
+        surveying.add(id);
+        survey(id, node.seenNanos + SURVEY_TIMEOUT.toNanos());
+      }
+    }
+    for (NodeId id : List.copyOf(nodes.keySet())) {
+      if (!live.contains(id)) {
+        record(id, List.of());
+        nodes.remove(id);
+        context.loop.post(() -> onSurveyed(id));
+      }
+    }
+  }
+
+  private void survey(NodeId id, long untilNanos) {
+    long remainingNanos = untilNanos - context.loop.nanoTime();
+    if (remainingNanos <= 0 || !nodes.containsKey(id)) {
+      onSurveyed(id);
+      return;
+    }
+    list(
+        id,
+        Duration.ofNanos(remainingNanos),
+        _ -> onSurveyed(id),
+        () -> context.loop.schedule(SURVEY_RETRY_DELAY, () -> survey(id, untilNanos)));
+  }
+
+  private void onSurveyed(NodeId id) {
+    if (surveying.remove(id) && surveying.isEmpty()) {
+      List<ShardLoad> shards = List.copyOf(waiting);
+      waiting.clear();
+      shards.forEach(ShardLoad::step);
+    }
+  }
+
+  boolean isSurveying() {
+    return !surveying.isEmpty();
+  }
+
+  /// Steps `shard` once no survey is in progress.
+  void stepAfterSurvey(ShardLoad shard) {
+    waiting.add(shard);
+  }
+
+  /// Returns the nodes that held a segment when they were last asked.
+  List<NodeId> holders(SegmentId segment) {
+    return holders.getOrDefault(segment, List.of());
+  }
+
+  void forget(SegmentId segment, NodeId node) {
+    holders.computeIfPresent(
+        segment,
+        (_, holding) -> {
+          holding.remove(node);
+          return holding.isEmpty() ? null : holding;
+        });
+  }
+
+  /// Passes a node's segments to `onListed` so that it can look for strays. Does nothing if the
+  /// node fails to respond, is being asked already, or is too new and not stopping.
+  void listForStrays(NodeId id, Duration timeout, Consumer<List<HeldSegment>> onListed) {
+    Node node = nodes.get(id);
+    if (node == null
+        || node.isListing
+        || (context.loop.nanoTime() - node.seenNanos < CLAIM_PERIOD.toNanos()
+            && !context.topology.stoppingNodes().contains(id))) {
+      return;
+    }
+    node.isListing = true;
+    list(
+        id,
+        timeout,
+        held -> {
+          node.isListing = false;
+          onListed.accept(held);
+        },
+        () -> node.isListing = false);
+  }
+
+  private void list(
+      NodeId id, Duration timeout, Consumer<List<HeldSegment>> onListed, Runnable onFailure) {
+    context.loop.call(
+        "segments of node " + id,
+        timeout,
+        call -> context.queryNodes.node(id).segments(call, new ListHeldSegments()),
+        (CallOutcome<HeldSegments> outcome) -> {
+          if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)) {
+            record(id, held.segments().stream().map(HeldSegment::id).toList());
+            onListed.accept(held.segments());
+          } else {
+            onFailure.run();
+          }
+        });
+  }
+
+  private void record(NodeId id, List<SegmentId> segments) {
+    Node node = nodes.get(id);
+    if (node != null) {
+      node.segments.forEach(segment -> forget(segment, id));
+      node.segments = segments;
+      segments.forEach(
+          segment -> holders.computeIfAbsent(segment, _ -> new ArrayList<>(1)).add(id));
+    }
+  }
+}

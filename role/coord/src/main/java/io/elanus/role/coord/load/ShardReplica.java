@@ -1,0 +1,367 @@
+package io.elanus.role.coord.load;
+
+import static java.util.stream.Collectors.toCollection;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.load.DelegatorSession.State;
+import io.elanus.role.coord.load.QueryViewPlanner.Target;
+import io.elanus.role.coord.load.SegmentLoadScheduler.TargetCopy;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.service.DataCoordService.ChannelRecovery;
+import io.elanus.wire.service.DelegatorService.QueryView;
+import io.elanus.wire.service.DelegatorService.UpdateView;
+import io.elanus.wire.service.DelegatorService.WatchShard;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Reconciles one replica of a shard: takes the target from a [QueryViewPlanner], places its
+/// segments on the replica's nodes, and publishes views through the [DelegatorSession].
+///
+/// A replica is *wanted* if it has nodes. One that is not keeps serving from the nodes that it had
+/// until a wanted replica can take over, and is then unwatched.
+///
+/// | phase | condition | action |
+/// | --- | --- | --- |
+/// | not discovered | the channel has an owner | `status` |
+/// | wanted, not watched | all live segments loaded, collection not being altered | `watch` |
+/// | watched | segments, partitions or indexes changed | `updateView` |
+/// | not wanted | another replica serves, or this one cannot | `unwatch` |
+///
+/// Confined to the coordinator's data loop.
+final class ShardReplica implements QueryViewPlanner.Availability {
+  private static final Duration ALTER_RETRY_DELAY = Duration.ofMillis(50);
+  private static final Target NO_TARGET =
+      new Target(Collections.emptySortedSet(), List.of(), /* reliesOnGrowingCopies= */ false);
+
+  private final LoadContext context;
+  private final CollectionLoad load;
+  private final ShardLoad shard;
+  private final VChannel vchannel;
+  private final ReplicaPlacement placement;
+  final DelegatorSession session;
+
+  /// The result of the last [#plan], and the ids of its segments.
+  private Target target = NO_TARGET;
+
+  private Set<SegmentId> targetIds = Set.of();
+
+  ShardReplica(
+      LoadContext context, CollectionLoad load, ShardLoad shard, ReplicaPlacement placement) {
+    this.context = context;
+    this.load = load;
+    this.shard = shard;
+    this.vchannel = shard.vchannel();
+    this.placement = placement;
+    this.session =
+        new DelegatorSession(
+            context.loop,
+            context.delegators,
+            context.config,
+            vchannel,
+            placement.number(),
+            load.mayBeServing(),
+            shard::step);
+  }
+
+  /// Returns the last acknowledged view.
+  PlannedView view() {
+    return session.views().acked();
+  }
+
+  boolean isWanted() {
+    return load.isWanted(placement);
+  }
+
+  /// Returns whether the replica has no delegator and needs none.
+  boolean isIdle() {
+    return !isWanted() && session.state() == State.UNWATCHED && !session.isCallInFlight();
+  }
+
+  /// Returns whether proxies can reach a delegator of this replica.
+  boolean hasLeader() {
+    NodeId leader = session.leader();
+    return leader != null
+        && leader.equals(shard.channelOwner())
+        && placement.number() < load.meta().replicas();
+  }
+
+  /// Returns whether reads succeed: there is a leader, and all nodes of its view are alive.
+  boolean isServiceable() {
+    return hasLeader() && context.topology.queryNodes().containsAll(session.viewNodes());
+  }
+
+  /// Returns whether the replica has not caught up with the current nodes.
+  boolean needsStep() {
+    return isWanted()
+        ? !session.isWatched()
+            || !hasLeader()
+            || !session.viewNodes().stream().allMatch(placement.nodes()::contains)
+        : !isIdle();
+  }
+
+  /// Returns whether the delegator may still use the segment; true if in doubt.
+  boolean isUsed(SegmentId segment) {
+    return !isIdle()
+        && (!session.isWatched()
+            || session.views().mayContain(segment)
+            || planner().mayHaveGrowingCopy(segment));
+  }
+
+  /// Returns whether the segment is loaded on the node where this replica has placed it.
+  boolean isInPlace(SegmentId segment) {
+    NodeId node = placement.nodeOf(segment);
+    return node != null && copiesOf(segment).contains(node);
+  }
+
+  boolean isPlacedOn(SegmentId segment, NodeId node) {
+    return node.equals(placement.nodeOf(segment));
+  }
+
+  /// Removes the partitions that this replica does not serve from its own nodes yet.
+  void retainComplete(Set<PartitionId> partitions) {
+    partitions.removeIf(partition -> !session.serves(partition));
+    for (SegmentRecord record : target.segments()) {
+      if (!isInPlace(record.id())) {
+        partitions.remove(record.meta().location().partitionId());
+      }
+    }
+  }
+
+  // Planning.
+
+  /// Computes and places the target segments, and adds the copies that they need to `copies`.
+  void plan(List<TargetCopy> copies) {
+    target =
+        isIdle() ? NO_TARGET : planner().target(load.partitions(), session.isUnderMemoryPressure());
+    Set<SegmentId> before = targetIds;
+    targetIds =
+        target.segments().stream().map(SegmentRecord::id).collect(toCollection(TreeSet::new));
+    before.stream().filter(id -> !targetIds.contains(id)).forEach(placement::remove);
+    placeNewSegments();
+    for (SegmentRecord record : target.segments()) {
+      NodeId node = placement.nodeOf(record.id());
+      if (node != null) {
+        copies.add(copyOn(record, node));
+      }
+    }
+  }
+
+  /// Places segments on nodes that hold them already, and the others largest first.
+  private void placeNewSegments() {
+    List<SegmentRecord> unplaced = new ArrayList<>(target.segments());
+    unplaced.removeIf(record -> placement.nodeOf(record.id()) != null);
+    unplaced.removeIf(record ->
+        placement.place(record, copiesOf(record.id()))
+            || placement.place(record, context.inventory.holders(record.id())));
+    if (!unplaced.isEmpty() && context.inventory.isSurveying()) {
+      context.inventory.stepAfterSurvey(shard);
+      return;
+    }
+    unplaced.sort(Comparator.<SegmentRecord>comparingLong(NodeWeights::of).reversed());
+    unplaced.forEach(
+        record -> placement.place(record, context.weights.candidates(placement.nodes())));
+  }
+
+  private TargetCopy copyOn(SegmentRecord record, NodeId node) {
+    return new TargetCopy(record, node, session.views().receivesDeletes(record.id(), node));
+  }
+
+  private Set<NodeId> copiesOf(SegmentId segment) {
+    return shard.loader().distribution.copiesOf(segment).keySet();
+  }
+
+  /// Returns one ready copy at most. Until that on the placed node is ready, it is the one in the
+  /// view, or else any that does not belong to another replica.
+  @Override
+  public SortedSet<NodeId> readyNodes(SegmentRecord record) {
+    SortedSet<NodeId> ready = new TreeSet<>();
+    NodeId placed = placement.nodeOf(record.id());
+    if (placed != null && shard.loader().isReady(copyOn(record, placed))) {
+      ready.add(placed);
+      return ready;
+    }
+    SortedSet<NodeId> inView = session.views().nodesOf(record.id());
+    Stream.concat(
+            inView == null ? Stream.empty() : inView.stream(),
+            copiesOf(record.id()).stream()
+                .filter(node -> placement.nodes().contains(node) || load.replicaOf(node) == null))
+        .filter(node -> shard.loader().isReady(copyOn(record, node)))
+        .findFirst()
+        .ifPresent(ready::add);
+    return ready;
+  }
+
+  @Override
+  public boolean isKnown(SegmentId segment) {
+    return shard.loader().distribution.isKnown(segment);
+  }
+
+  @Override
+  public boolean isLoaded(SegmentId segment) {
+    return copiesOf(segment).stream().anyMatch(placement.nodes()::contains);
+  }
+
+  @Override
+  public boolean isIndexed(SegmentRecord record) {
+    return context.dataCoord.isIndexed(record);
+  }
+
+  /// Returns whether the last [#plan] or a possibly installed query view needs the copy.
+  boolean needs(SegmentId segment, NodeId node) {
+    if (isPlacedOn(segment, node) || view().contains(segment, node)) {
+      return true;
+    }
+    if (session.isWatched()) {
+      return session.views().unacked() != null
+          && (session.views().mayContain(segment) || targetIds.contains(segment));
+    }
+    SegmentRecord record = shard.stored().record(segment);
+    PlannedView unconfirmed = session.unconfirmedView();
+    if (unconfirmed != null) {
+      // If a copy in an unknown view were released and loaded again, the delegator would not know
+      // that it has to replay deletes to it.
+      return unconfirmed.segments().containsKey(segment) || (record != null && record.isLive());
+    }
+    return record != null && targetIds.contains(segment) && readyNodes(record).contains(node);
+  }
+
+  // Calls to the delegator.
+
+  /// Starts the call that brings the delegator closer to the last [#plan], if one is due.
+  void reconcile(@Nullable NodeId owner) {
+    if (!isIdle() && !session.isCallInFlight() && !deferForBackoff()) {
+      if (session.needsDiscovery()) {
+        if (owner != null) {
+          session.discover(owner);
+        }
+      } else if (!isWanted() && (!isServiceable() || shard.isServedByWantedReplica())) {
+        if (tryUnwatch(owner, /* allReplicas= */ false)) {
+          shard.notifyUsageChanged();
+        }
+      } else if (session.isWatched()) {
+        tryUpdateView();
+      } else if (isWanted()) {
+        tryWatch(owner);
+      }
+    }
+    if (target.reliesOnGrowingCopies() || session.isUnderMemoryPressure()) {
+      session.probe(DelegatorSession.PROBE_INTERVAL);
+      shard.scheduleStep(DelegatorSession.PROBE_INTERVAL);
+    }
+  }
+
+  /// Takes the next step towards stopping the delegator, and returns whether there is none left.
+  boolean tryUnwatch(@Nullable NodeId owner, boolean allReplicas) {
+    if (session.isCallInFlight()) {
+      return false;
+    }
+    NodeId node = session.nodeToUnwatch(owner);
+    if (node == null) {
+      session.markUnwatched();
+    } else if (!deferForBackoff()) {
+      session.unwatch(node, allReplicas);
+    }
+    return node == null;
+  }
+
+  /// Schedules a step and returns true if the next delegator call is not due yet.
+  private boolean deferForBackoff() {
+    long waitNanos = session.backoffNanos();
+    if (waitNanos > 0) {
+      shard.scheduleStep(Duration.ofNanos(waitNanos));
+    }
+    return waitNanos > 0;
+  }
+
+  /// Makes the delegator on `owner` consume and serve the shard, once all target segments are
+  /// loaded.
+  private void tryWatch(@Nullable NodeId owner) {
+    if (owner == null) {
+      session.deferWatch("no node serves channel " + vchannel.pchannel());
+      return;
+    }
+    if (context.isBeingAltered.test(load.id())) {
+      // The alter message may precede the checkpoint while the catalog still has the old schema.
+      // The delegator would then never see the change.
+      session.deferWatch("the collection is being altered");
+      shard.scheduleStep(ALTER_RETRY_DELAY);
+      return;
+    }
+    QueryViewPlanner planner = planner();
+    if (!planner.isReady(target)) {
+      return; // Each finished segment load triggers another step.
+    }
+    ChannelRecovery recovery;
+    try {
+      recovery = context.dataCoord.recovery(vchannel);
+    } catch (DbException e) {
+      session.deferWatch(e.getMessage()); // The collection was just dropped; its release follows.
+      return;
+    }
+    PlannedView next =
+        planner.initialView(
+            target,
+            load.meta().wholeCollection(),
+            context.catalog.indexes(load.id()),
+            recovery.checkpoint());
+    QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next));
+    session.watch(
+        owner,
+        new WatchShard(recovery, loadOf(next), next.indexes(), queryView, placement.number()),
+        next,
+        shard::notifyUsageChanged);
+  }
+
+  /// Sends the next query view if it has changed or lets the delegator trim its delete buffer. If
+  /// the delegator has not consumed enough of the WAL for it, polls its progress instead.
+  private void tryUpdateView() {
+    QueryViewPlanner planner = planner();
+    PlannedView next =
+        planner.nextView(
+            target,
+            load.meta().wholeCollection(),
+            context.catalog.indexes(load.id()),
+            context.dataCoord.waitingForImport(),
+            session.serviceTime());
+    boolean isUnchanged =
+        session.state() == State.IN_SYNC
+            && next.isSatisfiedBy(view())
+            && !next.deltaTick().isAfter(view().deltaTick());
+    if (isUnchanged && !planner.canTrimDeleteBuffer()) {
+      return;
+    }
+    HybridTs required =
+        isUnchanged ? shard.stored().checkpointTick(vchannel) : planner.requiredServiceTime(next);
+    if (required.isAfter(session.serviceTime())) {
+      session.pollServiceTime(required);
+      return;
+    }
+    QueryView queryView = next.toQueryView(context.nextVersion(), planner.readableFrom(next));
+    session.updateView(
+        new UpdateView(vchannel, loadOf(next), next.indexes(), queryView, placement.number()),
+        next,
+        shard::notifyUsageChanged);
+  }
+
+  private LoadMeta loadOf(PlannedView next) {
+    return load.meta().withPartitions(next.wholeCollection(), List.copyOf(next.partitions()));
+  }
+
+  private QueryViewPlanner planner() {
+    return new QueryViewPlanner(vchannel, shard.stored(), session.views(), this);
+  }
+}

@@ -1,0 +1,159 @@
+package io.elanus.role.proxy.read;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Timers;
+import io.elanus.role.proxy.cache.ReplicaSelector;
+import io.elanus.role.proxy.context.RequestRetrier;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// One read of a shard that has several replicas. It moves on to the next replica after a routing
+/// error, and also sends the request there if a response is overdue. The first response wins, and
+/// the other calls are cancelled. Each replica is tried at most once.
+///
+/// Thread-safe.
+final class HedgedRead {
+  /// Sends a request to the shard leader, and reports all failures through the future.
+  interface Sender {
+    CompletableFuture<ReadResponse> send(CallContext context, ReadRequest request);
+  }
+
+  private final CallContext context;
+  private final ReadRequest request;
+  private final ReplicaSelector selector;
+  private final Sender sender;
+  private final RequestRetrier retrier;
+  private final Cancellation calls = new Cancellation();
+  private final CompletableFuture<ReadResponse> result = new CompletableFuture<>();
+
+  @GuardedBy("this")
+  private final BitSet tried = new BitSet();
+
+  /// The replicas whose calls are in flight, in the order in which they were sent.
+  @GuardedBy("this")
+  private final List<Integer> pending = new ArrayList<>(2);
+
+  @GuardedBy("this")
+  private boolean decided;
+
+  HedgedRead(
+      CallContext context,
+      ReadRequest request,
+      ReplicaSelector selector,
+      Sender sender,
+      RequestRetrier retrier) {
+    this.context = context;
+    this.request = request;
+    this.selector = selector;
+    this.sender = sender;
+    this.retrier = retrier;
+  }
+
+  /// Starts the read. It fails with the last routing error if no replica can serve it.
+  CompletableFuture<ReadResponse> start() {
+    Cancellation.Registration registration = context.cancellation().onCancel(calls::cancel);
+    result.whenComplete((_, _) -> registration.close());
+    send(acquire());
+    return result;
+  }
+
+  /// Returns the next replica to try, or -1 if there is none or the read is over.
+  private synchronized int acquire() {
+    int replica = decided ? -1 : selector.acquire(tried, retrier.clock().nanoTime());
+    if (replica >= 0) {
+      tried.set(replica);
+      pending.add(replica);
+    }
+    return replica;
+  }
+
+  private void send(int replica) {
+    if (replica < 0) {
+      return;
+    }
+    CompletableFuture<ReadResponse> call =
+        sender.send(context.withCancellation(calls), request.withReplica(replica));
+    if (!call.isDone()) {
+      Timers.Cancellable hedge = retrier.schedule(hedgeDelay(), () -> send(acquire()));
+      call.whenComplete((_, _) -> hedge.cancel());
+    }
+    call.whenComplete((response, failure) -> {
+      if (failure == null) {
+        onResponse(replica, response);
+      } else {
+        onFailure(replica, failure);
+      }
+    });
+  }
+
+  /// Leaves the next replica at least half of the remaining time.
+  private Duration hedgeDelay() {
+    Duration delay = selector.hedgeDelay();
+    Duration half = context.deadline().remaining(retrier.clock()).dividedBy(2);
+    return delay.compareTo(half) < 0 ? delay : half;
+  }
+
+  private void onResponse(int replica, ReadResponse response) {
+    if (decide(replica, response)) {
+      result.complete(response);
+    } else {
+      context.memory().shrink(response.heapBytes());
+    }
+  }
+
+  private void onFailure(int replica, Throwable failure) {
+    int next = -1;
+    boolean isLast = true;
+    if (RequestRetrier.isRoutingError(failure)) {
+      synchronized (this) {
+        if (decided) {
+          return;
+        }
+        pending.remove(Integer.valueOf(replica));
+        selector.onNoResponse(replica, /* avoid= */ true);
+        next = acquire();
+        isLast = pending.isEmpty();
+      }
+    }
+    if (!isLast) {
+      send(next);
+    } else if (decide(replica, /* response= */ null)) {
+      result.completeExceptionally(failure);
+    }
+  }
+
+  /// Ends all calls with the outcome of that to `winner`. Returns false if another came first.
+  private boolean decide(int winner, @Nullable ReadResponse response) {
+    boolean hasLosers;
+    synchronized (this) {
+      if (decided) {
+        return false;
+      }
+      decided = true;
+      boolean overtaken = response != null;
+      for (int replica : pending) {
+        if (replica == winner && response != null) {
+          selector.onResponse(replica, response.cost());
+          overtaken = false; // The remaining calls were sent later.
+        } else {
+          selector.onNoResponse(replica, /* avoid= */ overtaken);
+        }
+      }
+      hasLosers = pending.size() > 1;
+    }
+    if (hasLosers) {
+      calls.cancel(DbException.withMessageSuffix(ErrorCode.CANCELED, "another replica responded"));
+    }
+    return true;
+  }
+}
