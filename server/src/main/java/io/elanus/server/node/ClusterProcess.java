@@ -420,7 +420,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private boolean holdsNoSegments() {
-    return queryNode == null || !canHandOver(Role.QUERY_NODE) || true /*QI*/;
+    return queryNode == null || !canHandOver(Role.QUERY_NODE) || queryNode.isIdle();
   }
 
   /// Returns whether another node can take over the work of `role`, and a coordinator can move it.
