@@ -97,7 +97,7 @@ public interface DelegatorService {
   /// A version of the distribution of a shard's sealed segments.
   ///
   /// @param version increases with every change
-  /// @param segments the sealed segments and the nodes that hold them
+  /// @param segments the sealed segments, each once, and the nodes that hold them
   /// @param replaced compacted segments whose rows this view contains under other ids
   /// @param deltaTick every segment has loaded the deletes up to this tick from delta logs; later
   ///   deletes come from the WAL

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.load;
 
-import java.util.Set;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
@@ -21,7 +20,7 @@ import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

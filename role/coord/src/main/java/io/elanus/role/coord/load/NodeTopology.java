@@ -1,6 +1,5 @@
 package io.elanus.role.coord.load;
 
-import java.util.Set;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.role.coord.load.ReplicaNodes.NodeSet;
@@ -11,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;

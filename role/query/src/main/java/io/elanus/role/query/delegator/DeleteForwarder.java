@@ -18,9 +18,7 @@ import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -100,7 +98,8 @@ final class DeleteForwarder {
     return ack;
   }
 
-  private void attempt(NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack, boolean isRetry) {
+  private void attempt(
+      NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack, boolean isRetry) {
     CompletableFuture<Done> call;
     try {
       CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "forward deletes");

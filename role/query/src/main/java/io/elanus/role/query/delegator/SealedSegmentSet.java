@@ -10,20 +10,22 @@ import io.elanus.wire.service.DelegatorService.QueryView;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The sealed segments of one query view. The first in-process copy of each segment is referenced
-/// directly. All other copies are accessed through their node.
+/// The sealed segments of one query view. Those in this process are referenced directly, and the
+/// others are accessed through their node.
 ///
 /// Confined to the delegator's event loop.
 final class SealedSegmentSet {
   static final SealedSegmentSet EMPTY = new SealedSegmentSet();
 
   private final SortedMap<SegmentId, LoadedSegment> local = new TreeMap<>();
-  private final RemoteSegments remote = new RemoteSegments(local.keySet());
+  private final RemoteSegments remote = new RemoteSegments();
 
   /// Some copies of a set: the local ones, and the others by node.
   record Copies(List<LoadedSegment> local, SortedMap<NodeId, List<SegmentId>> remote) {
@@ -34,14 +36,19 @@ final class SealedSegmentSet {
 
   private SealedSegmentSet() {}
 
-  /// Acquires references to the view's local segments. Dead nodes are tolerated: reads then use
-  /// another copy or fail.
+  /// Acquires references to the view's local segments. Dead nodes are tolerated: reads then fail.
   ///
-  /// @throws DbException `SEGMENT_NOT_LOADED` if a segment assigned to this process is not loaded
+  /// @throws DbException `SEGMENT_NOT_LOADED` if a segment assigned to this process is not loaded,
+  ///   or `SERVICE_INTERNAL` if the view lists a segment twice
   static SealedSegmentSet acquire(QueryView view, ServiceRegistry<QueryNodeService> nodes) {
     SealedSegmentSet set = new SealedSegmentSet();
+    Set<SegmentId> seen = new HashSet<>();
     try {
       for (ViewSegment segment : view.segments()) {
+        if (!seen.add(segment.segment())) {
+          throw DbException.withMessageSuffix(
+              ErrorCode.SERVICE_INTERNAL, "the view lists segment " + segment.segment() + " twice");
+        }
         set.add(segment, find(segment.node(), nodes));
       }
       return set;
@@ -64,7 +71,7 @@ final class SealedSegmentSet {
   }
 
   private void add(ViewSegment segment, @Nullable QueryNodeService node) {
-    if (node instanceof QueryNode localNode && !local.containsKey(segment.segment())) {
+    if (node instanceof QueryNode localNode) {
       LoadedSegment acquired = localNode.acquire(segment.segment());
       if (acquired == null) {
         throw DbException.withFields(ErrorCode.SEGMENT_NOT_LOADED, "segment", segment.segment());

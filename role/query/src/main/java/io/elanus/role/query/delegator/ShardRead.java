@@ -301,9 +301,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
 
   /// Sends the remote requests. Each counts as one pending part, as does the local work.
   private void callRemoteNodes() {
-    RemoteSegments remote = view().remote();
-    SortedMap<NodeId, List<SegmentId>> route =
-        remote.copies().isEmpty() ? remote.copies() : remote.route(shard.deps().nodes().nodes());
+    SortedMap<NodeId, List<SegmentId>> route = view().remote().copies();
     pendingParts.set(1 + route.size());
     route.forEach((node, segments) -> {
       CompletableFuture<?> call;

@@ -25,7 +25,6 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,8 +33,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests reads and delete forwarding for sealed segments on other nodes.
 ///
-/// Reads alternate between the copies of a segment, so some assertions appear twice. Advancing by
-/// 150 ms passes the 100 ms retry delay of forwarded deletes.
+/// Advancing by 150 ms passes the 100 ms retry delay of forwarded deletes.
 ///
 /// [TestShard] provides the shard. `insert` takes a segment id and `Row(key, tag, x)` values: the
 /// tag tells versions of a key apart, and the vector is `(x, 0)`. Results are written as `key:tag`.
@@ -250,34 +248,16 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void balancesReadsAndForwardsDeletesToAllCopies() {
-    List<NodeId> nodes = List.of(new NodeId(2), new NodeId(3));
-    List<InterceptedQueryNode> copies = new ArrayList<>();
-    watch();
-    shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
-    SegmentMeta meta = shard.flush(1);
-    for (NodeId node : nodes) {
-      InterceptedQueryNode copy = new InterceptedQueryNode(shard.newQueryNode());
-      copies.add(copy);
-      shard.nodes.put(node, copy);
-      threads.await(shard.load(node, meta));
-      shard.viewSegments.add(new ViewSegment(meta.id(), node));
-    }
-    threads.await(shard.updateView());
-    shard.delete(10);
+  void rejectsViewThatListsASegmentTwice() {
+    SegmentMeta meta = serveFrom(new InterceptedQueryNode(shard.node), new Row(10, 1, 1));
+    shard.viewSegments.add(new ViewSegment(meta.id(), TestShard.NODE));
 
-    assertThat(rows()).containsExactly("11:1");
-    assertThat(rows()).containsExactly("11:1");
-    assertThat(copies)
-        .allSatisfy(copy -> assertThat(copy.calls()).containsOnlyOnce("applyDeletes", "query"));
-
-    shard.nodes.remove(nodes.getFirst());
-    assertThat(rows()).containsExactly("11:1");
-    assertThat(rows()).containsExactly("11:1");
+    assertThatThrownBy(() -> threads.await(shard.updateView())).hasMessageContaining("twice");
+    assertThat(rows()).containsExactly("10:1");
   }
 
   @Test
-  void appliesDeletesToAllLocalCopies() {
+  void segmentKeepsItsDeletesWhenItMovesBetweenLocalNodes() {
     shard.nodes.put(REMOTE_NODE, shard.newQueryNode());
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5), new Row(12, 1, 6));
@@ -291,31 +271,23 @@ class RemoteSegmentsTest {
     shard.viewSegments.set(0, new ViewSegment(meta.id(), REMOTE_NODE));
     threads.await(shard.updateView());
     assertThat(rows()).containsExactly("11:1", "12:1");
-    shard.viewSegments.add(new ViewSegment(meta.id(), TestShard.NODE));
-    threads.await(shard.updateView());
-    shard.delete(11);
-    assertThat(rows()).containsExactly("12:1");
-    shard.viewSegments.removeFirst();
-    threads.await(shard.updateView());
 
+    shard.delete(11);
+    shard.viewSegments.set(0, new ViewSegment(meta.id(), TestShard.NODE));
+    threads.await(shard.updateView());
     assertThat(rows()).containsExactly("12:1");
   }
 
   @Test
-  void routesAroundDeadNodeInView() {
+  void acceptsViewWithDeadNodeAndFailsItsReads() {
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
-    SegmentMeta meta = shard.flush(1);
-    shard.nodes.put(REMOTE_NODE, new InterceptedQueryNode(shard.newQueryNode()));
-    threads.await(shard.load(REMOTE_NODE, meta));
-    shard.viewSegments.add(new ViewSegment(meta.id(), new NodeId(3)));
-    shard.viewSegments.add(new ViewSegment(meta.id(), REMOTE_NODE));
-
+    shard.viewSegments.add(new ViewSegment(shard.flush(1).id(), new NodeId(3)));
     threads.await(shard.updateView());
+
     HybridTs tick = shard.delete(10);
 
-    assertThat(rows()).containsExactly("11:1");
-    assertThat(rows()).containsExactly("11:1");
+    assertThatThrownBy(this::rows).hasMessageContaining("node not found");
     assertThat(status().serviceTime()).isGreaterThanOrEqualTo(tick);
   }
 
