@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.wire.status.WireStatus;
 import com.sun.management.OperatingSystemMXBean;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
@@ -26,7 +27,7 @@ record NodeReporter(
   public CompletableFuture<NodeReport> describe(CallContext context, DescribeNode request) {
     Coordinator active = status.activeCoordinator();
     CompletableFuture<List<String>> clusterProblems =
-        active == null ? CompletableFuture.completedFuture(List.of()) : active.problems();
+        active == null ? CompletableFuture.completedFuture(List.of()) : active.problems(context).exceptionally(failure -> List.of(WireStatus.classify(failure).getMessage()));
     return clusterProblems.thenApplyAsync(
         found ->
             new NodeReport(

@@ -2,6 +2,7 @@ package io.elanus.server.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.wire.service.NodeService;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
@@ -93,6 +94,7 @@ class EndpointsTest {
   void declaresEveryService() {
     assertThat(Endpoints.ALL)
         .containsOnlyKeys(
+            NodeService.class,
             TsoService.class,
             CatalogService.class,
             BroadcastService.class,

@@ -1,5 +1,7 @@
 package io.elanus.role.coord;
 
+import io.elanus.wire.service.QueryCoordService.FindUnservedShards;
+import io.elanus.wire.service.QueryCoordService.UnservedShard;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
@@ -56,6 +58,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 public final class Coordinator implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Coordinator.class);
+  private static final int MAX_REPORTED_SHARDS = 10;
 
   private final CoordinatorDeps deps;
   private final FencedStore store;
@@ -256,13 +259,24 @@ public final class Coordinator implements AutoCloseable {
   }
 
   /// Describes what the cluster cannot serve, as far as this coordinator knows; empty if nothing.
-  public CompletableFuture<List<String>> problems() {
-    List<String> problems = new ArrayList<>();
-    long unassigned = pchannels().stream().filter(each -> channels.owner(each) == null).count();
-    if (unassigned > 0) {
-      problems.add(unassigned + " of " + pchannels().size() + " channels are not open");
-    }
-    return CompletableFuture.completedFuture(problems);
+  public CompletableFuture<List<String>> problems(CallContext context) {
+    return queryCoord
+        .unservedShards(context, new FindUnservedShards(MAX_REPORTED_SHARDS))
+        .thenApply(unserved -> {
+          List<String> problems = new ArrayList<>();
+          long closed = pchannels().stream().filter(each -> channels.owner(each) == null).count();
+          if (closed > 0) {
+            problems.add(closed + " of " + pchannels().size() + " channels are not open");
+          }
+          for (UnservedShard shard : unserved.shards()) {
+            problems.add("shard " + shard.vchannel() + " cannot be read: " + shard.reason());
+          }
+          int omitted = unserved.total() - unserved.shards().size();
+          if (omitted > 0) {
+            problems.add(omitted + " more shards cannot be read");
+          }
+          return problems;
+        });
   }
 
   /// Returns the StreamingNode that serves `pchannel`, or null while it is unassigned.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.load;
 
+import io.elanus.base.column.SegmentStats;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
@@ -294,13 +295,19 @@ final class QueryViewPlanner {
 
   /// Returns the ServiceTime that the delegator must reach before it receives `next`. A compacted
   /// segment lacks the rows deleted up to some tick. A delegator that reads below that tick would
-  /// miss the old version of an upserted row without seeing the new one.
+  /// miss the old version of an upserted row without seeing the new one. Imported rows, which
+  /// share one timestamp, are not in the WAL: a read without the TSO (rule C-09) finds them only if
+  /// ServiceTime has passed that timestamp.
   HybridTs requiredServiceTime(PlannedView next) {
     HybridTs required = stored.readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored.record(id);
       if (record != null && !views.acked().segments().containsKey(id)) {
         required = HybridTs.max(required, record.meta().deletesAppliedTs());
+        SegmentStats stats = record.meta().stats();
+        if (stats.minTs().equals(stats.maxTs()) && stats.maxTs().isAfter(stored.checkpointTick(vchannel))) {
+          required = HybridTs.max(required, stats.maxTs());
+        }
       }
     }
     for (SegmentId id : views.segments()) {
