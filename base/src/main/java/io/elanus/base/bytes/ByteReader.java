@@ -89,6 +89,16 @@ public final class ByteReader {
     throw DbException.withMessageSuffix(ErrorCode.DATA_INTEGRITY, "varint longer than 10 bytes");
   }
 
+  /// Reads a varint that must be a non-negative `int`.
+  public int count() {
+    long value = varint();
+    if (value < 0 || value > Integer.MAX_VALUE) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY, "count " + Long.toUnsignedString(value) + " is out of range");
+    }
+    return (int) value;
+  }
+
   /// Reads a varint length and returns a copy of that many bytes.
   public byte[] blob() {
     int length = readLength();

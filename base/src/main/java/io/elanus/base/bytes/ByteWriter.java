@@ -95,6 +95,15 @@ public final class ByteWriter {
     return blob(value.getBytes(StandardCharsets.UTF_8));
   }
 
+  /// Returns an upper bound on the bytes that [#string] writes for `value`.
+  public static long maxStringBytes(String value) {
+    long bytes = value.length();
+    for (int i = 0; i < value.length(); i++) {
+      bytes += value.charAt(i) < 0x80 ? 0 : 2;
+    }
+    return bytes + (bytes < 0x80 ? 1 : 5);
+  }
+
   /// Writes a range of an array without a length prefix.
   public ByteWriter raw(byte[] source, int offset, int length) {
     ensureCapacity(length);
@@ -109,6 +118,19 @@ public final class ByteWriter {
     MemorySegment.copy(source, ValueLayout.JAVA_BYTE, offset, bytes, size, length);
     size += length;
     return this;
+  }
+
+  /// Appends `count` zeros for the caller to overwrite, and returns the offset of the first one in
+  /// [#buffer].
+  public int skip(int count) {
+    ensureCapacity(count);
+    size += count;
+    return size - count;
+  }
+
+  /// Overwrites the four bytes at `offset` with a signed 32-bit integer.
+  public void setI32(int offset, int value) {
+    INT.set(bytes, offset, value);
   }
 
   /// Writes zeros until the size is a multiple of `alignment`.

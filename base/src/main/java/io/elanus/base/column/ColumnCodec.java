@@ -32,6 +32,12 @@ public final class ColumnCodec {
   private static final int HAS_OFFSETS = 1;
   private static final int HAS_VALIDITY = 2;
 
+  /// Upper bound on the bytes of the counts that precede the columns or keys.
+  private static final int MAX_PREFIX_BYTES = 10;
+
+  /// Upper bound on the bytes of a column's header, including the padding.
+  private static final int MAX_COLUMN_HEADER_BYTES = 32;
+
   private static final FieldId SINGLE_COLUMN_ID = new FieldId(0);
 
   private ColumnCodec() {}
@@ -42,12 +48,38 @@ public final class ColumnCodec {
     batch.columns().forEach((id, column) -> write(id, column, out));
   }
 
+  /// Returns an upper bound on the encoded size of a batch.
+  public static long maxEncodedBytes(ColumnBatch batch) {
+    long bytes = MAX_PREFIX_BYTES;
+    for (Column column : batch.columns().values()) {
+      bytes += maxEncodedBytes(column);
+    }
+    return bytes;
+  }
+
+  /// Returns an upper bound on the encoded size of a single column.
+  public static long maxEncodedBytes(Column column) {
+    return MAX_PREFIX_BYTES + MAX_COLUMN_HEADER_BYTES + column.sizeBytes();
+  }
+
+  /// Returns an upper bound on the encoded size of keys.
+  public static long maxEncodedBytes(PrimaryKeys keys) {
+    long bytes = MAX_PREFIX_BYTES;
+    if (!(keys instanceof PrimaryKeys.Strings(String[] values))) {
+      return bytes + (long) Long.BYTES * keys.size();
+    }
+    for (String key : values) {
+      bytes += ByteWriter.maxStringBytes(key);
+    }
+    return bytes;
+  }
+
   /// Writes a single column as a batch with field id 0.
   public static void write(Column column, ByteWriter out) {
     write(new ColumnBatch(column.rows(), Map.of(SINGLE_COLUMN_ID, column)), out);
   }
 
-  /// Reads a column that [#write(Column, ByteWriter)] wrote at the start of an array.
+  /// Reads a column that [#write(Column, ByteWriter)] wrote at a multiple of 8 in the array.
   public static Column readColumn(ByteReader in) {
     Column column = readBatch(in, /* origin= */ 0).column(SINGLE_COLUMN_ID);
     if (column == null) {
@@ -81,26 +113,26 @@ public final class ColumnCodec {
   /// @param origin the array offset of the first byte of the enclosing record, to which alignment
   ///   is relative
   public static ColumnBatch readBatch(ByteReader in, int origin) {
-    int rows = Math.toIntExact(in.varint());
-    int count = Math.toIntExact(in.varint());
+    int rows = in.count();
+    int count = in.count();
     MemorySegment buffer = MemorySegment.ofArray(in.array()).asReadOnly();
     Map<FieldId, Column> columns = new TreeMap<>();
     for (int i = 0; i < count; i++) {
       FieldId id = new FieldId(in.varint());
       DataType type = DataType.ofNumber(in.u8());
-      int dim = Math.toIntExact(in.varint());
+      int dim = in.count();
       int flags = in.u8();
-      int length = Math.toIntExact(in.varint());
+      int length = in.count();
       in.align(8, origin);
       MemorySegment data = buffer.asSlice(in.skip(length), length);
       @Nullable MemorySegment offsets = null;
       if ((flags & HAS_OFFSETS) != 0) {
-        int bytes = 4 * (rows + 1);
+        int bytes = (int) Math.min(Integer.MAX_VALUE, 4 * (rows + 1L));
         offsets = buffer.asSlice(in.skip(bytes), bytes);
       }
       @Nullable MemorySegment validity = null;
       if ((flags & HAS_VALIDITY) != 0) {
-        int bytes = (rows + 7) / 8;
+        int bytes = Math.ceilDiv(rows, 8);
         validity = buffer.asSlice(in.skip(bytes), bytes);
       }
       columns.put(id, column(type, dim, rows, data, offsets, validity));
@@ -120,13 +152,27 @@ public final class ColumnCodec {
           ErrorCode.DATA_INTEGRITY, "column of " + type + " has a wrong layout");
     }
     if (offsets != null) {
-      return Column.variable(type, dim, rows, data, offsets, validity);
+      return checkOffsets(Column.variable(type, dim, rows, data, offsets, validity));
     }
     Column column = Column.fixed(type, dim, rows, data, validity);
     if (data.byteSize() != (long) column.ordinalAt(rows) * type.widthBytes(dim)) {
       throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY,
           "column of " + rows + " " + type + " has " + data.byteSize() + " bytes");
+    }
+    return column;
+  }
+
+  /// Readers allocate by the difference of two offsets, so these must lie within the data.
+  private static Column checkOffsets(Column column) {
+    int previous = 0;
+    for (int row = 0; row <= column.rows(); row++) {
+      int offset = column.offsetAt(row);
+      if (offset < previous || offset > column.data().byteSize()) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.DATA_INTEGRITY, "column of " + column.type() + " has invalid offsets");
+      }
+      previous = offset;
     }
     return column;
   }
@@ -152,8 +198,8 @@ public final class ColumnCodec {
   /// Reads keys written by [#write(PrimaryKeys, ByteWriter)].
   public static PrimaryKeys readKeys(ByteReader in) {
     boolean isString = in.u8() == 1;
-    int size = Math.toIntExact(in.varint());
-    if (size > in.remaining()) {
+    int size = in.count();
+    if (size > in.remaining() / (isString ? 1 : Long.BYTES)) {
       throw DbException.withMessageSuffix(
           ErrorCode.DATA_INTEGRITY, size + " keys do not fit the record");
     }

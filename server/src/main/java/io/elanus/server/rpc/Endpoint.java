@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Immutable.
 record Endpoint<S, Q, R>(
-    MethodDescriptor<byte[], byte[]> descriptor,
+    MethodDescriptor<ByteBuffer, ByteBuffer> descriptor,
     Class<Q> request,
     Class<R> response,
     Call<S, Q, R> call) {
@@ -36,33 +37,16 @@ record Endpoint<S, Q, R>(
     CompletableFuture<R> invoke(S service, CallContext context, Q request);
   }
 
-  private static final MethodDescriptor.Marshaller<byte[]> BYTES =
-      new MethodDescriptor.Marshaller<>() {
-        @Override
-        public InputStream stream(byte[] value) {
-          return new ByteArrayInputStream(value);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-          try {
-            return stream.readAllBytes();
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        }
-      };
-
   /// Creates a unary endpoint.
   ///
   /// @param name the interface and method name, such as `TsoService/allocTimestamp`
   Endpoint(String name, Class<Q> request, Class<R> response, Call<S, Q, R> call) {
     this(
-        MethodDescriptor.<byte[], byte[]>newBuilder()
+        MethodDescriptor.<ByteBuffer, ByteBuffer>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
             .setFullMethodName(PREFIX + name)
-            .setRequestMarshaller(BYTES)
-            .setResponseMarshaller(BYTES)
+            .setRequestMarshaller(new FrameMarshaller())
+            .setResponseMarshaller(new FrameMarshaller())
             .build(),
         request,
         response,

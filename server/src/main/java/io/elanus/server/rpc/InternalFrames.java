@@ -14,31 +14,33 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// Encodes the requests and responses of internal RPC. Strings and blobs are length-prefixed, as
-/// written by [ByteWriter].
+/// written by [ByteWriter]. [InternalBody] defines the body, which the `read` methods leave encoded
+/// so that the caller can reserve memory first. They throw `DATA_INTEGRITY` for a corrupt frame.
 ///
 /// ```text
-/// request: u8      version (4)
+/// request: u8      version (5)
 ///          string  request id
 ///          string  idempotency key
 ///          string  W3C traceparent, empty if not traced
 ///          i64     nanoseconds until the deadline, -1 for none
-///          blob    JSON body
-///          caller  only for DDL requests
+///          u8      has caller (only DDL requests do), [caller]
+///          body
 /// caller:  string  user
 ///          varint  number of name bindings, each:
 ///            string database, u8 has collection, [string collection], i64 id
-/// success: u8 0, blob JSON body
+/// success: u8 0, body
 /// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
 /// ```
 ///
 /// Thread-safe: stateless.
 final class InternalFrames {
-  private static final int VERSION = 4;
+  private static final int VERSION = 5;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;
@@ -47,24 +49,23 @@ final class InternalFrames {
 
   private InternalFrames() {}
 
-  record Request<Q>(CallContext context, Q body) {}
+  record Request(CallContext context, InternalBody body) {}
 
-  static byte[] writeRequest(CallContext context, Object body, Class<?> type, Clock clock) {
+  static ByteBuffer writeRequest(CallContext context, Object body, Class<?> type, Clock clock) {
     long remaining =
         context.deadline().isNone() ? NO_DEADLINE : context.deadline().remaining(clock).toNanos();
-    byte[] json = InternalJson.write(body, type);
     ByteWriter out =
-        new ByteWriter(json.length + 64)
+        new ByteWriter(128)
             .u8(VERSION)
             .string(context.requestId())
             .string(context.idempotencyKey())
             .string(context.span().traceparent())
             .i64(remaining)
-            .blob(json);
+            .u8(body instanceof DdlRequest ? 1 : 0);
     if (body instanceof DdlRequest) {
       writeCaller(out, context.caller());
     }
-    return out.toArray();
+    return InternalBody.encode(out, body, type);
   }
 
   /// Writes the user and the name bindings: the database and collection ids for which the proxy
@@ -90,8 +91,8 @@ final class InternalFrames {
     return caller.user().isEmpty() ? Caller.NONE : caller;
   }
 
-  static <Q> Request<Q> readRequest(byte[] frame, Class<Q> type, Clock clock, Tracer tracer) {
-    ByteReader in = new ByteReader(frame);
+  static Request readRequest(ByteBuffer frame, Clock clock, Tracer tracer) {
+    ByteReader in = reader(frame);
     int version = in.u8();
     if (version != VERSION) {
       throw DbException.withMessageSuffix(
@@ -104,36 +105,38 @@ final class InternalFrames {
     Deadline deadline =
         remaining < 0 ? Deadline.NONE : Deadline.after(clock, Duration.ofNanos(remaining));
     CallContext context = new CallContext(deadline, requestId, idempotencyKey, caller);
-    Q body = InternalJson.read(in.blob(), type);
-    return new Request<>(
-        body instanceof DdlRequest ? context.withCaller(readCaller(in)) : context, body);
+    return new Request(
+        in.u8() == 0 ? context : context.withCaller(readCaller(in)), new InternalBody(in));
   }
 
-  static byte[] writeResponse(Object body, Class<?> type) {
-    byte[] json = InternalJson.write(body, type);
-    return new ByteWriter(json.length + 8).u8(SUCCESS).blob(json).toArray();
+  private static ByteReader reader(ByteBuffer frame) {
+    return new ByteReader(frame.array(), frame.arrayOffset(), frame.limit());
   }
 
-  static byte[] writeFailure(Throwable fault) {
+  static ByteBuffer writeResponse(Object body, Class<?> type) {
+    return InternalBody.encode(new ByteWriter(1).u8(SUCCESS), body, type);
+  }
+
+  static ByteBuffer writeFailure(Throwable fault) {
     DbException error = WireStatus.classify(fault);
     int flags =
         (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
             | (error.isRetriable() ? FLAG_RETRIABLE : 0);
-    return new ByteWriter(128)
+    return ByteBuffer.wrap(new ByteWriter(128)
         .u8(FAILURE)
         .varint(error.code().number())
         .u8(flags)
         .string(String.valueOf(error.getMessage()))
-        .toArray();
+        .toArray());
   }
 
   /// Returns the body of a success frame, or throws the error of a failure frame.
-  static <R> R readResponse(byte[] frame, Class<R> type) {
-    ByteReader in = new ByteReader(frame);
+  static InternalBody readResponse(ByteBuffer frame) {
+    ByteReader in = reader(frame);
     if (in.u8() == SUCCESS) {
-      return InternalJson.read(in.blob(), type);
+      return new InternalBody(in);
     }
-    ErrorCode code = errorCodeOf(Math.toIntExact(in.varint()));
+    ErrorCode code = errorCodeOf(in.count());
     int flags = in.u8();
     DbException failure = DbException.withExactMessage(code, in.string());
     if ((flags & FLAG_INPUT_ERROR) != 0) {

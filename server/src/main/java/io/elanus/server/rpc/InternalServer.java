@@ -18,6 +18,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class InternalServer {
-  /// The peak memory for encoding a result, as a multiple of its size: three copies in base64.
-  private static final int ENCODING_FACTOR = 4;
+  /// The peak memory for encoding a result, as a multiple of its size: the frame, and its copy in
+  /// gRPC's buffers.
+  private static final int ENCODING_FACTOR = 2;
 
   /// The maximum time before its deadline at which a read stops waiting for memory.
   private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -67,7 +69,7 @@ public final class InternalServer {
     return out.build();
   }
 
-  private <S, Q, R> ServerCallHandler<byte[], byte[]> handler(
+  private <S, Q, R> ServerCallHandler<ByteBuffer, ByteBuffer> handler(
       Endpoint<S, Q, R> endpoint, S service) {
     return (call, _) -> {
       call.request(1);
@@ -76,10 +78,10 @@ public final class InternalServer {
   }
 
   /// One call. gRPC invokes the listener's methods one at a time.
-  private final class CallListener<S, Q, R> extends ServerCall.Listener<byte[]> {
+  private final class CallListener<S, Q, R> extends ServerCall.Listener<ByteBuffer> {
     private final Endpoint<S, Q, R> endpoint;
     private final S service;
-    private final ServerCall<byte[], byte[]> call;
+    private final ServerCall<ByteBuffer, ByteBuffer> call;
     private final Cancellation cancellation = new Cancellation();
     private final Reservation memory = requests.open("the request");
 
@@ -87,22 +89,22 @@ public final class InternalServer {
     /// until then.
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
 
-    private byte @Nullable [] frame;
+    private @Nullable ByteBuffer frame;
 
-    CallListener(Endpoint<S, Q, R> endpoint, S service, ServerCall<byte[], byte[]> call) {
+    CallListener(Endpoint<S, Q, R> endpoint, S service, ServerCall<ByteBuffer, ByteBuffer> call) {
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
     }
 
     @Override
-    public void onMessage(byte[] message) {
+    public void onMessage(ByteBuffer message) {
       frame = message;
     }
 
     @Override
     public void onHalfClose() {
-      byte[] received = frame;
+      ByteBuffer received = frame;
       frame = null;
       if (received == null) {
         call.close(Status.INTERNAL.withDescription("no request"), new Metadata());
@@ -133,9 +135,10 @@ public final class InternalServer {
 
     /// Decodes the request and calls the service. For a read, also reserves the memory to encode
     /// the result.
-    private CompletableFuture<R> invoke(byte[] received) {
-      long requestBytes = received.length;
+    private CompletableFuture<R> invoke(ByteBuffer received) {
       try {
+        InternalFrames.Request request = InternalFrames.readRequest(received, clock, tracer);
+        long requestBytes = received.limit() + request.body().heapBytes();
         // Only reads can be rejected. Other calls keep the cluster running and must not fail
         // because clients have filled the pool.
         if (endpoint.isRead()) {
@@ -143,10 +146,9 @@ public final class InternalServer {
         } else {
           memory.force(requestBytes);
         }
-        InternalFrames.Request<Q> request =
-            InternalFrames.readRequest(received, endpoint.request(), clock, tracer);
+        Q body = request.body().decode(endpoint.request());
         CallContext context = request.context().withCancellation(cancellation).withMemory(memory);
-        CompletableFuture<R> result = endpoint.call().invoke(service, context, request.body());
+        CompletableFuture<R> result = endpoint.call().invoke(service, context, body);
         if (!endpoint.isRead()) {
           return result;
         }
@@ -183,7 +185,7 @@ public final class InternalServer {
 
   /// Encodes the response or the failure. Never throws, because a caller without a deadline would
   /// then wait forever.
-  private static <R> byte[] encodeResponse(
+  private static <R> ByteBuffer encodeResponse(
       Endpoint<?, ?, R> endpoint, @Nullable R response, @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.writeFailure(fault);
@@ -198,7 +200,7 @@ public final class InternalServer {
     }
   }
 
-  private static void send(ServerCall<byte[], byte[]> call, byte[] frame) {
+  private static void send(ServerCall<ByteBuffer, ByteBuffer> call, ByteBuffer frame) {
     // ServerCall is not thread-safe, and the response can complete on any thread.
     synchronized (call) {
       call.sendHeaders(new Metadata());

@@ -24,6 +24,7 @@ import java.lang.reflect.Proxy;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.time.Duration;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -46,9 +47,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class RpcConnection implements AutoCloseable {
-  /// The memory for decoding a frame, as a multiple of its size: one copy of the JSON and two
-  /// copies of its values.
-  private static final long DECODING_FACTOR = 3;
+  /// The HTTP/2 flow control window. A fixed size spares the pings that gRPC would otherwise
+  /// exchange after responses to estimate the bandwidth.
+  private static final int WINDOW_BYTES = 4 << 20;
 
   private static final Duration RECONNECT_INTERVAL = Duration.ofMillis(250);
 
@@ -78,6 +79,9 @@ public final class RpcConnection implements AutoCloseable {
             .eventLoopGroup(loops.group())
             .channelType(NioSocketChannel.class)
             .maxInboundMessageSize(maxReceiveBytes)
+            .flowControlWindow(WINDOW_BYTES)
+            // The callers retry, so gRPC need not buffer requests.
+            .disableRetry()
             // Keepalives detect a dead peer even for calls without a deadline.
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS)
@@ -104,7 +108,7 @@ public final class RpcConnection implements AutoCloseable {
   }
 
   <Q, R> CompletableFuture<R> call(Endpoint<?, Q, R> endpoint, CallContext context, Q request) {
-    byte[] frame;
+    ByteBuffer frame;
     try {
       frame = InternalFrames.writeRequest(context, request, endpoint.request(), clock);
     } catch (RuntimeException e) {
@@ -120,21 +124,24 @@ public final class RpcConnection implements AutoCloseable {
               context.deadline().remaining(clock).toNanos(), TimeUnit.NANOSECONDS);
     }
     CompletableFuture<R> decoded = new CompletableFuture<>();
-    CompletableFuture<byte[]> responseFrame = new CompletableFuture<>();
+    CompletableFuture<ByteBuffer> responseFrame = new CompletableFuture<>();
     responseFrame.whenComplete((received, error) -> {
       if (error != null) {
         decoded.completeExceptionally(error);
-      } else if (endpoint.isRead()) {
-        reserveAndDecode(endpoint, context, received, decoded);
-      } else {
-        try {
-          decoded.complete(InternalFrames.readResponse(received, endpoint.response()));
-        } catch (RuntimeException e) {
-          decoded.completeExceptionally(e);
+        return;
+      }
+      try {
+        InternalBody body = InternalFrames.readResponse(received);
+        if (endpoint.isRead()) {
+          reserveAndDecode(endpoint, context, received.limit(), body, decoded);
+        } else {
+          decoded.complete(body.decode(endpoint.response()));
         }
+      } catch (RuntimeException e) {
+        decoded.completeExceptionally(e);
       }
     });
-    ClientCall<byte[], byte[]> call = newCall(endpoint, options);
+    ClientCall<ByteBuffer, ByteBuffer> call = newCall(endpoint, options);
     call.start(new ResponseListener(endpoint, tracker, responseFrame), new Metadata());
     call.request(1);
     call.sendMessage(frame);
@@ -166,22 +173,21 @@ public final class RpcConnection implements AutoCloseable {
   /// Decodes the result of a read once memory for decoding is available. Afterwards, only the size
   /// of the result stays in the request's reservation.
   private <R> void reserveAndDecode(
-      Endpoint<?, ?, R> endpoint, CallContext context, byte[] frame, CompletableFuture<R> decoded) {
+      Endpoint<?, ?, R> endpoint, CallContext context, int frameBytes, InternalBody body, CompletableFuture<R> decoded) {
     Reservation memory = context.memory();
-    memory.force(frame.length);
-    long peakBytes = (1 + DECODING_FACTOR) * frame.length;
-    CompletableFuture<Void> granted = context.reserve(peakBytes - frame.length);
+    memory.force(frameBytes);
+    long peakBytes = frameBytes + body.heapBytes();
+    CompletableFuture<Void> granted = context.reserve(peakBytes - frameBytes);
     granted.whenCompleteAsync(
         (_, failure) -> {
           if (failure != null) {
-            memory.shrink(frame.length);
+            memory.shrink(frameBytes);
             decoded.completeExceptionally(failure);
             return;
           }
           try {
-            R result = InternalFrames.readResponse(frame, endpoint.response());
-            memory.force(result instanceof ReadResponse read ? read.heapBytes() : frame.length);
-            memory.shrink(peakBytes);
+            R result = body.decode(endpoint.response());
+            memory.shrink(peakBytes - body.retainedBytes());
             decoded.complete(result);
           } catch (RuntimeException e) {
             memory.shrink(peakBytes);
@@ -193,7 +199,7 @@ public final class RpcConnection implements AutoCloseable {
 
   /// Creates the call in the root gRPC context. The current context is cancelled when its client
   /// request ends, but other requests may share this call.
-  private ClientCall<byte[], byte[]> newCall(Endpoint<?, ?, ?> endpoint, CallOptions options) {
+  private ClientCall<ByteBuffer, ByteBuffer> newCall(Endpoint<?, ?, ?> endpoint, CallOptions options) {
     Context caller = Context.ROOT.attach();
     try {
       return channel.newCall(endpoint.descriptor(), options);
@@ -218,27 +224,27 @@ public final class RpcConnection implements AutoCloseable {
     }
   }
 
-  private static final class ResponseListener extends ClientCall.Listener<byte[]> {
+  private static final class ResponseListener extends ClientCall.Listener<ByteBuffer> {
     private final Endpoint<?, ?, ?> endpoint;
     private final SendTracker tracker;
-    private final CompletableFuture<byte[]> responseFrame;
-    private byte @Nullable [] frame;
+    private final CompletableFuture<ByteBuffer> responseFrame;
+    private @Nullable ByteBuffer frame;
 
     ResponseListener(
-        Endpoint<?, ?, ?> endpoint, SendTracker tracker, CompletableFuture<byte[]> responseFrame) {
+        Endpoint<?, ?, ?> endpoint, SendTracker tracker, CompletableFuture<ByteBuffer> responseFrame) {
       this.endpoint = endpoint;
       this.tracker = tracker;
       this.responseFrame = responseFrame;
     }
 
     @Override
-    public void onMessage(byte[] message) {
+    public void onMessage(ByteBuffer message) {
       frame = message;
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      byte[] received = frame;
+      ByteBuffer received = frame;
       if (status.isOk() && received != null) {
         responseFrame.complete(received);
       } else {

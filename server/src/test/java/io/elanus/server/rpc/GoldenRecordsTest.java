@@ -187,8 +187,8 @@ class GoldenRecordsTest {
           declared.isSealed() ? name + " " + kind.getSimpleName() : name,
           new Format(
               samples -> samples.generate(kind),
-              value -> new String(InternalJson.write(value, declared), UTF_8),
-              json -> InternalJson.read(json.getBytes(UTF_8), declared)));
+              value -> new String(InlineJson.write(value, declared), UTF_8),
+              json -> InlineJson.read(json.getBytes(UTF_8), declared)));
     }
   }
 

@@ -25,11 +25,11 @@ class InternalJsonTest {
             -1);
     String json =
         new String(
-            InternalJson.write(query.withOutputLimit(5), ReadRequest.class),
+            InlineJson.write(query.withOutputLimit(5), ReadRequest.class),
             StandardCharsets.UTF_8);
     String older = json.replace(",\"outputLimit\":{\"read\":\"query\",\"bytes\":5}", "");
 
-    ReadRequest read = InternalJson.read(older.getBytes(StandardCharsets.UTF_8), ReadRequest.class);
+    ReadRequest read = InlineJson.read(older.getBytes(StandardCharsets.UTF_8), ReadRequest.class);
 
     assertThat(older).doesNotContain("outputLimit");
     assertThat(((ReadRequest.Query) read).outputLimit()).isEqualTo(OutputLimit.LARGEST);

@@ -39,7 +39,7 @@ import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
-/// The JSON encoding of catalog records, DDL message bodies and internal calls.
+/// The JSON encoding of catalog records, DDL message bodies and the records of internal calls.
 ///
 /// Member names are record component names, unless `@JsonProperty` overrides them. Ids and
 /// timestamps are plain numbers, channels are strings, and columns and keys are base64 of

@@ -50,9 +50,35 @@ public final class MessageCodec {
   private static final int LAYOUT_PLAIN = 1;
   private static final int LAYOUT_REPLICATED = 2;
 
+  /// Upper bound on the numbers and length prefixes of a header and a body.
+  private static final int MAX_FIXED_BYTES = 96;
+
   private MessageCodec() {}
 
-  /// Encodes `message` into `out`, which must be empty because alignment is relative to its start.
+  /// Returns an upper bound on the encoded size of `message`. It still holds after the sequencer
+  /// has assigned the tick, the transaction and the segment.
+  public static long maxEncodedBytes(WalMessage message) {
+    MessageHeader header = message.header();
+    long bytes =
+        MAX_FIXED_BYTES
+            + ByteWriter.maxStringBytes(header.vchannel().name())
+            + message.broadcastJson().length
+            + (header.replicate() == null ? 0 : WireJson.write(header.replicate()).length);
+    for (Map.Entry<String, String> property : header.properties().entrySet()) {
+      bytes +=
+          ByteWriter.maxStringBytes(property.getKey())
+              + ByteWriter.maxStringBytes(property.getValue());
+    }
+    return bytes
+        + switch (message.body()) {
+          case Message.Insert insert -> ColumnCodec.maxEncodedBytes(insert.rows());
+          case Message.Delete delete -> ColumnCodec.maxEncodedBytes(delete.keys());
+          case Message.ManualFlush _, Message.Broadcast _ -> message.bodyJson().length;
+          default -> 0;
+        };
+  }
+
+  /// Encodes `message` into `out`, whose size must be a multiple of 8 because columns are aligned.
   public static void encode(WalMessage message, ByteWriter out) {
     MessageHeader header = message.header();
     MessageType type = message.type();
