@@ -80,9 +80,14 @@ final class KafkaClientFactory {
   }
 
   /// Creates the idempotent, non-transactional producer for records.
-  KafkaProducer<byte[], byte[]> producer() {
-    return new KafkaProducer<>(
-        producerSettings(), new ByteArraySerializer(), new ByteArraySerializer());
+  KafkaProducer<byte[], byte[]> producer(int maxRequestBytes) {
+    Map<String, Object> settings = producerSettings();
+    settings.put("max.request.size", maxRequestBytes);
+    settings.put("batch.size", Math.min(1 << 20, maxRequestBytes));
+    // Let the operating system size the buffer. The JDK copies all unsent bytes of a record on
+    // each partial write.
+    settings.put("send.buffer.bytes", -1);
+    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   /// Creates the producer that opens a log. Initializing it fences the previous such producer of
@@ -110,6 +115,7 @@ final class KafkaClientFactory {
     settings.put("auto.offset.reset", "none");
     settings.put("allow.auto.create.topics", false);
     settings.put("fetch.min.bytes", 1);
+    settings.put("receive.buffer.bytes", -1);
     settings.put("fetch.max.wait.ms", Math.toIntExact(fetchWait.toMillis()));
     return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }

@@ -50,8 +50,8 @@ public record KafkaConfig(
             defaultValue = "104",
             unit = "MB",
             doc =
-                "Maximum record size, applied as the topics' max.message.bytes. The brokers'"
-                    + " socket.request.max.bytes must be larger.")
+                "Maximum record size, applied as the topics' max.message.bytes. Writes are"
+                    + " split to fit it, or the limit of the brokers or the topic if that is lower.")
         int maxRecordMb,
     @Key(
             value = "elanus.kafka.requestTimeout",
@@ -60,7 +60,7 @@ public record KafkaConfig(
             doc = "Timeout of a Kafka request, and of an append including its retries.")
         Duration requestTimeout) {
 
-  private static final int RECORD_OVERHEAD_BYTES = 4096;
+  static final int RECORD_OVERHEAD_BYTES = 4096;
 
   /// Returns the maximum Kafka message size, which includes headers and framing.
   int maxMessageBytes() {

@@ -30,6 +30,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 
 /// A writer's handle to a log in Kafka. Appends are idempotent, non-transactional sends tagged with
@@ -57,7 +58,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       FenceMonitor monitor,
       Loop completions,
       Threads threads,
-      KafkaConfig config) {}
+      KafkaConfig config,
+      SizeLimits limits) {}
 
   private final Deps deps;
   private final Executor blocking;
@@ -67,6 +69,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   private final List<WriterEpoch> epochs;
   private final WriterEpoch ownEpoch;
   private final TopicPartition partition;
+  private final int maxRecordBytes;
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final Object lock = new Object();
 
@@ -109,7 +112,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   /// The sequence of the next record. Confined to `sendLoop`.
   private long nextSequence;
 
-  /// Creates the handle for a newly committed epoch.
+  /// Creates the handle for a newly committed epoch. Blocks while it looks up the record limit.
   ///
   /// @param epochs all epochs of the log, ending with this writer's
   /// @param first the offset of the first valid record, or -1
@@ -126,6 +129,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     this.first = first;
     this.last = last;
     this.read = ownEpoch.offset() + 1;
+    this.maxRecordBytes = deps.limits.maxRecordBytes(deps.admin, partition.topic());
   }
 
   private record OffsetWaiter(long offset, CompletableFuture<Void> reached)
@@ -170,12 +174,17 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   }
 
   @Override
+  public int maxRecordBytes() {
+    return maxRecordBytes;
+  }
+
+  @Override
   public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
     long bytes = 0;
     for (ByteBuffer record : records) {
-      if (record.remaining() > deps.config.maxRecordBytes()) {
+      if (record.remaining() > maxRecordBytes) {
         return CompletableFuture.failedFuture(
-            WalErrors.recordTooLarge(pchannel, record.remaining(), deps.config.maxRecordBytes()));
+            WalErrors.recordTooLarge(pchannel, record.remaining(), maxRecordBytes));
       }
       bytes += record.remaining();
     }
@@ -219,8 +228,12 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       try {
         deps.producer.send(
             producerRecord,
-            (metadata, failure) ->
-                onSendCompleted(batch, index, failure == null ? metadata.offset() : NONE, failure));
+            (metadata, failure) -> {
+              if (failure instanceof RecordTooLargeException) {
+                deps.limits.onRefused(partition.topic(), record.remaining());
+              }
+              onSendCompleted(batch, index, failure == null ? metadata.offset() : NONE, failure);
+            });
       } catch (KafkaException | IllegalStateException e) {
         onSendCompleted(batch, index, NONE, e);
       }

@@ -34,6 +34,7 @@ public final class KafkaWal implements WalBackend {
   private final Threads threads;
   private final KafkaClientFactory clients;
   private final Object lock = new Object();
+  private final SizeLimits limits;
 
   @GuardedBy("lock")
   private final List<KafkaLog> logs = new ArrayList<>();
@@ -44,9 +45,12 @@ public final class KafkaWal implements WalBackend {
   @GuardedBy("lock")
   private boolean closed;
 
+  /// Created when the first log is opened, because its settings depend on the brokers' limits.
+  @GuardedBy("lock")
+  private @Nullable KafkaProducer<byte[], byte[]> producer;
+
   /// The clients shared by all logs.
   private record Connection(
-      KafkaProducer<byte[], byte[]> producer,
       Admin admin,
       FenceMonitor monitor,
       Loop completions) {}
@@ -54,6 +58,7 @@ public final class KafkaWal implements WalBackend {
   /// Creates a backend without connecting to the brokers.
   public KafkaWal(KafkaConfig config, Threads threads) {
     this.config = config;
+    this.limits = new SizeLimits(config);
     this.threads = threads;
     this.clients = new KafkaClientFactory(config);
   }
@@ -68,7 +73,6 @@ public final class KafkaWal implements WalBackend {
         try {
           open =
               new Connection(
-                  clients.producer(),
                   clients.admin(),
                   new FenceMonitor(clients, threads),
                   threads.loop("kafka/completions", 1 << 20));
@@ -82,6 +86,19 @@ public final class KafkaWal implements WalBackend {
         connection = open;
       }
       return open;
+    }
+  }
+
+  private KafkaProducer<byte[], byte[]> producer(Admin admin) {
+    int maxRequestBytes = limits.maxRequestBytes(admin);
+    synchronized (lock) {
+      if (closed) {
+        throw closed();
+      }
+      if (producer == null) {
+        producer = clients.producer(maxRequestBytes);
+      }
+      return producer;
     }
   }
 
@@ -114,17 +131,18 @@ public final class KafkaWal implements WalBackend {
         throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.highWater());
       }
       // Loads the topic's metadata, which the first append would otherwise wait for.
-      open.producer.partitionsFor(pchannel.name());
+      producer(open.admin).partitionsFor(pchannel.name());
       return register(
           new KafkaLog(
               new KafkaLog.Deps(
                   clients,
-                  open.producer,
+                  producer(open.admin),
                   open.admin,
                   open.monitor,
                   open.completions,
                   threads,
-                  config),
+                  config,
+                  limits),
               pchannel,
               epochs,
               first,
@@ -177,6 +195,7 @@ public final class KafkaWal implements WalBackend {
   @Override
   public void close() {
     Connection open;
+    KafkaProducer<byte[], byte[]> sender;
     List<KafkaLog> openLogs;
     synchronized (lock) {
       if (closed) {
@@ -184,6 +203,7 @@ public final class KafkaWal implements WalBackend {
       }
       closed = true;
       open = connection;
+      sender = producer;
       openLogs = List.copyOf(logs);
     }
     openLogs.forEach(KafkaLog::close);
@@ -198,7 +218,9 @@ public final class KafkaWal implements WalBackend {
     }
     if (open != null) {
       open.monitor.close();
-      open.producer.close();
+      if (sender != null) {
+        sender.close();
+      }
       open.admin.close();
       open.completions.close();
     }

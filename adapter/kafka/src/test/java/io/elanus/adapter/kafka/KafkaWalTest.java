@@ -219,11 +219,38 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
+  void limitsRecordsToWhatTheBrokerAccepts() {
+    WalBackend generous =
+        new KafkaWal(config(/* maxRecordMb= */ 300), Objects.requireNonNull(systemThreads));
+
+    WalLog log = await(generous.open(channel(0), 1, WalOpenOptions.DEFAULT));
+
+    // The broker's socket.request.max.bytes is 200 MB.
+    assertThat(log.maxRecordBytes()).isBetween(199 << 20, (200 << 20) - 1);
+    generous.close();
+  }
+
+  @Test
+  void limitsRecordsToWhatTheTopicAccepts() throws Exception {
+    await(append(log(1), "a"));
+    configureTopic("segment.bytes", 2 << 20);
+    WalLog log = log(2);
+    // The broker applies the new setting asynchronously.
+    for (int term = 3; term < 20 && log.maxRecordBytes() > 2 << 20; term++) {
+      log = log(term);
+    }
+
+    assertThat(log.maxRecordBytes()).isBetween(1 << 20, 2 << 20);
+    assertFails(log.appendBytes(List.of(new byte[2 << 20])), ErrorCode.PARAMETER_TOO_LARGE);
+    await(log.appendBytes(List.of(new byte[log.maxRecordBytes()])));
+  }
+
+  @Test
   void discardsRecordsAfterRejectedSend() throws Exception {
     String large = "x".repeat(200_000);
     WalLog log = log(1);
     await(append(log, "a"));
-    limitRecordsTo(100_000);
+    configureTopic("max.message.bytes", 100_000);
     List<String> expected = new ArrayList<>(List.of("a"));
     CompletableFuture<List<MessageId>> following;
     while (true) { // The broker applies the new limit asynchronously.
@@ -245,11 +272,11 @@ class KafkaWalTest extends PersistentWalBackendContract {
     assertThat(readAll(log(3), MessageId.NONE)).isEqualTo(expected);
   }
 
-  private void limitRecordsTo(int bytes) throws Exception {
+  private void configureTopic(String key, int bytes) throws Exception {
     ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, channel(0).name());
     AlterConfigOp op =
         new AlterConfigOp(
-            new ConfigEntry("max.message.bytes", Integer.toString(bytes)),
+            new ConfigEntry(key, Integer.toString(bytes)),
             AlterConfigOp.OpType.SET);
     String address = Objects.requireNonNull(broker).address();
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {

@@ -25,6 +25,12 @@ public interface WalLog extends AutoCloseable {
   /// Returns the term with which this handle was opened.
   long term();
 
+  /// Returns the size of the largest record that [#append] accepts, which is constant for this
+  /// handle.
+  default int maxRecordBytes() {
+    return Integer.MAX_VALUE;
+  }
+
   /// Appends a batch of records contiguously. A batch is not atomic across a crash: if it was not
   /// acknowledged, any prefix of it may survive.
   ///
@@ -35,7 +41,7 @@ public interface WalLog extends AutoCloseable {
   /// - IO_FAILED (retriable) if the disk is full or faulty. No record of the batch is in the log,
   ///   and later appends may succeed.
   /// - TOO_MANY_REQUESTS (retriable) if too much data is in flight.
-  /// - PARAMETER_TOO_LARGE if a record exceeds the backend's limit.
+  /// - PARAMETER_TOO_LARGE if a record exceeds [#maxRecordBytes].
   ///
   /// @param records one record per buffer, consisting of its remaining bytes; may be empty. The
   ///   caller must not modify the buffers until the future completes. Their positions are left

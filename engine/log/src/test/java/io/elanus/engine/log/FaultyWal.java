@@ -36,6 +36,8 @@ public final class FaultyWal implements WalBackend {
   @GuardedBy("lock")
   private @Nullable DbException readFailure;
 
+  private volatile int maxRecordBytes = Integer.MAX_VALUE;
+
   public FaultyWal(WalBackend wal) {
     this.wal = wal;
   }
@@ -46,6 +48,11 @@ public final class FaultyWal implements WalBackend {
       failures = count;
       failure = error;
     }
+  }
+
+  /// Sets the record limit of the logs that are opened afterwards.
+  public void limitRecordsTo(int bytes) {
+    maxRecordBytes = bytes;
   }
 
   /// Makes the next call to [WalLog#read] throw `error`.
@@ -122,6 +129,7 @@ public final class FaultyWal implements WalBackend {
 
   private final class Log implements WalLog {
     private final WalLog log;
+    private final int limit = maxRecordBytes;
 
     Log(WalLog log) {
       this.log = log;
@@ -138,7 +146,18 @@ public final class FaultyWal implements WalBackend {
     }
 
     @Override
+    public int maxRecordBytes() {
+      return Math.min(limit, log.maxRecordBytes());
+    }
+
+    @Override
     public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
+      for (ByteBuffer record : records) {
+        if (record.remaining() > limit) {
+          return CompletableFuture.failedFuture(
+              WalErrors.recordTooLarge(pchannel(), record.remaining(), limit));
+        }
+      }
       CompletableFuture<List<MessageId>> future = new CompletableFuture<>();
       DbException error = null;
       synchronized (lock) {

@@ -30,7 +30,6 @@ record ChannelDeps(
             new SequencerDeps.Sealing(
                 new SegmentAssigner(deps.config().seal(), memory),
                 new GrowingBudget(memory.maxGrowingBytes())),
-            memory,
             process.faults(),
             new SequencerMetrics(process.metrics())),
         new FlusherDeps.Services(
@@ -64,6 +63,6 @@ record ChannelDeps(
   }
 
   WalMemory memory() {
-    return sequencerServices.memory();
+    return flushServices.memory().wal();
   }
 }

@@ -17,7 +17,6 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService;
-import io.elanus.wire.service.TxnService;
 import io.elanus.wire.service.WalTail;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,7 +37,7 @@ import org.slf4j.LoggerFactory;
 /// serves their appends, transactions and subscriptions.
 ///
 /// Thread-safe: `lock` guards opening and closing; other calls are delegated to the channel.
-public final class StreamingNode implements StreamingService, TxnService, WalTail, AutoCloseable {
+public final class StreamingNode implements StreamingService, WalTail, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
 
@@ -238,32 +237,6 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     });
     return CompletableFuture.allOf(forgotten.toArray(CompletableFuture[]::new))
         .thenApply(_ -> Done.INSTANCE);
-  }
-
-  // ---- TxnService
-
-  @Override
-  public CompletableFuture<TxnBegun> beginTxn(CallContext context, BeginTxn request) {
-    return onChannel(
-        request.vchannel(), channel -> channel.sequencer().txns().beginTxn(context, request));
-  }
-
-  @Override
-  public CompletableFuture<Done> appendToTxn(CallContext context, TxnMessages request) {
-    return onChannel(
-        request.vchannel(), channel -> channel.sequencer().txns().appendToTxn(context, request));
-  }
-
-  @Override
-  public CompletableFuture<AppendResponse> commitTxn(CallContext context, EndTxn request) {
-    return onChannel(
-        request.vchannel(), channel -> channel.sequencer().txns().commitTxn(context, request));
-  }
-
-  @Override
-  public CompletableFuture<Done> rollbackTxn(CallContext context, EndTxn request) {
-    return onChannel(
-        request.vchannel(), channel -> channel.sequencer().txns().rollbackTxn(context, request));
   }
 
   // ---- WalTail

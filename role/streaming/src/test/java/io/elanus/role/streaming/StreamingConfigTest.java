@@ -29,7 +29,6 @@ final class StreamingConfigTest {
         .containsExactlyInAnyOrderEntriesOf(
             Map.ofEntries(
                 Map.entry("proxy.timeTickInterval", "200"),
-                Map.entry("streaming.txn.defaultKeepaliveTimeout", "10s"),
                 Map.entry("dataCoord.segment.maxSize", "1024"),
                 Map.entry("dataCoord.segment.maxIdleTime", "600"),
                 Map.entry("dataCoord.segment.minSizeFromIdleToSealed", "16"),

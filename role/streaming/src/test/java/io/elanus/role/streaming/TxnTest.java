@@ -9,6 +9,13 @@ import static io.elanus.role.streaming.StreamingFixtures.insert;
 import static io.elanus.role.streaming.StreamingFixtures.vchannel;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
+import io.elanus.wire.message.WriteHeader;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
@@ -25,9 +32,6 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.OpenChannel;
-import io.elanus.wire.service.TxnService.BeginTxn;
-import io.elanus.wire.service.TxnService.EndTxn;
-import io.elanus.wire.service.TxnService.TxnMessages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,13 +44,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Tests multi-call transactions (rule W-07) and the last confirmed position in message headers
-/// (rule W-06).
+/// Tests transactions and the splitting of large writes (rule W-07), lock scopes (rule W-08) and
+/// the last confirmed position in message headers (rule W-06).
 ///
 /// [StreamingHarness] runs one node with in-memory stores and simulated time. Collections are
 /// numbered and share one PChannel; messages read `insert(collection, firstKey, count)` and
 /// `delete(collection, keys...)`.
 final class TxnTest {
+  private static final int RECORD_LIMIT = 4096;
+
   private final StreamingHarness harness = new StreamingHarness();
 
   @AfterEach
@@ -54,47 +60,12 @@ final class TxnTest {
     harness.close();
   }
 
-  /// Begins a transaction on collection 1 and returns its id; a zero `keepalive` selects the
-  /// default.
-  private long begin(Duration keepalive) {
-    return harness
-        .threads
-        .await(
-            harness.node.beginTxn(StreamingHarness.CONTEXT, new BeginTxn(vchannel(1), keepalive)))
-        .txnId();
-  }
-
-  private long begin() {
-    return begin(Duration.ZERO);
-  }
-
-  private CompletableFuture<Done> add(long txn, WalMessage... messages) {
-    return harness.node.appendToTxn(
-        StreamingHarness.CONTEXT, new TxnMessages(vchannel(1), txn, List.of(messages)));
-  }
-
-  private CompletableFuture<AppendResponse> commit(long txn) {
-    CompletableFuture<AppendResponse> response =
-        harness.node.commitTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(1), txn));
-    harness.threads.pump();
-    return response;
-  }
-
-  private static ErrorCode codeOf(CompletableFuture<?> failed) {
-    assertThat(failed).isCompletedExceptionally();
-    return ((DbException) failed.exceptionNow()).code();
-  }
-
   @Test
   void becomesVisibleAtomicallyAtCommitTick() {
     harness.open().createCollection(1);
-    long txn = begin();
-    harness.threads.await(add(txn, delete(1, 5)));
     harness.appendOne(insert(1, 100, 1));
-    harness.threads.await(add(txn, insert(1, 5, 1), insert(1, 6, 2)));
 
-    assertThat(harness.readAll(1).insertedKeys()).containsExactly(100L);
-    List<AppendResult> results = harness.threads.await(commit(txn)).results();
+    List<AppendResult> results = harness.appendTxn(delete(1, 5), insert(1, 5, 1), insert(1, 6, 2));
 
     RecordingReader reader = harness.readAll(1);
     assertThat(reader.insertedKeys()).containsExactly(100L, 5L, 6L, 7L);
@@ -107,98 +78,118 @@ final class TxnTest {
         .containsOnly(results.getFirst().timeTick());
   }
 
-  @Test
-  void rollbackLeavesNothing() {
+  private void openWithRecordLimit() {
+    harness.log.limitRecordsTo(RECORD_LIMIT);
     harness.open().createCollection(1);
-    long txn = begin();
-    harness.threads.await(add(txn, insert(1, 1, 1)));
+  }
 
-    harness.threads.await(
-        harness.node.rollbackTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(1), txn)));
+  private static List<Long> range(int count) {
+    return LongStream.range(0, count).boxed().toList();
+  }
 
-    assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
-    assertThat(harness.readAll(1).insertedKeys()).isEmpty();
+  private static List<WalMessage> writes(RecordingReader reader) {
+    return reader.messages.stream()
+        .filter(m -> m.body() instanceof Message.Insert || m.body() instanceof Message.Delete)
+        .toList();
   }
 
   @Test
-  void expiresUnlessMessagesRenewKeepalive() {
-    harness.open().createCollection(1);
-    long renewed = begin(Duration.ofSeconds(10));
-    long silent = begin(Duration.ofSeconds(10));
-    harness.threads.await(add(silent, insert(1, 1, 1)));
-    for (int i = 0; i < 3; i++) {
-      harness.threads.advance(Duration.ofSeconds(6));
-      harness.threads.await(add(renewed, insert(1, 10L + i, 1)));
-    }
+  void splitsInsertAboveRecordLimitIntoOneTransaction() {
+    openWithRecordLimit();
 
-    assertThat(codeOf(add(silent, insert(1, 2, 1)))).isEqualTo(ErrorCode.CANCELED);
-    assertThat(codeOf(commit(silent))).isEqualTo(ErrorCode.CANCELED);
-    harness.threads.await(commit(renewed));
-    assertThat(harness.readAll(1).insertedKeys()).containsExactly(10L, 11L, 12L);
+    HybridTs tick = harness.appendOne(insert(1, 0, 1000)).timeTick();
+
+    RecordingReader reader = harness.readAll(1);
+    assertThat(reader.insertedKeys()).isEqualTo(range(1000));
+    assertThat(writes(reader)).hasSize(8).extracting(WalMessage::timeTick).containsOnly(tick);
   }
 
   @Test
-  void exclusiveMessageAbortsTransactionsOfItsVChannel() {
-    harness.open().createCollection(1);
-    harness.createCollection(2);
-    long affected = begin();
-    harness.threads.await(add(affected, insert(1, 1, 1)));
-    long unaffected =
-        harness
-            .threads
-            .await(
-                harness.node.beginTxn(
-                    StreamingHarness.CONTEXT, new BeginTxn(vchannel(2), Duration.ZERO)))
-            .txnId();
-    harness.threads.await(
-        harness.node.appendToTxn(
-            StreamingHarness.CONTEXT,
-            new TxnMessages(vchannel(2), unaffected, List.of(insert(2, 7, 1)))));
+  void splitsDeletesAndInsertsOfAnUpsertInOrder() {
+    openWithRecordLimit();
 
-    harness.appendOne(
-        WalMessage.of(
-            vchannel(1),
-            new Message.DropPartition(collection(1).id(), StreamingFixtures.OTHER_PARTITION)));
+    List<AppendResult> results =
+        harness.appendTxn(delete(1, LongStream.range(0, 1000).toArray()), insert(1, 0, 1000));
 
-    assertThat(codeOf(commit(affected))).isEqualTo(ErrorCode.CANCELED);
-    harness.threads.await(
-        harness.node.commitTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(2), unaffected)));
-    assertThat(harness.readAll(1).insertedKeys()).isEmpty();
-    assertThat(harness.readAll(2).insertedKeys()).containsExactly(7L);
-  }
-
-  /// Opens a transaction on each of two collections, appends `message`, and returns the collections
-  /// whose transactions still commit.
-  private List<Integer> transactionsSurviving(WalMessage message) {
-    harness.open().createCollection(1);
-    harness.createCollection(2);
-    Map<Integer, EndTxn> open = new TreeMap<>();
-    for (int id : List.of(1, 2)) {
-      long txn =
-          harness
-              .threads
-              .await(
-                  harness.node.beginTxn(
-                      StreamingHarness.CONTEXT, new BeginTxn(vchannel(id), Duration.ZERO)))
-              .txnId();
-      harness.threads.await(
-          harness.node.appendToTxn(
-              StreamingHarness.CONTEXT,
-              new TxnMessages(vchannel(id), txn, List.of(insert(id, 1, 1)))));
-      open.put(id, new EndTxn(vchannel(id), txn));
-    }
-    harness.appendOne(message);
-    List<Integer> committed = new ArrayList<>();
-    open.forEach((id, end) -> {
-      CompletableFuture<AppendResponse> response =
-          harness.node.commitTxn(StreamingHarness.CONTEXT, end);
-      if (harness.threads.await(response.handle((_, failure) -> failure == null))) {
-        committed.add(id);
-      } else {
-        assertThat(codeOf(response)).isEqualTo(ErrorCode.CANCELED);
+    RecordingReader reader = harness.readAll(1);
+    List<Object> deleted = new ArrayList<>();
+    for (WalMessage message : writes(reader)) {
+      if (!(message.body() instanceof Message.Delete delete)) {
+        break;
       }
-    });
-    return committed;
+      IntStream.range(0, delete.keys().size()).forEach(i -> deleted.add(delete.keys().keyAt(i)));
+    }
+    assertThat(deleted).isEqualTo(range(1000));
+    assertThat(reader.insertedKeys()).isEqualTo(range(1000));
+    assertThat(writes(reader))
+        .extracting(WalMessage::timeTick)
+        .containsOnly(results.getFirst().timeTick());
+  }
+
+  @Test
+  void splitWriteIsAppliedOnceWhenRetriedUnderAnotherLimit() {
+    openWithRecordLimit();
+    WalMessage write =
+        StreamingFixtures.withWriteHeader(new WriteHeader(1, 1, 0), insert(1, 0, 1000));
+    AppendResult first = harness.appendOne(write);
+
+    assertThat(harness.appendOne(write)).isEqualTo(first);
+    harness.log.limitRecordsTo(4 * RECORD_LIMIT);
+    harness.crash();
+    assertThat(harness.appendOne(write)).isEqualTo(first);
+
+    assertThat(harness.readAll(1).insertedKeys()).isEqualTo(range(1000));
+  }
+
+  @Test
+  void rejectsRowAboveRecordLimitWithoutFailingItsBatch() {
+    openWithRecordLimit();
+    ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 3);
+    List.of("a", "x".repeat(RECORD_LIMIT), "b").forEach(texts::addString);
+    Message.Insert rows =
+        new Message.Insert(
+            collection(1).id(),
+            PARTITION,
+            Message.Insert.UNASSIGNED,
+            /* schemaVersion= */ 1,
+            new ColumnBatch(3, Map.of(StreamingFixtures.PK, texts.build())));
+
+    CompletableFuture<AppendResponse> before = harness.append(false, insert(1, 1, 1));
+    CompletableFuture<AppendResponse> rejected =
+        harness.append(false, WalMessage.of(vchannel(1), rows));
+
+    assertThat(rejected.exceptionNow())
+        .hasMessageContaining("a single row needs")
+        .hasMessageContaining("at most 4096 bytes per record")
+        .extracting("code")
+        .isEqualTo(ErrorCode.PARAMETER_TOO_LARGE);
+    harness.threads.await(before);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
+  }
+
+  /// Queues `message` and an insert into each of two collections at the same time, and returns the
+  /// collections whose inserts did not wait until `message` was confirmed.
+  private List<Integer> collectionsNotWaitingFor(WalMessage message) {
+    harness.open();
+    for (int id : List.of(1, 2)) {
+      harness.createCollection(id);
+      harness.appendOne(insert(id, 1, 1)); // Creates the segment.
+    }
+    harness.log.holdCompletions();
+    List<CompletableFuture<AppendResponse>> appends =
+        Stream.of(message, insert(2, 7, 1), insert(1, 7, 1))
+            .map(each -> harness.append(false, each))
+            .toList();
+    harness.threads.pump();
+    assertThat(harness.log.heldCount()).isOne();
+    harness.log.releaseOne();
+    harness.threads.pump();
+    assertThat(appends.getFirst()).isCompleted();
+    return Stream.of(1, 2).filter(id -> isWritten(appends.get(3 - id))).toList();
+  }
+
+  private static boolean isWritten(CompletableFuture<?> append) {
+    return append.state() == Future.State.SUCCESS;
   }
 
   static Stream<WalMessage> dml() {
@@ -208,80 +199,26 @@ final class TxnTest {
   @ParameterizedTest
   @MethodSource("dml")
   void dmlSharesItsVChannel(WalMessage message) {
-    assertThat(transactionsSurviving(message)).containsExactly(1, 2);
+    assertThat(collectionsNotWaitingFor(message)).containsExactly(1, 2);
   }
 
   static Stream<WalMessage> collectionDdl() {
     return Stream.of(
-        StreamingFixtures.drop(1),
-        StreamingFixtures.manualFlush(1),
-        StreamingFixtures.truncate(7, vchannel(1), 1));
+        drop(1), StreamingFixtures.manualFlush(1), StreamingFixtures.truncate(7, vchannel(1), 1));
   }
 
   @ParameterizedTest
   @MethodSource("collectionDdl")
   void collectionDdlIsExclusiveOnItsVChannelOnly(WalMessage message) {
-    assertThat(transactionsSurviving(message)).containsExactly(2);
+    assertThat(collectionsNotWaitingFor(message)).containsExactly(2);
   }
 
   @Test
   void pchannelMessageIsExclusiveOnEveryVChannel() {
     assertThat(
-            transactionsSurviving(
-                WalMessage.of(StreamingFixtures.PCHANNEL.controlChannel(), new Message.FlushAll())))
+            collectionsNotWaitingFor(
+                WalMessage.of(PCHANNEL.controlChannel(), new Message.FlushAll())))
         .isEmpty();
-  }
-
-  @Test
-  void transactionDoesNotSurviveOwnerChange() {
-    harness.open().createCollection(1);
-    long txn = begin();
-    harness.threads.await(add(txn, insert(1, 1, 1)));
-
-    harness.crash();
-    long later = begin();
-
-    assertThat(later).isNotEqualTo(txn);
-    assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
-    assertThat(harness.readAll(1).insertedKeys()).isEmpty();
-  }
-
-  @Test
-  void rejectsCommitAfterChannelReopens() {
-    harness.open().createCollection(1);
-    long txn = begin();
-    harness.threads.await(
-        harness.node.open(StreamingHarness.CONTEXT, new OpenChannel(PCHANNEL, ++harness.term)));
-
-    assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
-  }
-
-  @Test
-  void boundsMemoryOfOpenTransactions() {
-    harness.withMemory(/* heapMb= */ 4, /* offHeapMb= */ 64).open().createCollection(1);
-    long txn = begin();
-    // About 0.5 MB; this heap allows open transactions about 1.1 MB.
-    WalMessage large = insert(1, PARTITION, 1, 0, 20_000);
-    harness.threads.await(add(txn, large));
-
-    assertThat(codeOf(add(txn, large, large))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-    harness.threads.await(commit(txn));
-    harness.threads.await(add(begin(), large));
-  }
-
-  @Test
-  void rejectsInvalidMessagesAndExcessiveKeepalive() {
-    harness.open().createCollection(1);
-    long txn = begin();
-
-    assertThat(codeOf(add(txn, drop(1)))).isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(codeOf(add(txn, insert(2, 1, 1)))).isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(
-            codeOf(
-                harness.node.beginTxn(
-                    StreamingHarness.CONTEXT, new BeginTxn(vchannel(1), Duration.ofHours(1)))))
-        .isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(harness.threads.await(commit(txn)).results()).isEmpty();
   }
 
   private record Stored(MessageId id, WalMessage message) {}
@@ -307,17 +244,11 @@ final class TxnTest {
   void readingFromLastConfirmedSeesEveryLargerTick() {
     harness.open().createCollection(1);
     Rng rng = new Rng(11);
-    long txn = begin();
     for (int round = 0; round < 60; round++) {
       harness.append(
           rng.nextInt(2) == 0, insert(1, round * 10L, 1), delete(1, round), insert(1, round, 2));
-      harness.threads.await(add(txn, insert(1, 10_000L + round, 1)));
       if (rng.nextInt(3) == 0) {
         harness.threads.pump();
-      }
-      if (rng.nextInt(5) == 0) {
-        commit(txn);
-        txn = begin();
       }
     }
     harness.threads.pump();

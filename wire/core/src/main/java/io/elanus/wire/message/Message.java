@@ -90,7 +90,7 @@ public sealed interface Message {
 
   /// Starts the transaction identified by [MessageHeader#txnId].
   ///
-  /// @param keepaliveMs the idle time after which the transaction expires
+  /// @param keepaliveMs unused, because a transaction is written in one batch and cannot expire
   record BeginTxn(long keepaliveMs) implements Message {}
 
   /// Commits a transaction, making its messages visible at this message's time tick.

@@ -72,7 +72,7 @@ public enum MessageType {
     /// No lock, because the sequencer generates the message itself.
     NONE,
     SHARED,
-    /// Exclusive on the VChannel, which aborts its open transactions.
+    /// Exclusive on the VChannel.
     VCHANNEL,
     /// Exclusive on the PChannel.
     PCHANNEL

@@ -37,6 +37,9 @@ public interface StreamingService {
   /// Broadcast copies (rule B-12) and writes with a [WriteHeader] (rule W-12) are deduplicated: a
   /// retry returns the result of the first append.
   ///
+  /// An insert or delete above the log's record limit is split, and the whole append then forms one
+  /// transaction (rule W-07).
+  ///
   /// | error | cause |
   /// | --- | --- |
   /// | `CHANNEL_NOT_AVAILABLE` | this node does not own the channel; retriable |
@@ -46,6 +49,7 @@ public interface StreamingService {
   /// | `TOO_MANY_REQUESTS` | the sequencer's queue is full |
   /// | `RATE_LIMIT` | backpressure |
   /// | `MEMORY_LIMIT_EXCEEDED` | the append exceeds the memory budget |
+  /// | `PARAMETER_TOO_LARGE` | a single row or a DDL message exceeds the log's record limit |
   /// | `IO_FAILED` | the log cannot be written |
   /// | `CANCELED` | the write arrived after its writer had settled it |
   ///
@@ -115,7 +119,8 @@ public interface StreamingService {
     }
   }
 
-  /// The `results` of an append, one per message in request order.
+  /// The `results` of an append, in request order: one per message, or per part of a message that
+  /// was split.
   record AppendResponse(List<AppendResult> results) {}
 
   /// The result of appending one message.

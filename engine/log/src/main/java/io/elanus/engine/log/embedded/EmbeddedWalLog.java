@@ -50,6 +50,11 @@ final class EmbeddedWalLog implements WalLog {
   }
 
   @Override
+  public int maxRecordBytes() {
+    return writer.maxRecordBytes();
+  }
+
+  @Override
   public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
     return switch (state) {
       case OPEN -> writer.append(this, records);

@@ -328,4 +328,8 @@ final class GroupCommitWriter {
     }
     return true;
   }
+
+  int maxRecordBytes() {
+    return options.maxRecordBytes();
+  }
 }

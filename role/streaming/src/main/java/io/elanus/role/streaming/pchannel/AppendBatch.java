@@ -93,10 +93,6 @@ final class AppendBatch {
     return excludesAll || exclusive.contains(vchannel);
   }
 
-  boolean excludesAll() {
-    return excludesAll;
-  }
-
   /// Sets a tick that is published with this batch without being written to the log.
   void grant(HybridTs tick) {
     grantedTick = tick;

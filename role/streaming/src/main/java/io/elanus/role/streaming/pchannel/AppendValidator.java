@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 final class AppendValidator {
-  /// Stays below the default record size limit of every WAL backend.
+  /// Bounds a single row, and the work of splitting a message.
   private static final long MAX_MESSAGE_BYTES = 100L << 20;
 
   private AppendValidator() {}
@@ -59,15 +59,8 @@ final class AppendValidator {
     }
   }
 
-  /// Like [#checkShape], but also requires every message to be allowed in a transaction.
-  static void checkTxnPart(AppendRequest request) {
-    checkShape(request);
-    for (WalMessage message : request.messages()) {
-      checkTxnBody(message);
-    }
-  }
-
-  private static void checkTxnBody(WalMessage message) {
+  /// Throws PARAMETER_INVALID unless `message` is an insert or a delete.
+  static void checkTxnBody(WalMessage message) {
     if (!(message.body() instanceof Message.Insert)
         && !(message.body() instanceof Message.Delete)) {
       throw DbException.invalid(message.type() + " cannot be part of a transaction");

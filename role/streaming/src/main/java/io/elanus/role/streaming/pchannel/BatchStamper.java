@@ -218,10 +218,7 @@ final class BatchStamper {
   }
 
   private void add(WalMessage message) {
-    // The initial capacity is the estimated size plus some slack, capped below the array size
-    // limit.
-    ByteWriter out =
-        new ByteWriter((int) Math.min(Integer.MAX_VALUE - 64, 128 + PendingAppend.sizeOf(message)));
+    ByteWriter out = new ByteWriter(Math.toIntExact(MessageCodec.maxEncodedBytes(message)));
     MessageCodec.encode(message, out);
     // The original rows may be views of a much larger request, which the tail must not retain.
     WalMessage retained =

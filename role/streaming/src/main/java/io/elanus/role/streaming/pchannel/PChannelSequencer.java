@@ -25,7 +25,6 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.TsoService.ChannelTerm;
-import io.elanus.wire.service.TxnService;
 import io.micrometer.core.instrument.Meter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +72,6 @@ public final class PChannelSequencer {
   private final String name;
 
   private final AppendQueue queue;
-  private final TxnManager txns;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
 
   private final CompletableFuture<Throwable> closed = new CompletableFuture<>();
@@ -120,8 +118,6 @@ public final class PChannelSequencer {
     this.name = "streaming/sequencer/" + log.pchannel();
     this.loop = services.threads().loop(name, MAILBOX_CAPACITY);
     this.queue = new AppendQueue(config.maxQueuedAppends());
-    this.txns =
-        new TxnManager(log.term(), services.threads(), config, services.memory(), this::append);
     this.confirmed = deps.channel().recovered();
     this.working = confirmed.copy();
     this.ticks = new TickWatermark(confirmed.lastTick());
@@ -158,11 +154,12 @@ public final class PChannelSequencer {
   /// [io.elanus.wire.service.StreamingService#append] for the errors.
   public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
     CompletableFuture<AppendResponse> response = new CompletableFuture<>();
-    PendingAppend append =
-        new PendingAppend(
-            context, request, response, PendingAppend.sizeOf(request), clock.nanoTime());
     try {
       AppendValidator.checkShape(request);
+      AppendRequest fitted = RecordSplitter.fit(request, log.maxRecordBytes());
+      PendingAppend append =
+          new PendingAppend(
+              context, fitted, response, PendingAppend.sizeOf(fitted), clock.nanoTime());
       Throwable reason = closeReason;
       DbException rejected = reason != null ? notAvailable(reason) : queue.offer(append);
       if (rejected != null) {
@@ -180,11 +177,6 @@ public final class PChannelSequencer {
   /// Releases the key locks that `write` holds for its retry, if any.
   public CompletableFuture<Done> unlockKeys(WriteHeader write) {
     return callOnLoop(() -> runAndPump(() -> conflicts.unlock(write)));
-  }
-
-  /// Returns the service for transactions that span several calls.
-  public TxnService txns() {
-    return txns;
   }
 
   /// Removes the deduplication entries of a finished broadcast.
@@ -434,11 +426,6 @@ public final class PChannelSequencer {
         }
         stamper.stamp(head);
         conflicts.recordWrite(head, working);
-        if (batch.excludesAll()) {
-          txns.abortAll();
-        } else if (batch.excludes(head.vchannel())) {
-          txns.abort(head.vchannel());
-        }
       }
       queue.poll();
     }
@@ -569,7 +556,6 @@ public final class PChannelSequencer {
     }
     metrics.removeGauges(gauges);
     sealer.releaseUsage();
-    txns.close(notAvailable(reason));
     conflicts.unlockAll();
     conflicts.requeue(queue);
     rejectQueued(notAvailable(reason));

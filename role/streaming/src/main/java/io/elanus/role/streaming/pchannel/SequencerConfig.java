@@ -43,14 +43,7 @@ public record SequencerConfig(
             unit = "s",
             defaultValue = "5s",
             doc = "Timeout for allocating the timestamps of a WAL batch.")
-        Duration tsoTimeout,
-    @Key(
-            value = "streaming.txn.defaultKeepaliveTimeout",
-            unit = "s",
-            min = "1ms",
-            defaultValue = "10s",
-            doc = "Default idle time after which an open WAL transaction expires.")
-        Duration txnKeepalive) {
+        Duration tsoTimeout) {
 
   public long maxBatchBytes() {
     return (long) maxBatchMb << 20;

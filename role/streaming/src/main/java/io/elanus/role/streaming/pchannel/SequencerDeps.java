@@ -3,7 +3,6 @@ package io.elanus.role.streaming.pchannel;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.log.WalLog;
-import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.GrowingBudget;
 import io.elanus.role.streaming.shard.SegmentAssigner;
@@ -22,7 +21,6 @@ public record SequencerDeps(Channel channel, Services services, SequencerConfig 
       Threads threads,
       TsoService tso,
       Sealing sealing,
-      WalMemory memory,
       FaultHandler faults,
       SequencerMetrics metrics) {}
 
