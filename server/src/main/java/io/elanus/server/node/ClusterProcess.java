@@ -17,6 +17,7 @@ import io.elanus.role.proxy.access.PollingAuthenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyServices;
 import io.elanus.role.proxy.node.ProxyNode;
+import io.elanus.role.proxy.quota.QuotaPeers;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.delegator.DelegatorDeps;
 import io.elanus.role.query.delegator.Delegators;
@@ -44,6 +45,7 @@ import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -268,10 +270,15 @@ public final class ClusterProcess implements AutoCloseable {
                     router,
                     members.registry(Role.STREAMING_NODE, DelegatorService.class)),
                 new ProxyNode.Environment(
-                    host.threads(), host.rng(), host.metrics(), models, host.memory()),
+                    host.threads(), host.rng(), host.metrics(), models, host.memory(), quotaPeers()),
                 settings.frontend().proxy()));
     serve(ProxyCacheService.class, node);
     return node;
+  }
+
+  private QuotaPeers quotaPeers() {
+    var proxies = members.registry(Role.PROXY, ProxyCacheService.class);
+    return new QuotaPeers(leader.client(QuotaService.class), () -> proxies.nodes().size());
   }
 
   /// Returns the local services, keyed by their `wire.service` interface. They reject calls unless

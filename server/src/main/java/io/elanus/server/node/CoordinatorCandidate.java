@@ -23,6 +23,7 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
@@ -54,6 +55,7 @@ final class CoordinatorCandidate implements AutoCloseable {
     SERVICES.put(DataCoordService.class, Coordinator::dataCoord);
     SERVICES.put(BroadcastService.class, Coordinator::acks);
     SERVICES.put(QueryCoordService.class, Coordinator::queryCoord);
+    SERVICES.put(QuotaService.class, Coordinator::quotas);
   }
 
   private final ClusterProcess.Host host;

@@ -15,6 +15,7 @@ import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.StreamingService;
@@ -124,6 +125,14 @@ final class Endpoints {
               BroadcastService.AckCopy.class,
               Done.class,
               BroadcastService::ack));
+
+  private static final List<Endpoint<QuotaService, ?, ?>> QUOTA =
+      List.of(
+          new Endpoint<>(
+              "QuotaService/acquire",
+              QuotaService.AcquireTokens.class,
+              QuotaService.Grants.class,
+              QuotaService::acquire));
 
   private static final List<Endpoint<QueryCoordService, ?, ?>> QUERYCOORD =
       List.of(
@@ -385,6 +394,7 @@ final class Endpoints {
           Map.entry(TsoService.class, TSO),
           Map.entry(CatalogService.class, CATALOG),
           Map.entry(BroadcastService.class, BROADCAST),
+          Map.entry(QuotaService.class, QUOTA),
           Map.entry(QueryCoordService.class, QUERYCOORD),
           Map.entry(StreamingService.class, STREAMING),
           Map.entry(DelegatorService.class, DELEGATOR),

@@ -17,6 +17,7 @@ import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.grpc.ServerServiceDefinition;
@@ -98,6 +99,7 @@ class EndpointsTest {
             TsoService.class,
             CatalogService.class,
             BroadcastService.class,
+            QuotaService.class,
             QueryCoordService.class,
             StreamingService.class,
             DelegatorService.class,

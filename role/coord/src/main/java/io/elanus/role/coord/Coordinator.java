@@ -25,6 +25,7 @@ import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.load.QueryCoord;
+import io.elanus.role.coord.quota.QuotaCenter;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
@@ -37,6 +38,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.TsoService;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -63,6 +65,7 @@ public final class Coordinator implements AutoCloseable {
   private final CoordinatorDeps deps;
   private final FencedStore store;
   private final Tso tso;
+  private final QuotaCenter quotas;
   private final ChannelAssigner channels;
   private final RootCoord rootCoord;
   private final Broadcaster broadcaster;
@@ -102,6 +105,7 @@ public final class Coordinator implements AutoCloseable {
     this.deps = deps;
     CoordinatorDeps.Environment runtime = deps.runtime();
     this.store = new FencedStore(deps.stores().meta());
+    this.quotas = new QuotaCenter(runtime.clock());
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
     this.channels = new ChannelAssigner(deps, store, terms);
@@ -184,6 +188,10 @@ public final class Coordinator implements AutoCloseable {
 
   public TsoService tso() {
     return tso;
+  }
+
+  public QuotaService quotas() {
+    return quotas;
   }
 
   public CatalogService catalog() {

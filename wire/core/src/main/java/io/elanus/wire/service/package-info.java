@@ -3,8 +3,8 @@
 ///
 /// | provider | interfaces |
 /// | --- | --- |
-/// | coordinator | [CatalogService], [DataCoordService], [QueryCoordService], [TsoService], [BroadcastService] |
-/// | StreamingNode | [StreamingService], [TxnService], [DelegatorService], [WalTail] |
+/// | coordinator | [CatalogService], [DataCoordService], [QueryCoordService], [TsoService], [QuotaService], [BroadcastService] |
+/// | StreamingNode | [StreamingService], [DelegatorService], [WalTail] |
 /// | QueryNode | [QueryNodeService] |
 /// | DataNode | [DataNodeService] |
 /// | proxy | [ProxyCacheService] |

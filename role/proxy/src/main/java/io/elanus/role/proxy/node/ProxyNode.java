@@ -22,6 +22,7 @@ import io.elanus.role.proxy.context.TimestampBatcher;
 import io.elanus.role.proxy.ddl.DdlTask;
 import io.elanus.role.proxy.query.QueryTask;
 import io.elanus.role.proxy.quota.QuotaManager;
+import io.elanus.role.proxy.quota.QuotaPeers;
 import io.elanus.role.proxy.read.AnalyzerTask;
 import io.elanus.role.proxy.read.ReadStepRunner;
 import io.elanus.role.proxy.read.ShardReader;
@@ -59,7 +60,14 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       Rng rng,
       MeterRegistry metrics,
       InferenceRuntime models,
-      MemoryBudget memory) {}
+      MemoryBudget memory,
+      QuotaPeers quotaPeers) {
+    /// Creates the environment of a proxy that does not share its rate limits.
+    public Environment(
+        Threads threads, Rng rng, MeterRegistry metrics, InferenceRuntime models, MemoryBudget memory) {
+      this(threads, rng, metrics, models, memory, QuotaPeers.NONE);
+    }
+  }
 
   /// Creates a proxy that is ready to serve. Its caches are filled on demand.
   public ProxyNode(ProxyServices services, Environment environment, ProxyConfig config) {
@@ -98,7 +106,8 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
             new QuotaManager.Sources(
                 services.catalog(),
                 services.data(),
-                QuotaManager.segmentHeapUsage(environment.memory())),
+                QuotaManager.segmentHeapUsage(environment.memory()),
+                environment.quotaPeers()),
             threads,
             environment.metrics());
     RequestPipeline pipeline = new RequestPipeline(deps, metrics, quotas);

@@ -18,10 +18,12 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.ListDatabases;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.ListStoredSizes;
+import io.elanus.wire.service.QuotaService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,8 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Enforces quotas and rate limits. Each proxy enforces the configured rates independently of the
-/// others.
+/// Enforces quotas and rate limits. The rates apply to all proxies together; see [RateLimiter].
 ///
 /// A request fails with QUOTA_EXCEEDED if it is denied by a setting, a database property, memory
 /// protection or a disk quota. It fails with the retriable RATE_LIMIT if it exceeds a rate.
@@ -47,27 +48,22 @@ public final class QuotaManager implements AutoCloseable {
 
   private final QuotaConfig config;
   private final Sources sources;
-  private final Threads threads;
   private final MeterRegistry metrics;
-  private final ConcurrentMap<BucketKey, TokenBucket> buckets = new ConcurrentHashMap<>();
+  private final RateLimiter limiter;
 
   /// Null if quotas are disabled.
   private final Timers.@Nullable Cancellable refreshTimer;
 
   private volatile UsageSnapshot usage = UsageSnapshot.NONE;
 
-  /// Identifies a token bucket. `scope` names a database, collection or partition, or is empty for
-  /// the cluster.
-  private record BucketKey(RateClass type, String scope) {}
-
-  /// The sources of usage data. `memoryUsage` supplies a ratio between 0 and 1.
+  /// The sources of usage data and tokens. `memoryUsage` supplies a ratio between 0 and 1.
   public record Sources(
-      CatalogService catalog, DataCoordService data, DoubleSupplier memoryUsage) {}
+      CatalogService catalog, DataCoordService data, DoubleSupplier memoryUsage, QuotaPeers peers) {}
 
   public QuotaManager(QuotaConfig config, Sources sources, Threads threads, MeterRegistry metrics) {
     this.config = config;
     this.sources = sources;
-    this.threads = threads;
+    this.limiter = new RateLimiter(sources.peers(), threads.clock());
     this.metrics = metrics;
     this.refreshTimer =
         config.switches().enabled()
@@ -104,12 +100,11 @@ public final class QuotaManager implements AutoCloseable {
     return refreshTimer != null;
   }
 
-  /// Reloads the usage snapshot and evicts token buckets that have been idle for an hour. On
-  /// failure, the previous snapshot stays in effect.
+  /// Reloads the usage snapshot and evicts idle token buckets. On failure, the previous snapshot
+  /// stays in effect.
   public CompletableFuture<Void> refreshUsage() {
     CallContext context = CallContext.background("quotas");
-    long hourAgo = threads.clock().nanoTime() - Duration.ofHours(1).toNanos();
-    buckets.values().removeIf(bucket -> bucket.isIdleSince(hourAgo));
+    limiter.evictIdle();
     return sources
         .catalog()
         .databases(context, new ListDatabases())
@@ -135,8 +130,7 @@ public final class QuotaManager implements AutoCloseable {
         });
   }
 
-  /// Charges the request and runs `work`. A rejection is either thrown or returned as a failed
-  /// future.
+  /// Charges the request and runs `work`. A rejection is returned as a failed future.
   ///
   /// @param collection resolves the request's collection. If it fails, only the cluster and
   ///   database quotas apply, and `work` is left to report the error.
@@ -148,20 +142,18 @@ public final class QuotaManager implements AutoCloseable {
       return work.get();
     }
     if (request.collection().isEmpty()) {
-      admit(request, /* collection= */ null);
-      return work.get();
+      return admit(request, /* collection= */ null).thenCompose(_ -> work.get());
     }
     return collection
         .get()
         .<@Nullable CollectionMeta>handle((found, _) -> found)
-        .thenCompose(found -> {
-          admit(request, found);
-          return work.get();
-        });
+        .thenCompose(found -> admit(request, found))
+        .thenCompose(_ -> work.get());
   }
 
-  private void admit(QuotaRequest request, @Nullable CollectionMeta collection) {
+  private CompletableFuture<Void> admit(QuotaRequest request, @Nullable CollectionMeta collection) {
     count(request.rateClass(), "total");
+    CompletableFuture<Void> admitted;
     try {
       UsageSnapshot snapshot = usage;
       List<PartitionId> partitions = partitions(request, collection);
@@ -169,12 +161,12 @@ public final class QuotaManager implements AutoCloseable {
       if (denial != null) {
         throw DbException.withFields(ErrorCode.QUOTA_EXCEEDED, "reason", denial);
       }
-      charge(request, snapshot, collection, partitions);
+      admitted = limiter.acquire(limits(request, snapshot, collection, partitions), request.cost());
     } catch (DbException e) {
-      count(request.rateClass(), "fail");
-      throw e;
+      admitted = CompletableFuture.failedFuture(e);
     }
-    count(request.rateClass(), "success");
+    return admitted.whenComplete(
+        (_, failure) -> count(request.rateClass(), failure == null ? "success" : "fail"));
   }
 
   private void count(RateClass rateClass, String status) {
@@ -252,11 +244,8 @@ public final class QuotaManager implements AutoCloseable {
     return usageRatio >= high ? 0 : (high - usageRatio) / (high - low);
   }
 
-  private record Charge(TokenBucket bucket, double cost) {}
-
-  /// Charges the cluster, database, collection and partition buckets. If one rejects the request,
-  /// the earlier ones are refunded.
-  private void charge(
+  /// Returns the finite limits of the request's cluster, database, collection and partitions.
+  private List<RateLimiter.Limit> limits(
       QuotaRequest request,
       UsageSnapshot snapshot,
       @Nullable CollectionMeta collection,
@@ -264,49 +253,36 @@ public final class QuotaManager implements AutoCloseable {
     RateClass rateClass = request.rateClass();
     RateTable.Rates rates = config.rates().of(rateClass);
     double factor = rateClass.kind() == RateClass.Kind.WRITE ? writeRateFactor(snapshot) : 1;
-    List<Charge> charges = new ArrayList<>();
-    try {
-      charge(charges, request, "", rates.cluster());
-      charge(charges, request, "database " + request.database(), rates.database());
-      if (collection != null) {
-        // The rate from the collection's properties; negative if the configured rate applies.
-        double override = -1;
-        if (!rateClass.rateProperty().isEmpty()) {
-          override =
-              UsageSnapshot.parseOrDefault(
-                  collection.options().properties().get(rateClass.rateProperty()), -1);
-        }
-        double rate = override < 0 ? rates.collection() : RateTable.limit(rateClass, override);
-        charge(charges, request, "collection " + collection.id(), rate * factor);
+    List<RateLimiter.Limit> limits = new ArrayList<>();
+    addLimit(limits, rateClass, "", rates.cluster());
+    addLimit(limits, rateClass, "database " + request.database(), rates.database());
+    if (collection != null) {
+      // The rate from the collection's properties; negative if the configured rate applies.
+      double override = -1;
+      if (!rateClass.rateProperty().isEmpty()) {
+        override =
+            UsageSnapshot.parseOrDefault(
+                collection.options().properties().get(rateClass.rateProperty()), -1);
       }
-      for (PartitionId partition : partitions) {
-        charge(charges, request, "partition " + partition, rates.partition());
-      }
-    } catch (DbException e) {
-      charges.forEach(each -> each.bucket().refund(each.cost()));
-      throw e;
+      double rate = override >= 0 ? RateTable.limit(rateClass, override) : rates.collection();
+      addLimit(limits, rateClass, "collection " + collection.id(), rate * factor);
     }
+    for (PartitionId partition : new LinkedHashSet<>(partitions)) {
+      addLimit(limits, rateClass, "partition " + partition, rates.partition());
+    }
+    return limits;
   }
 
-  /// Charges one bucket and records that in `charges`. An infinite rate admits every request, and a
-  /// rate of 0 denies every request.
-  private void charge(List<Charge> charges, QuotaRequest request, String scope, double rate) {
-    if (Double.isInfinite(rate)) {
-      return;
-    }
+  /// An infinite rate admits every request, and a rate of 0 denies every request.
+  private static void addLimit(
+      List<RateLimiter.Limit> limits, RateClass rateClass, String scope, double rate) {
     if (rate == 0) {
       throw DbException.withFields(
-          ErrorCode.QUOTA_EXCEEDED, "reason", "rate type: " + request.rateClass().wireName());
+          ErrorCode.QUOTA_EXCEEDED, "reason", "rate type: " + rateClass.wireName());
     }
-    long now = threads.clock().nanoTime();
-    TokenBucket bucket =
-        buckets.computeIfAbsent(
-            new BucketKey(request.rateClass(), scope), _ -> new TokenBucket(rate, now));
-    if (!bucket.tryAcquire(rate, request.cost(), now)) {
-      throw DbException.withFields(ErrorCode.RATE_LIMIT, "rate", rate)
-          .inContext("request is rejected by grpc RateLimiter middleware, please retry later");
+    if (!Double.isInfinite(rate)) {
+      limits.add(new RateLimiter.Limit(new QuotaService.Bucket(rateClass, scope), rate));
     }
-    charges.add(new Charge(bucket, request.cost()));
   }
 
   @Override

@@ -2,8 +2,8 @@
 /// disabled by default.
 ///
 /// [QuotaManager] admits or rejects a [QuotaRequest] according to [QuotaConfig] and a periodically
-/// refreshed usage snapshot. Requests are never queued, a rejected request consumes no tokens, and
-/// each proxy keeps its own token buckets.
+/// refreshed usage snapshot. Requests never wait for a bucket to refill, and a rejected request
+/// consumes no tokens. [RateLimiter] shares the buckets among the proxies of a cluster.
 @NullMarked
 package io.elanus.role.proxy.quota;
 

@@ -74,7 +74,7 @@ class QuotaManagerTest {
     QuotaManager quotas =
         new QuotaManager(
             QuotaConfig.bind(Settings.of(settings)),
-            new QuotaManager.Sources(catalog, data, () -> memoryUsage),
+            new QuotaManager.Sources(catalog, data, () -> memoryUsage, QuotaPeers.NONE),
             threads,
             metrics);
     threads.advance(Duration.ofSeconds(3));
