@@ -11,12 +11,13 @@ import socket
 import statistics
 import subprocess
 import tempfile
-from pathlib import Path
 
 import grpc
 import numpy as np
 from pymilvus import DataType, MilvusClient
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc
+
+from harness.process import thread_cpu_ns
 
 DIM = 128
 
@@ -47,20 +48,12 @@ class Server:
         client.create_index("c", index)
         client.load_collection("c")
 
-    def cpu_ns_by_thread(self):
-        times = {}
-        for task in Path(f"/proc/{self.process.pid}/task").iterdir():
-            with contextlib.suppress(OSError):  # The thread has ended.
-                if "Compiler" not in (task / "comm").read_text():
-                    times[task.name] = int((task / "schedstat").read_text().split()[0])
-        return times
-
     def microseconds_per_search(self, requests):
-        before = self.cpu_ns_by_thread()
+        before = thread_cpu_ns(self.process.pid)
         for request in requests:
             response = self.stub.Search(request)
             assert len(response.results.scores) == 10, response.status
-        spent = sum(ns - before.get(thread, 0) for thread, ns in self.cpu_ns_by_thread().items())
+        spent = sum(ns - before.get(thread, 0) for thread, ns in thread_cpu_ns(self.process.pid).items())
         return spent / len(requests) / 1000
 
 

@@ -42,6 +42,16 @@ def cpu_seconds(root):
     return ticks / TICKS_PER_SECOND
 
 
+def thread_cpu_ns(pid):
+    """Returns the CPU time of each thread of a process, except for the JVM's JIT compiler threads."""
+    times = {}
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        with _ignoring_exit():
+            if "Compiler" not in (task / "comm").read_text():
+                times[task.name] = int((task / "schedstat").read_text().split()[0])
+    return times
+
+
 def memory_mib(root):
     """Returns the resident memory of a process tree: total, peak, anonymous and file-backed."""
     status = ""
