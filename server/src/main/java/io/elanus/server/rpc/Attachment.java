@@ -8,6 +8,7 @@ import io.elanus.base.column.ColumnCodec;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
@@ -22,14 +23,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/// A type whose values travel in binary form after the JSON of an [InternalBody].
+/// A type whose values travel in their own encoding after the JSON of an [InternalBody].
 ///
 /// Immutable.
 ///
 /// @param maxEncodedBytes an upper bound on the bytes that `write` produces
 /// @param read decodes all remaining bytes of its reader. It allocates only for elements that
 ///   those bytes contain.
-/// @param heapBytes the heap that `read` allocates for a value
+/// @param heapBytes the heap that `read` allocates for a value. The receiver checks the sender's
+///   figure, so raising an estimate needs a new frame version.
 /// @param isView whether a decoded value refers to the frame instead of copying from it
 record Attachment<T>(
     Class<T> type,
@@ -42,6 +44,8 @@ record Attachment<T>(
 
   /// Heap for a [RowRef], its [SegmentId] and its array slot.
   private static final int ROW_REF_HEAP_BYTES = 48;
+
+  private static final int FIELD_HEAP_BYTES = 512;
 
   static final List<Attachment<?>> ALL =
       List.of(
@@ -78,6 +82,13 @@ record Attachment<T>(
               in -> ColumnCodec.readBatch(in, in.position()),
               batch -> batch.heapBytes() - batch.sizeBytes(),
               batch -> !batch.columns().isEmpty()),
+          new Attachment<>(
+              CollectionSchema.class,
+              schema -> SchemaCodec.encode(schema).length,
+              Attachment::writeSchema,
+              SchemaCodec::decode,
+              schema -> (long) FIELD_HEAP_BYTES * schema.fields().size(),
+              _ -> false),
           new Attachment<>(
               WalMessage.class,
               MessageCodec::maxEncodedBytes,
@@ -124,6 +135,11 @@ record Attachment<T>(
       rows[i] = new RowRef(new SegmentId(in.i64()), in.i32());
     }
     return rows;
+  }
+
+  private static void writeSchema(CollectionSchema schema, ByteWriter out) {
+    byte[] json = SchemaCodec.encode(schema);
+    out.raw(json, 0, json.length);
   }
 
   private static WalMessage readMessage(ByteReader in) {

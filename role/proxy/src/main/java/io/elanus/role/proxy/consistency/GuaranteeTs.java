@@ -86,6 +86,12 @@ public final class GuaranteeTs {
     };
   }
 
+  /// Returns whether the read is Bounded, so that a [RecentTimestamp] can serve as `now`.
+  public static boolean isBounded(
+      Consistency requested, ConsistencyLevel collectionLevel, boolean iterator) {
+    return mode(requested, collectionLevel, iterator) == Mode.BOUNDED;
+  }
+
   /// Returns whether [#guarantee] uses `now`. If not, the TSO call can be skipped.
   public static boolean needsFreshTimestamp(
       Consistency requested, ConsistencyLevel collectionLevel, boolean iterator) {

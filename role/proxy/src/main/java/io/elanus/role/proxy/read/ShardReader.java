@@ -13,6 +13,7 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
 import io.elanus.role.proxy.cache.ReplicaSelector;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
+import io.elanus.role.proxy.consistency.RecentTimestamp;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.role.proxy.reduce.QueryReduce;
@@ -31,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// Sends reads to the shard leaders of a collection. It resolves guarantee timestamps and routes,
@@ -44,10 +46,12 @@ public final class ShardReader {
   private final ProxyDeps deps;
 
   private final ReadStepRunner steps;
+  private final RecentTimestamp recent;
 
   public ShardReader(ProxyDeps deps, ReadStepRunner steps) {
     this.deps = deps;
     this.steps = steps;
+    this.recent = new RecentTimestamp(deps.retry().clock(), deps.config().timing().gracefulTime());
   }
 
   /// Returns the runner for the CPU-bound steps of a read, such as planning and merging.
@@ -101,8 +105,18 @@ public final class ShardReader {
       return CompletableFuture.completedFuture(
           guarantees.guarantee(consistency, level, iterating, HybridTs.ZERO, schemaTs));
     }
+    HybridTs estimate =
+        GuaranteeTs.isBounded(consistency, level, iterating) ? recent.estimate() : null;
+    if (estimate != null) {
+      return CompletableFuture.completedFuture(
+          guarantees.guarantee(consistency, level, iterating, estimate, schemaTs));
+    }
+    Consumer<HybridTs> recorder = recent.recorder();
     Function<HybridTs, ReadRequest.Guarantee> at =
-        now -> guarantees.guarantee(consistency, level, iterating, now, schemaTs);
+        now -> {
+          recorder.accept(now);
+          return guarantees.guarantee(consistency, level, iterating, now, schemaTs);
+        };
     return GuaranteeTs.withoutTimestamp(consistency, collection.meta(), iterating)
         .map(fallback ->
             deps.timestamps().tryNext(context).thenApply(now -> now.map(at).orElse(fallback)))

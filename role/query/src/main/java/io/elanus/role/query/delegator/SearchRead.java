@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs a vector search on a shard. See [ShardRead] for threading.
 final class SearchRead extends ShardRead {
+  /// The most hits that are merged on an RPC thread.
+  private static final int MAX_CHEAP_HITS = 1024;
+
   private record Call(NodeId node, CompletableFuture<SegmentHits> result) {}
 
   private final ReadRequest.Search search;
@@ -42,6 +45,24 @@ final class SearchRead extends ShardRead {
 
   private SegmentSearch work() {
     return Objects.requireNonNull(work);
+  }
+
+  @Override
+  boolean isCheapToStart() {
+    return search.filter().isEmpty() && isCheapFor(/* sources= */ 1);
+  }
+
+  @Override
+  boolean isCheapToMerge() {
+    // Without a remote source, the output fields are read during the merge.
+    return !calls.isEmpty() && isCheapFor(targets.size() + calls.size());
+  }
+
+  private boolean isCheapFor(int sources) {
+    return search.grouping() == null
+        && search.boosting() == null
+        && (long) search.target().queries().rows() * search.target().k() * sources
+            <= MAX_CHEAP_HITS;
   }
 
   @Override

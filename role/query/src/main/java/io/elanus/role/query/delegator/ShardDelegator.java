@@ -531,7 +531,7 @@ final class ShardDelegator implements WalTail.Listener {
     HybridTs now = serviceTime.get();
     if (now.isAtLeast(requiredTs)) {
       read.register();
-      read.onReady();
+      read.startNow();
       return read.result();
     }
     long lagMs = requiredTs.physicalMs() - now.physicalMs();
@@ -579,6 +579,12 @@ final class ShardDelegator implements WalTail.Listener {
         return current;
       }
     }
+  }
+
+  /// Returns whether the current view has segments, all of which are on other nodes.
+  boolean isRemoteOnly() {
+    ShardReadView current = view;
+    return current != null && current.local().isEmpty() && !current.remote().copies().isEmpty();
   }
 
   DbException unavailable() {

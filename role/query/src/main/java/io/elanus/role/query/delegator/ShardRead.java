@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
 /// | running | pins a view, calls remote nodes, reads local segments in parallel | merging |
 /// | merging | the last part to finish triggers the merge and output fetch | completed |
 ///
+/// A small search whose segments are all remote only forwards a request and merges a few hits. It
+/// does so on the calling thread, because waking a pool thread costs more than either step.
+///
 /// Thread-safe. State is handed between threads through the pool or an atomic counter.
 abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// Caps the caller's deadline for the time before execution starts.
@@ -163,12 +166,22 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
             .with("service.timetick", serviceTime.value());
   }
 
+  /// Starts a read that did not have to wait.
+  final void startNow() {
+    if (isCheapToStart() && shard.isRemoteOnly()) {
+      readyNanos = clock.nanoTime();
+      begin(/* onPool= */ false);
+    } else {
+      onReady();
+    }
+  }
+
   @Override
   public final void onReady() {
     readyNanos = clock.nanoTime();
     waitSpan.end();
     try {
-      execution.execute(this::begin);
+      execution.execute(() -> begin(/* onPool= */ true));
     } catch (RejectedExecutionException e) {
       onFailure(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
@@ -181,8 +194,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     result.completeExceptionally(reason);
   }
 
-  /// Runs on the read pool: pins a view, compiles the filter and starts all parts.
-  private void begin() {
+  /// Pins a view, compiles the filter and starts all parts. Segments are read only on the pool.
+  private void begin(boolean onPool) {
     try {
       cancellation().check();
       if (deadline.hasPassed(clock)) {
@@ -206,7 +219,11 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       SegmentWork prepared = prepare(targets(compiled), compiled);
 
       callRemoteNodes();
-      ParallelRunner.run(execution, prepared, this::onPartComplete);
+      execution.whenReserved(
+          /* expectedBytes= */ 0,
+          /* inline= */ onPool || prepared.unitCount() == 0,
+          () -> ParallelRunner.run(execution, prepared, this::onPartComplete),
+          this::onPartComplete);
     } catch (RuntimeException | Error e) {
       onPartComplete(e);
     }
@@ -320,10 +337,10 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     }
     // The count is still 0 if begin() failed before it started any part.
     if (pendingParts.get() == 0 || pendingParts.decrementAndGet() == 0) {
-      if (view().remote().copies().isEmpty() || failure.get() != null) {
+      if (view().remote().copies().isEmpty() || failure.get() != null || isCheapToMerge()) {
         mergeAll();
       } else {
-        // The last part may have completed on an RPC thread, which must not run the merge.
+        // The last part may have completed on an RPC thread, which must not run a long merge.
         runOnPool(this::mergeAll);
       }
     }
@@ -396,6 +413,16 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         (now - readyNanos) / 1000,
         new ReadResponse.Wait(shard.vchannel(), requiredTs, (readyNanos - arrivedNanos) / 1000),
         shard.deps().pool().queued());
+  }
+
+  /// Returns whether [#prepare] and [#callRemote] take only microseconds without local segments.
+  boolean isCheapToStart() {
+    return false;
+  }
+
+  /// Returns whether [#merge] takes only microseconds until it first waits.
+  boolean isCheapToMerge() {
+    return false;
   }
 
   /// Creates the work for the local segments without starting it. A null filter matches all rows.
