@@ -73,7 +73,7 @@ class Deployment:
     def insert(self, requests):
         for request in requests:
             response = self.stub.Insert(request, timeout=TIMEOUT_S)
-            assert response.insert_cnt == ROWS_PER_CALL, response.status
+            assert response.insert_cnt == request.num_rows, response.status
 
     def index(self, index_type, **params):
         self.client.flush(NAME)
@@ -96,12 +96,11 @@ class Deployment:
         return queries + sum(finish() for _ in range(len(pending)))
 
 
-def insert_request(collection, partition=""):
-    values = schema_pb2.FloatArray(data=RANDOM.random(ROWS_PER_CALL * DIM, dtype="f").tolist())
+def insert_request(collection, partition="", rows=ROWS_PER_CALL):
+    values = schema_pb2.FloatArray(data=RANDOM.random(rows * DIM, dtype="f").tolist())
     column = schema_pb2.FieldData(type=schema_pb2.FloatVector, field_name="v",
                                   vectors=schema_pb2.VectorField(dim=DIM, float_vector=values))
-    return milvus_pb2.InsertRequest(collection_name=collection, partition_name=partition, num_rows=ROWS_PER_CALL,
-                                    fields_data=[column])
+    return milvus_pb2.InsertRequest(collection_name=collection, partition_name=partition, num_rows=rows, fields_data=[column])
 
 
 def search_request(nq):
@@ -160,6 +159,10 @@ def measure_inserts(deployments, args):
     """Each round fills a new collection to below the size at which a segment is sealed."""
     name = NAME + "_inserts"
     requests = [insert_request(name)] * 20
+
+    for deployment in deployments:  # The rounds alone make too few calls for the JIT compiler.
+        deployment.create(name)
+        deployment.insert([insert_request(name, rows=1)] * (args.warmup // 10))
 
     def run_round(deployment):
         deployment.create(name)
@@ -238,7 +241,7 @@ def main():
     mode.set_defaults(run=cost)
     mode.add_argument("launcher")
     mode.add_argument("--rows", type=int, default=5000, help="rows that are searched")
-    mode.add_argument("--warmup", type=int, default=50_000, help="searches that are discarded")
+    mode.add_argument("--warmup", type=int, default=50_000, help="searches that are discarded; a tenth as many inserts")
     mode.add_argument("--rounds", type=int, default=9)
     mode = modes.add_parser("scale")
     mode.set_defaults(run=scale)

@@ -47,6 +47,8 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -423,6 +425,35 @@ class ClusterNodeIT {
     assertThat(ok("collections/list", "{}")).hasSize(2);
     ok("entities/insert", rows(10, 20, 0));
     assertThat(count("")).isEqualTo(20);
+  }
+
+  /// A proxy whose call to the coordinator times out admits its share, so this takes a new
+  /// collection for each try.
+  @Test
+  void proxiesShareARateLimit() throws Exception {
+    Map<String, String> settings = new HashMap<>(SETTINGS);
+    settings.put("quotaAndLimits.enabled", "true");
+    settings.put("quotaAndLimits.dml.enabled", "true");
+    settings.put("quotaAndLimits.dml.insertRate.collection.max", "0.000001");
+    List<String> proxies = new ArrayList<>();
+    for (int i = 0; i < 2; i++) {
+      ClusterNode proxy =
+          ClusterNode.start(
+              List.of(Role.PROXY), Settings.of(settings), traces, "memory", _ -> new SharedStorage(wal));
+      proxies.add(baseUri(register(proxy).port()));
+    }
+    String response = "";
+    for (int i = 0; i < 5 && !response.contains("rate limit exceeded"); i++) {
+      String name = "{\"collectionName\": \"limited" + i + "\", ";
+      String insert = name + "\"data\": [{\"id\": 1, \"vector\": " + Collections.nCopies(64, 1) + "}]}";
+      baseUri = proxies.getFirst();
+      ok("collections/create", name + "\"dimension\": 64}");
+      ok("entities/insert", insert);
+      baseUri = proxies.getLast();
+      response = post("entities/insert", insert).toString();
+    }
+
+    assertThat(response).contains("rate limit exceeded");
   }
 
   private ClusterNode startManagedProxy() throws StartupException {
