@@ -8,7 +8,7 @@ dimensions, top 10) and per inserted row (500 rows per call, not loaded), with a
 subtracted, and the JIT compiler's threads are not counted.
 
 `scale` needs a cluster with two QueryNodes. It pins each to a core, and compares the throughput of one and of both on
-exhaustive searches.
+exhaustive searches. `other_cores` shows what the client and the JIT compilers took from them.
 
 Needs Linux, pymilvus and numpy. The cluster must run on this machine and have no other load.
 """
@@ -28,7 +28,7 @@ from pymilvus.client.types import ResourceGroupConfig
 from pymilvus.grpc_gen import common_pb2, milvus_pb2, milvus_pb2_grpc, schema_pb2
 
 from harness.cli import new_parser, report
-from harness.process import process_tree, thread_cpu_ns
+from harness.process import machine_cpu_seconds, process_tree, thread_cpu_ns
 from harness.server import running_server
 
 DIM, TOP_K, ROWS_PER_CALL, TIMEOUT_S = 768, 10, 500, 120
@@ -198,12 +198,13 @@ def throughput(cluster, nodes, args):
     try:
         client.load_collection(NAME, replica_number=min(nodes, args.replicas), resource_groups=[GROUP])
         requests = [search_request(nq=32) for _ in range(8)]
-        cluster.search(for_seconds(args.seconds, requests), clients=4)  # Warm-up.
-        start, queries = time.perf_counter(), []
+        cluster.search(for_seconds(args.warmup, requests), clients=4)
+        start, busy_s, queries = time.perf_counter(), machine_cpu_seconds(), []
         spent = cluster.cpu_seconds(lambda: queries.append(cluster.search(for_seconds(args.seconds, requests), clients=4)))
         elapsed_s = time.perf_counter() - start
         report("throughput", query_nodes=nodes, queries_per_s=queries[0] / elapsed_s,
-               query_node_cores=spent["querynode"] / elapsed_s, all_cores=spent.total() / elapsed_s)
+               query_node_cores=spent["querynode"] / elapsed_s, cluster_cores=spent.total() / elapsed_s,
+               other_cores=(machine_cpu_seconds() - busy_s - spent.total()) / elapsed_s)
         return queries[0] / elapsed_s
     finally:
         client.release_collection(NAME)
@@ -245,7 +246,8 @@ def main():
     mode.add_argument("--rounds", type=int, default=9)
     mode = modes.add_parser("scale")
     mode.set_defaults(run=scale)
-    mode.add_argument("--seconds", type=float, default=15, help="duration of each warm-up and each measurement")
+    mode.add_argument("--warmup", type=float, default=45, help="seconds of searches before each measurement")
+    mode.add_argument("--seconds", type=float, default=15, help="duration of each measurement")
     mode.add_argument("--replicas", type=int, choices=(1, 2), default=1, help="replicas on the two QueryNodes")
     args = parser.parse_args()
     cluster = Deployment(args.uri, args.pid)

@@ -270,7 +270,12 @@ public final class ClusterProcess implements AutoCloseable {
                     router,
                     members.registry(Role.STREAMING_NODE, DelegatorService.class)),
                 new ProxyNode.Environment(
-                    host.threads(), host.rng(), host.metrics(), models, host.memory(), quotaPeers()),
+                    host.threads(),
+                    host.rng(),
+                    host.metrics(),
+                    models,
+                    host.memory(),
+                    quotaPeers()),
                 settings.frontend().proxy()));
     serve(ProxyCacheService.class, node);
     return node;

@@ -28,8 +28,8 @@ import java.util.function.ToLongFunction;
 /// Immutable.
 ///
 /// @param maxEncodedBytes an upper bound on the bytes that `write` produces
-/// @param read decodes all remaining bytes of its reader. It allocates only for elements that
-///   those bytes contain.
+/// @param read decodes all remaining bytes of its reader. It allocates only for elements that those
+///   bytes contain.
 /// @param heapBytes the heap that `read` allocates for a value. The receiver checks the sender's
 ///   figure, so raising an estimate needs a new frame version.
 /// @param isView whether a decoded value refers to the frame instead of copying from it

@@ -122,12 +122,13 @@ final class InternalFrames {
     int flags =
         (error.type() == ErrorType.INPUT ? FLAG_INPUT_ERROR : 0)
             | (error.isRetriable() ? FLAG_RETRIABLE : 0);
-    return ByteBuffer.wrap(new ByteWriter(128)
-        .u8(FAILURE)
-        .varint(error.code().number())
-        .u8(flags)
-        .string(String.valueOf(error.getMessage()))
-        .toArray());
+    return ByteBuffer.wrap(
+        new ByteWriter(128)
+            .u8(FAILURE)
+            .varint(error.code().number())
+            .u8(flags)
+            .string(String.valueOf(error.getMessage()))
+            .toArray());
   }
 
   /// Returns the body of a success frame, or throws the error of a failure frame.

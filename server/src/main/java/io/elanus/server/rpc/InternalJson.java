@@ -1,25 +1,13 @@
 package io.elanus.server.rpc;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.MessageCodec;
-import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
 import java.util.List;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonGenerator;
-import tools.jackson.core.JsonParser;
-import tools.jackson.databind.DeserializationContext;
-import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
-import tools.jackson.databind.module.SimpleModule;
 
 /// The JSON mapping of the records of internal RPC. Extends [WireJson] with sealed types, which are
 /// tagged with the subtype's simple name in `kind`.

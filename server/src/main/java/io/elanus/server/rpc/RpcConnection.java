@@ -8,7 +8,6 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadResponse;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -23,8 +22,8 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
 import java.net.SocketException;
-import java.time.Duration;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -173,7 +172,11 @@ public final class RpcConnection implements AutoCloseable {
   /// Decodes the result of a read once memory for decoding is available. Afterwards, only the size
   /// of the result stays in the request's reservation.
   private <R> void reserveAndDecode(
-      Endpoint<?, ?, R> endpoint, CallContext context, int frameBytes, InternalBody body, CompletableFuture<R> decoded) {
+      Endpoint<?, ?, R> endpoint,
+      CallContext context,
+      int frameBytes,
+      InternalBody body,
+      CompletableFuture<R> decoded) {
     Reservation memory = context.memory();
     memory.force(frameBytes);
     long peakBytes = frameBytes + body.heapBytes();
@@ -199,7 +202,8 @@ public final class RpcConnection implements AutoCloseable {
 
   /// Creates the call in the root gRPC context. The current context is cancelled when its client
   /// request ends, but other requests may share this call.
-  private ClientCall<ByteBuffer, ByteBuffer> newCall(Endpoint<?, ?, ?> endpoint, CallOptions options) {
+  private ClientCall<ByteBuffer, ByteBuffer> newCall(
+      Endpoint<?, ?, ?> endpoint, CallOptions options) {
     Context caller = Context.ROOT.attach();
     try {
       return channel.newCall(endpoint.descriptor(), options);
@@ -231,7 +235,9 @@ public final class RpcConnection implements AutoCloseable {
     private @Nullable ByteBuffer frame;
 
     ResponseListener(
-        Endpoint<?, ?, ?> endpoint, SendTracker tracker, CompletableFuture<ByteBuffer> responseFrame) {
+        Endpoint<?, ?, ?> endpoint,
+        SendTracker tracker,
+        CompletableFuture<ByteBuffer> responseFrame) {
       this.endpoint = endpoint;
       this.tracker = tracker;
       this.responseFrame = responseFrame;

@@ -16,7 +16,8 @@ final class SchemaCodec {
   /// Bounds the JSON in each cache.
   private static final long CACHE_BYTES = 1 << 20;
 
-  /// Weak keys are compared by identity, which is cheap. A delegator keeps one instance per version.
+  /// Weak keys are compared by identity, which is cheap. A delegator keeps one instance per
+  /// version.
   private static final Cache<CollectionSchema, byte[]> ENCODED =
       Caffeine.newBuilder()
           .weakKeys()

@@ -1,8 +1,8 @@
 /// Internal RPC: the interfaces of `wire.service` over gRPC.
 ///
 /// [InternalServer] serves them, [GrpcConnector] creates clients, and [InternalAuth] authenticates
-/// peers. [Endpoints] lists the methods and [InternalFrames] and [InternalBody] define
-/// the encoding.
+/// peers. [Endpoints] lists the methods and [InternalFrames] and [InternalBody] define the
+/// encoding.
 ///
 /// Invariants:
 ///

@@ -47,8 +47,8 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -439,13 +439,18 @@ class ClusterNodeIT {
     for (int i = 0; i < 2; i++) {
       ClusterNode proxy =
           ClusterNode.start(
-              List.of(Role.PROXY), Settings.of(settings), traces, "memory", _ -> new SharedStorage(wal));
+              List.of(Role.PROXY),
+              Settings.of(settings),
+              traces,
+              "memory",
+              _ -> new SharedStorage(wal));
       proxies.add(baseUri(register(proxy).port()));
     }
     String response = "";
     for (int i = 0; i < 5 && !response.contains("rate limit exceeded"); i++) {
       String name = "{\"collectionName\": \"limited" + i + "\", ";
-      String insert = name + "\"data\": [{\"id\": 1, \"vector\": " + Collections.nCopies(64, 1) + "}]}";
+      String insert =
+          name + "\"data\": [{\"id\": 1, \"vector\": " + Collections.nCopies(64, 1) + "}]}";
       baseUri = proxies.getFirst();
       ok("collections/create", name + "\"dimension\": 64}");
       ok("entities/insert", insert);

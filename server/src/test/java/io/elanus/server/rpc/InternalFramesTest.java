@@ -47,7 +47,7 @@ class InternalFramesTest {
 
   private static byte[] encode(Object value, Class<?> type) {
     ByteBuffer frame = InternalFrames.writeResponse(value, type);
-    return Arrays.copyOf(frame.array(), frame.limit());
+    return Arrays.copyOfRange(frame.array(), frame.arrayOffset(), frame.limit());
   }
 
   private static InternalBody body(byte[] frame) {
@@ -72,8 +72,12 @@ class InternalFramesTest {
         .isEqualTo(
             "000c16" // Success, 12 bytes of heap, 22 bytes of JSON.
                 + HexFormat.of().formatHex("{\"first\":0,\"second\":1}".getBytes(UTF_8))
-                + "08000000" + "000000" + "0100000002000000"
-                + "04000000" + "00000000" + "0000c03f");
+                + "08000000"
+                + "000000"
+                + "0100000002000000"
+                + "04000000"
+                + "00000000"
+                + "0000c03f");
   }
 
   @Test
@@ -149,7 +153,11 @@ class InternalFramesTest {
   @ParameterizedTest
   @ValueSource(
       classes = {
-        AppendRequest.class, ApplyDeletes.class, ReadRequest.class, ReadResponse.class, SegmentHits.class
+        AppendRequest.class,
+        ApplyDeletes.class,
+        ReadRequest.class,
+        ReadResponse.class,
+        SegmentHits.class
       })
   void damagedFramesFailCleanlyWithBoundedAllocation(Class<?> type) {
     Rng rng = new Rng(1);
@@ -163,7 +171,8 @@ class InternalFramesTest {
         byte[] damaged = intact.clone();
         int at = 1 + rng.nextInt(intact.length - 1);
         // As a varint and as an i32, these bytes are a length of about two billion.
-        byte[] huge = List.of(new byte[] {-1, -1, -1, -1, 7}, new byte[] {-1, -1, -1, 0x7F}).get(i % 2);
+        byte[] huge =
+            List.of(new byte[] {-1, -1, -1, -1, 7}, new byte[] {-1, -1, -1, 0x7F}).get(i % 2);
         System.arraycopy(huge, 0, damaged, at, Math.min(huge.length, intact.length - at));
         long before = allocatedBytes();
         try {

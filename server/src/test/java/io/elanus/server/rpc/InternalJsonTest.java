@@ -25,8 +25,7 @@ class InternalJsonTest {
             -1);
     String json =
         new String(
-            InlineJson.write(query.withOutputLimit(5), ReadRequest.class),
-            StandardCharsets.UTF_8);
+            InlineJson.write(query.withOutputLimit(5), ReadRequest.class), StandardCharsets.UTF_8);
     String older = json.replace(",\"outputLimit\":{\"read\":\"query\",\"bytes\":5}", "");
 
     ReadRequest read = InlineJson.read(older.getBytes(StandardCharsets.UTF_8), ReadRequest.class);

@@ -50,10 +50,7 @@ public final class KafkaWal implements WalBackend {
   private @Nullable KafkaProducer<byte[], byte[]> producer;
 
   /// The clients shared by all logs.
-  private record Connection(
-      Admin admin,
-      FenceMonitor monitor,
-      Loop completions) {}
+  private record Connection(Admin admin, FenceMonitor monitor, Loop completions) {}
 
   /// Creates a backend without connecting to the brokers.
   public KafkaWal(KafkaConfig config, Threads threads) {

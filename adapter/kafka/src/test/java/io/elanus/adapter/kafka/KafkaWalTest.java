@@ -275,9 +275,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
   private void configureTopic(String key, int bytes) throws Exception {
     ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, channel(0).name());
     AlterConfigOp op =
-        new AlterConfigOp(
-            new ConfigEntry(key, Integer.toString(bytes)),
-            AlterConfigOp.OpType.SET);
+        new AlterConfigOp(new ConfigEntry(key, Integer.toString(bytes)), AlterConfigOp.OpType.SET);
     String address = Objects.requireNonNull(broker).address();
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
       admin.incrementalAlterConfigs(Map.of(topic, List.of(op))).all().get(WAIT_S, TimeUnit.SECONDS);

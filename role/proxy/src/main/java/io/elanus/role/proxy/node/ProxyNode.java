@@ -64,7 +64,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
       QuotaPeers quotaPeers) {
     /// Creates the environment of a proxy that does not share its rate limits.
     public Environment(
-        Threads threads, Rng rng, MeterRegistry metrics, InferenceRuntime models, MemoryBudget memory) {
+        Threads threads,
+        Rng rng,
+        MeterRegistry metrics,
+        InferenceRuntime models,
+        MemoryBudget memory) {
       this(threads, rng, metrics, models, memory, QuotaPeers.NONE);
     }
   }

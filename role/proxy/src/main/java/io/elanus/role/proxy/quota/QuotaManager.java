@@ -21,15 +21,12 @@ import io.elanus.wire.service.DataCoordService.ListStoredSizes;
 import io.elanus.wire.service.QuotaService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +55,10 @@ public final class QuotaManager implements AutoCloseable {
 
   /// The sources of usage data and tokens. `memoryUsage` supplies a ratio between 0 and 1.
   public record Sources(
-      CatalogService catalog, DataCoordService data, DoubleSupplier memoryUsage, QuotaPeers peers) {}
+      CatalogService catalog,
+      DataCoordService data,
+      DoubleSupplier memoryUsage,
+      QuotaPeers peers) {}
 
   public QuotaManager(QuotaConfig config, Sources sources, Threads threads, MeterRegistry metrics) {
     this.config = config;

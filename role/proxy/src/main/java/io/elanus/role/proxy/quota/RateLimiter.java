@@ -194,7 +194,7 @@ final class RateLimiter {
       account.prefetched += grant.granted() ? demands.get(i).tokens() : 0;
       // A denial pauses for at least a millisecond, so that it rejects the waiting requests.
       double waitNanos = Math.max(grant.waitSeconds() * 1e9, grant.granted() ? 0 : 1e6);
-      account.emptyUntilNanos = clock.nanoTime() + (long) Math.min(waitNanos, MAX_PAUSE.toNanos());
+      account.emptyUntilNanos = clock.nanoTime() + Math.min((long) waitNanos, MAX_PAUSE.toNanos());
     }
   }
 
@@ -247,7 +247,7 @@ final class RateLimiter {
     long now = clock.nanoTime();
     accounts
         .values()
-        .removeIf(account ->
-            account.idleSeconds(now) > EXPIRY_SECONDS && account.share.isFull(now));
+        .removeIf(
+            account -> account.idleSeconds(now) > EXPIRY_SECONDS && account.share.isFull(now));
   }
 }

@@ -22,8 +22,8 @@ final class RecordSplitter {
   /// Returns `request` if each of its messages fits into `maxRecordBytes`, and otherwise a
   /// transaction with the same rows and keys in the same order.
   ///
-  /// @throws DbException `PARAMETER_TOO_LARGE` if a single row, a single key or a message of another
-  ///   type does not fit
+  /// @throws DbException `PARAMETER_TOO_LARGE` if a single row, a single key or a message of
+  ///   another type does not fit
   static AppendRequest fit(AppendRequest request, int maxRecordBytes) {
     List<WalMessage> parts = new ArrayList<>(request.messages().size());
     for (WalMessage message : request.messages()) {
