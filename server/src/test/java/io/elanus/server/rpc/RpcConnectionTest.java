@@ -26,6 +26,7 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -164,7 +165,9 @@ class RpcConnectionTest {
 
     DbException lost = failure(response);
     assertThat(lost.code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
-    assertThat(lost).as("the call may have been executed").hasNoCause();
+    assertThat(lost)
+        .as("the call may have been executed")
+        .hasCauseExactlyInstanceOf(SocketException.class);
   }
 
   @Test
