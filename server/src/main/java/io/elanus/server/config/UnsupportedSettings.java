@@ -20,8 +20,6 @@ final class UnsupportedSettings {
           new Rule("cipherPlugin.soPathCpp", "", "encryption at rest"),
           new Rule("cipherPlugin.kms.defaultKey", "", "encryption at rest"),
           new Rule(
-              "kafka.ssl.enabled", "false", "TLS to Kafka other than by kafka.securityProtocol"),
-          new Rule(
               "minio.ssl.tlsMinVersion", "default", "a minimum TLS version for the object store"),
           new Rule("proxy.accessLog.minioEnable", "false", "uploading the access log"),
           new Rule("proxy.http.enabled", "true", "disabling the REST API"),

@@ -18,7 +18,7 @@ class UnsupportedSettingsTest {
             "cipher.so",
             "proxy.http.enabled",
             "false",
-            "kafka.ssl.enabled",
+            "proxy.accessLog.minioEnable",
             "1")
         .forEach((key, value) ->
             assertThatThrownBy(() -> NodeSettings.bind(Settings.of(Map.of(key, value))))
@@ -29,7 +29,13 @@ class UnsupportedSettingsTest {
   void acceptsMilvusDefaults() {
     Settings stock =
         Settings.of(
-            Map.of("proxy.http.enabled", "true", "kafka.ssl.enabled", "False", "proxy.soPath", ""));
+            Map.of(
+                "proxy.http.enabled",
+                "true",
+                "proxy.accessLog.minioEnable",
+                "False",
+                "proxy.soPath",
+                ""));
 
     assertThatCode(() -> NodeSettings.bind(stock)).doesNotThrowAnyException();
   }

@@ -3,11 +3,13 @@ package io.elanus.testkit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Runs a single-node Kafka cluster as a child process on free local ports. Requires
+/// Runs a Kafka broker as a child process on free local ports. Requires
 /// `org.apache.kafka:kafka_2.13` on the class path.
 ///
 /// Not thread-safe.
@@ -16,77 +18,91 @@ public final class KafkaBroker implements AutoCloseable {
   private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 
   private final Path directory;
+  private final int id;
   private final int port;
   private final int controllerPort;
   private @Nullable Process process;
 
-  private KafkaBroker(Path directory) throws IOException {
-    this.directory = directory;
+  private KafkaBroker(Path directory, int id, int controllerPort) throws IOException {
+    this.directory = Files.createDirectories(directory);
+    this.id = id;
     this.port = ServerProcesses.freePort();
-    this.controllerPort = ServerProcesses.freePort();
+    this.controllerPort = controllerPort;
   }
 
-  /// Starts a broker with its data in `directory` and waits until it listens, which takes several
-  /// seconds.
+  /// Starts a single broker with its data in `directory` and waits until it listens, which takes
+  /// several seconds.
   public static KafkaBroker start(Path directory) throws IOException, InterruptedException {
-    KafkaBroker broker = new KafkaBroker(directory);
-    Path settings = broker.writeSettings();
-    broker
-        .run(
-            "kafka.tools.StorageTool",
-            "format",
-            "-t",
-            CLUSTER,
-            "-c",
-            settings.toString(),
-            "--standalone")
+    return startCluster(directory, 1, List.of()).getFirst();
+  }
+
+  /// Starts brokers with the ids 1 to `count` and waits until they listen. The first is also the
+  /// only controller.
+  ///
+  /// @param overrides lines of `server.properties`, in which the brokers' listener is `CLIENT`
+  public static List<KafkaBroker> startCluster(Path directory, int count, List<String> overrides)
+      throws IOException, InterruptedException {
+    int controllerPort = ServerProcesses.freePort();
+    List<KafkaBroker> brokers = new ArrayList<>();
+    boolean started = false;
+    try {
+      for (int id = 1; id <= count; id++) {
+        KafkaBroker broker =
+            new KafkaBroker(
+                id == 1 ? directory : directory.resolve("broker-" + id), id, controllerPort);
+        brokers.add(broker);
+        Files.write(broker.settings(), broker.defaultSettings(count));
+        Files.write(broker.settings(), overrides, StandardOpenOption.APPEND);
+        broker.format();
+        broker.launch();
+      }
+      for (KafkaBroker broker : brokers) {
+        broker.awaitListening();
+      }
+      started = true;
+      return brokers;
+    } finally {
+      if (!started) {
+        brokers.forEach(KafkaBroker::close);
+      }
+    }
+  }
+
+  private void format() throws IOException, InterruptedException {
+    String quorum = id == 1 ? "--standalone" : "--no-initial-controllers";
+    run("kafka.tools.StorageTool", "format", "-t", CLUSTER, "-c", settings().toString(), quorum)
         .waitFor();
-    broker.start();
-    return broker;
   }
 
   private Path settings() {
     return directory.resolve("server.properties");
   }
 
-  private Path writeSettings() throws IOException {
-    return Files.write(
-        settings(),
-        List.of(
-            "process.roles=broker,controller",
-            "node.id=1",
-            "controller.quorum.bootstrap.servers=" + ServerProcesses.HOST + ":" + controllerPort,
-            "listeners=PLAINTEXT://"
-                + ServerProcesses.HOST
-                + ":"
-                + port
-                + ",CONTROLLER://"
-                + ServerProcesses.HOST
-                + ":"
-                + controllerPort,
-            "advertised.listeners=PLAINTEXT://"
-                + ServerProcesses.HOST
-                + ":"
-                + port
-                + ",CONTROLLER://"
-                + ServerProcesses.HOST
-                + ":"
-                + controllerPort,
-            "controller.listener.names=CONTROLLER",
-            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-            "log.dirs=" + directory.resolve("logs"),
-            "default.replication.factor=1",
-            "offsets.topic.replication.factor=1",
-            "offsets.topic.num.partitions=2",
-            "share.coordinator.state.topic.replication.factor=1",
-            "share.coordinator.state.topic.min.isr=1",
-            "transaction.state.log.replication.factor=1",
-            "transaction.state.log.min.isr=1",
-            "transaction.state.log.num.partitions=4",
-            "group.initial.rebalance.delay.ms=0",
-            "socket.request.max.bytes=209715200",
-            "auto.create.topics.enable=false",
-            "log.cleaner.dedupe.buffer.size=8388608"));
+  private List<String> defaultSettings(int brokers) {
+    String controller = ServerProcesses.HOST + ":" + controllerPort;
+    String listeners = "CLIENT://" + address() + (id == 1 ? ",CONTROLLER://" + controller : "");
+    return List.of(
+        "process.roles=" + (id == 1 ? "broker,controller" : "broker"),
+        "node.id=" + id,
+        "controller.quorum.bootstrap.servers=" + controller,
+        "listeners=" + listeners,
+        "advertised.listeners=" + listeners,
+        "controller.listener.names=CONTROLLER",
+        "inter.broker.listener.name=CLIENT",
+        "listener.security.protocol.map=CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        "log.dirs=" + directory.resolve("logs"),
+        "default.replication.factor=1",
+        "offsets.topic.replication.factor=1",
+        "offsets.topic.num.partitions=2",
+        "share.coordinator.state.topic.replication.factor=1",
+        "share.coordinator.state.topic.min.isr=1",
+        "transaction.state.log.replication.factor=" + brokers,
+        "transaction.state.log.min.isr=1",
+        "transaction.state.log.num.partitions=4",
+        "group.initial.rebalance.delay.ms=0",
+        "socket.request.max.bytes=209715200",
+        "auto.create.topics.enable=false",
+        "log.cleaner.dedupe.buffer.size=8388608");
   }
 
   private Process run(String main, String... arguments) throws IOException {
@@ -109,9 +125,17 @@ public final class KafkaBroker implements AutoCloseable {
 
   /// Restarts the broker after [#kill] with the same ports and data.
   public void start() throws IOException, InterruptedException {
-    Process started = run("kafka.Kafka", settings().toString());
-    process = started;
-    ServerProcesses.awaitListening(started, port, directory.resolve("kafka.log"));
+    launch();
+    awaitListening();
+  }
+
+  private void launch() throws IOException {
+    process = run("kafka.Kafka", settings().toString());
+  }
+
+  private void awaitListening() throws IOException, InterruptedException {
+    ServerProcesses.awaitListening(
+        Objects.requireNonNull(process), port, directory.resolve("kafka.log"));
   }
 
   /// Returns the bootstrap address as `host:port`.

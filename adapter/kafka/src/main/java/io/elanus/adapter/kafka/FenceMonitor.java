@@ -3,6 +3,7 @@ package io.elanus.adapter.kafka;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,12 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,8 +33,12 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: the consumer is confined to the loop, and `lock` guards the listeners.
 final class FenceMonitor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FenceMonitor.class);
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
-  private static final Duration IDLE_DELAY = Duration.ofMillis(100);
+
+  /// Bounds the delay of a new log's first append: it is fetched only after the fetch in flight.
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(20);
+
+  /// The interval of polls while no writer is waiting, and after an error.
+  private static final Duration IDLE_INTERVAL = Duration.ofMillis(500);
 
   private record Marker(long epoch, long offset) {}
 
@@ -43,16 +50,25 @@ final class FenceMonitor implements AutoCloseable {
     /// Returns the offset after the writer's own marker.
     long startOffset();
 
+    /// Returns whether the writer needs the monitor to read on. It calls [FenceMonitor#resume]
+    /// after that has become true.
+    boolean isWaiting();
+
     /// Reports the marker of `epoch` at `offset`, before [#onRead] passes that offset.
     void onMarker(long epoch, long offset);
 
     /// Reports that all records before `offset` have been read.
     void onRead(long offset);
+
+    /// Reports that the tail can no longer be followed, because a later writer has truncated unread
+    /// records or the brokers have lost some. The listener must remove itself.
+    void onLost();
   }
 
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final Threads threads;
   private final Loop loop;
+  private final Timers.Cancellable idleTimer;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -64,11 +80,14 @@ final class FenceMonitor implements AutoCloseable {
 
   private volatile boolean closed;
 
+  /// Whether the loop is not polling, so that a waiting writer has to restart it.
+  private final AtomicBoolean paused = new AtomicBoolean(true);
+
   FenceMonitor(KafkaClientFactory clients, Threads threads) {
-    this.consumer = clients.consumer(/* readCommitted= */ true, POLL_TIMEOUT);
+    this.consumer = clients.consumer(POLL_TIMEOUT);
     this.threads = threads;
     this.loop = threads.blockingLoop("kafka/tail", 1024);
-    loop.execute(this::run);
+    this.idleTimer = threads.timers().every(IDLE_INTERVAL, Runnable::run, this::resume);
   }
 
   void add(Listener listener) {
@@ -78,7 +97,14 @@ final class FenceMonitor implements AutoCloseable {
       seen = List.copyOf(markers.getOrDefault(listener.partition(), List.of()));
     }
     seen.forEach(marker -> listener.onMarker(marker.epoch, marker.offset));
-    consumer.wakeup();
+    resume();
+  }
+
+  /// Starts polling, unless it is in progress.
+  void resume() {
+    if (paused.compareAndSet(true, false)) {
+      loop.post(this::run, threads.timers());
+    }
   }
 
   void remove(Listener listener) {
@@ -88,7 +114,6 @@ final class FenceMonitor implements AutoCloseable {
           && partitionListeners.remove(listener)
           && partitionListeners.isEmpty()) {
         listeners.remove(listener.partition());
-        markers.remove(listener.partition());
       }
     }
   }
@@ -102,19 +127,26 @@ final class FenceMonitor implements AutoCloseable {
     }
   }
 
-  /// Polls until closed. Reschedules itself after an error or while no log is open.
+  /// Polls until no writer is waiting or an error occurs.
   private void run() {
     while (!closed) {
-      if (!pollOnce()) {
-        threads.timers().after(IDLE_DELAY, loop, this::run);
+      boolean failed = !pollOnce();
+      // Set before the check, so that a writer that starts waiting after it can resume the loop.
+      paused.set(true);
+      if (failed || !isAwaited() || !paused.compareAndSet(true, false)) {
         return;
       }
     }
-    consumer.close();
+    ConsumerPool.discard(consumer);
   }
 
-  /// Polls and notifies the listeners. Returns false if the caller should pause before polling
-  /// again.
+  private boolean isAwaited() {
+    return snapshotListeners().values().stream()
+        .flatMap(List::stream)
+        .anyMatch(Listener::isWaiting);
+  }
+
+  /// Polls and notifies the listeners. Returns false after an error.
   private boolean pollOnce() {
     try {
       Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
@@ -122,9 +154,16 @@ final class FenceMonitor implements AutoCloseable {
       if (!snapshot.isEmpty()) {
         deliver(consumer.poll(POLL_TIMEOUT));
       }
-      return !snapshot.isEmpty();
-    } catch (WakeupException e) {
-      log.atTrace().log("poll interrupted by a new log or by close");
+      return true;
+    } catch (OffsetOutOfRangeException e) {
+      log.atWarn().log("closing logs whose tail is gone: {}", e.getMessage());
+      Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
+      for (TopicPartition partition : e.partitions()) {
+        snapshot.getOrDefault(partition, List.of()).forEach(Listener::onLost);
+      }
+      Set<TopicPartition> intact = new HashSet<>(consumer.assignment());
+      intact.removeAll(e.partitions());
+      consumer.assign(intact);
       return true;
     } catch (KafkaException e) {
       log.atWarn().setCause(e).log("failed to poll the log tails, retrying");
@@ -139,15 +178,14 @@ final class FenceMonitor implements AutoCloseable {
     if (before.equals(snapshot.keySet())) {
       return;
     }
-    Map<TopicPartition, Long> positions = new HashMap<>();
-    for (TopicPartition retained : before) {
-      positions.put(retained, consumer.position(retained));
-    }
     consumer.assign(snapshot.keySet());
+    synchronized (lock) {
+      markers.keySet().retainAll(snapshot.keySet());
+    }
     snapshot.forEach((partition, partitionListeners) -> {
-      Long retained = positions.get(partition);
-      consumer.seek(
-          partition, retained != null ? retained : partitionListeners.getFirst().startOffset());
+      if (!before.contains(partition)) {
+        consumer.seek(partition, partitionListeners.getFirst().startOffset());
+      }
     });
   }
 
@@ -170,17 +208,26 @@ final class FenceMonitor implements AutoCloseable {
     snapshotListeners()
         .forEach((partition, partitionListeners) -> {
           if (read.contains(partition)) {
-            long position = consumer.position(partition);
-            partitionListeners.forEach(listener -> listener.onRead(position));
+            report(partition, partitionListeners);
           }
         });
+  }
+
+  private void report(TopicPartition partition, List<Listener> partitionListeners) {
+    try {
+      long position = consumer.position(partition, Duration.ZERO);
+      partitionListeners.forEach(listener -> listener.onRead(position));
+    } catch (TimeoutException e) {
+      // Its leader has changed and is unreachable, which must not hold up the other logs.
+      log.atTrace().addKeyValue("partition", partition).log("position is being validated");
+    }
   }
 
   /// Closes the consumer on the loop that owns it.
   @Override
   public void close() {
     closed = true;
-    consumer.wakeup();
+    idleTimer.cancel();
     try {
       loop.execute(this::run);
     } catch (RejectedExecutionException e) {

@@ -5,11 +5,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -24,42 +21,30 @@ final class KafkaClientFactory {
   private static final long BUFFER_BYTES = 64L << 20;
 
   private final KafkaConfig config;
+  private final Map<String, Object> security;
 
+  /// Reads the TLS files, if any. Throws PARAMETER_INVALID if the security settings are unusable.
   KafkaClientFactory(KafkaConfig config) {
     this.config = config;
+    this.security = Map.copyOf(KafkaSecurity.settings(config));
   }
 
   private Map<String, Object> commonSettings() {
-    Map<String, Object> settings = new HashMap<>();
+    Map<String, Object> settings = new HashMap<>(security);
     int timeoutMs = Math.toIntExact(config.requestTimeout().toMillis());
     settings.put("bootstrap.servers", config.brokers());
     settings.put("request.timeout.ms", Math.min(timeoutMs, 10_000));
     settings.put("default.api.timeout.ms", timeoutMs);
+    // Every metadata update waits for the initial backoff, and a broker's return for the maximum.
+    settings.put("retry.backoff.ms", 10);
+    settings.put("retry.backoff.max.ms", 250);
     settings.put("reconnect.backoff.max.ms", 500);
-    settings.put("retry.backoff.ms", 20);
+    settings.put("socket.connection.setup.timeout.ms", 3_000);
+    settings.put("socket.connection.setup.timeout.max.ms", 10_000);
+    // Nothing reads the clients' metrics, and registering them with JMX slows down their creation.
     settings.put("enable.metrics.push", false);
-    if (!config.securityProtocol().isEmpty()) {
-      settings.put("security.protocol", config.securityProtocol());
-    }
-    if (!config.saslMechanism().isEmpty()) {
-      boolean scram = config.saslMechanism().startsWith("SCRAM");
-      settings.put("sasl.mechanism", config.saslMechanism());
-      settings.put(
-          "sasl.jaas.config",
-          (scram
-                  ? "org.apache.kafka.common.security.scram.ScramLoginModule"
-                  : "org.apache.kafka.common.security.plain.PlainLoginModule")
-              + " required username=\""
-              + escape(config.saslUsername())
-              + "\" password=\""
-              + escape(config.saslPassword())
-              + "\";");
-    }
+    settings.put("metric.reporters", "");
     return settings;
-  }
-
-  private static String escape(String text) {
-    return text.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
   private Map<String, Object> producerSettings() {
@@ -90,40 +75,21 @@ final class KafkaClientFactory {
   KafkaProducer<byte[], byte[]> transactionalProducer(PChannel pchannel) {
     Map<String, Object> settings = producerSettings();
     settings.put("transactional.id", "elanus-" + pchannel.name());
+    settings.put("batch.size", 1 << 10);
     settings.put("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS);
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /// Creates a consumer for records that are known to exist. Its fetch wait is short, because
-  /// closing or seeking must wait for the prefetch past the end of the log.
-  ///
-  /// @param readCommitted whether to use the `read_committed` isolation level
-  KafkaConsumer<byte[], byte[]> consumer(boolean readCommitted) {
-    return consumer(readCommitted, Duration.ofMillis(10));
-  }
-
-  /// Creates a consumer whose fetches wait up to `fetchWait` for new records.
-  KafkaConsumer<byte[], byte[]> consumer(boolean readCommitted, Duration fetchWait) {
+  /// Creates a `read_committed` consumer whose fetches wait up to `fetchWait` for new records.
+  KafkaConsumer<byte[], byte[]> consumer(Duration fetchWait) {
     Map<String, Object> settings = commonSettings();
-    settings.put("isolation.level", readCommitted ? "read_committed" : "read_uncommitted");
+    settings.put("isolation.level", "read_committed");
     settings.put("enable.auto.commit", false);
     settings.put("auto.offset.reset", "none");
     settings.put("allow.auto.create.topics", false);
     settings.put("fetch.min.bytes", 1);
     settings.put("fetch.max.wait.ms", Math.toIntExact(fetchWait.toMillis()));
     return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-  }
-
-  /// Polls `partition`, which must be the consumer's only assignment. The result is empty if only
-  /// control records were read. Throws if the position does not advance within the request timeout.
-  ConsumerRecords<byte[], byte[]> pollOrTimeOut(
-      KafkaConsumer<byte[], byte[]> consumer, TopicPartition partition) {
-    long from = consumer.position(partition);
-    ConsumerRecords<byte[], byte[]> records = consumer.poll(config.requestTimeout());
-    if (consumer.position(partition) == from) {
-      throw new TimeoutException("timed out fetching " + partition + " at " + from);
-    }
-    return records;
   }
 
   Admin admin() {

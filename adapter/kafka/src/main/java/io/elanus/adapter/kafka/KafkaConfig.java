@@ -16,7 +16,7 @@ public record KafkaConfig(
             value = "kafka.securityProtocol",
             defaultValue = "",
             doc =
-                "Kafka's security.protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Defaults to PLAINTEXT.")
+                "Kafka's security.protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Defaults to PLAINTEXT, or to SSL or SASL_SSL if kafka.ssl.enabled is set.")
         String securityProtocol,
     @Key(
             value = "kafka.saslMechanisms",
@@ -36,13 +36,41 @@ public record KafkaConfig(
             doc = "Password for Kafka SASL authentication.")
         String saslPassword,
     @Key(
+            value = "kafka.ssl.enabled",
+            defaultValue = "false",
+            doc = "Whether to connect to Kafka over TLS with the other kafka.ssl settings.")
+        boolean tlsEnabled,
+    @Key(
+            value = "kafka.ssl.tlsCaCert",
+            defaultValue = "",
+            doc =
+                "PEM file, or directory of PEM files, with the certificate authorities of the"
+                    + " brokers. Empty uses the JVM's trust store.")
+        String tlsCaCert,
+    @Key(
+            value = "kafka.ssl.tlsCert",
+            defaultValue = "",
+            doc = "PEM file with the client's certificate chain, for mutual TLS with Kafka.")
+        String tlsCert,
+    @Key(
+            value = "kafka.ssl.tlsKey",
+            defaultValue = "",
+            doc = "PEM file with the RSA or EC key of kafka.ssl.tlsCert, in PKCS #8 format.")
+        String tlsKey,
+    @Key(
+            value = "kafka.ssl.tlsKeyPassword",
+            defaultValue = "",
+            doc = "Password of kafka.ssl.tlsKey, if it is encrypted.")
+        String tlsKeyPassword,
+    @Key(
             value = "elanus.kafka.replicationFactor",
             min = "-1",
             max = "32767",
-            defaultValue = "-1",
+            defaultValue = "0",
             doc =
-                "Replication factor of new topics; -1 uses the broker default. Use 3 in"
-                    + " production, with min.insync.replicas set to 2 on the brokers.")
+                "Replication factor of new topics. 0 uses 3, or the number of brokers if that is"
+                    + " lower. With 3 or more, min.insync.replicas is 2. -1 leaves both to the"
+                    + " brokers' defaults.")
         int replicationFactor,
     @Key(
             value = "elanus.kafka.maxRecordMb",
@@ -79,6 +107,11 @@ public record KafkaConfig(
         saslMechanism,
         saslUsername,
         saslPassword,
+        tlsEnabled,
+        tlsCaCert,
+        tlsCert,
+        tlsKey,
+        tlsKeyPassword,
         replicationFactor,
         maxRecordMb,
         requestTimeout);

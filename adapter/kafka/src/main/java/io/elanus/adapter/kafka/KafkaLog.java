@@ -51,7 +51,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
 
   /// The clients and executors that all logs share.
   record Deps(
-      KafkaClientFactory clients,
+      ConsumerPool consumers,
       KafkaProducer<byte[], byte[]> producer,
       Admin admin,
       FenceMonitor monitor,
@@ -122,7 +122,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     this.epochs = List.copyOf(epochs);
     this.ownEpoch = epochs.getLast();
     this.term = ownEpoch.term();
-    this.partition = KafkaLogOpener.partition(pchannel);
+    this.partition = KafkaTopics.logPartition(pchannel);
     this.first = first;
     this.last = last;
     this.read = ownEpoch.offset() + 1;
@@ -197,6 +197,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       inFlight.add(batch);
       bytesInFlight += bytes;
     }
+    deps.monitor.resume();
     return batch.result;
   }
 
@@ -344,6 +345,15 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   }
 
   @Override
+  public boolean isWaiting() {
+    synchronized (lock) {
+      long reached = read;
+      return waiting.stream().anyMatch(waiter -> waiter.offset > reached)
+          || inFlight.stream().anyMatch(batch -> batch.pendingSends > 0 || batch.last() >= reached);
+    }
+  }
+
+  @Override
   public void onMarker(long epoch, long offset) {
     synchronized (lock) {
       if (epoch > ownEpoch.number()) {
@@ -368,13 +378,21 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   }
 
   @Override
+  public void onLost() {
+    abandon();
+  }
+
+  @Override
   public WalReader read(MessageId from) {
-    long begin = offsetFinder().logStartOffset();
+    // Only the writer truncates the log, so a retained position needs no request to the broker.
+    MessageId retained = firstId();
+    boolean isRetained = !from.isNone() && !retained.isNone() && !retained.isAfter(from);
+    long begin = isRetained ? from.value() : offsetFinder().logStartOffset();
     if (!from.isNone() && from.value() < begin) {
       throw WalErrors.truncated(pchannel, from.value(), begin);
     }
     return new KafkaReader(
-        deps.clients, pchannel, epochs, Math.max(begin, from.value()), this::lastOffset);
+        deps.consumers, pchannel, epochs, Math.max(begin, from.value()), this::lastOffset);
   }
 
   private long lastOffset() {
@@ -384,7 +402,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   }
 
   private OffsetFinder offsetFinder() {
-    return new OffsetFinder(deps.clients, pchannel, epochs);
+    return new OffsetFinder(deps.consumers, pchannel, epochs);
   }
 
   /// Catches up with the end of the topic first, so that a fenced writer notices and deletes
@@ -414,6 +432,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       }
       waiting.add(reached);
     }
+    deps.monitor.resume();
     scheduleCompletion();
     return reached.reached;
   }

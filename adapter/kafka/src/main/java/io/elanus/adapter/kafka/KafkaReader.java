@@ -1,5 +1,6 @@
 package io.elanus.adapter.kafka;
 
+import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalErrors;
@@ -22,7 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 ///
 /// Not thread-safe.
 final class KafkaReader implements WalReader {
-  private final KafkaClientFactory clients;
+  private final ConsumerPool consumers;
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final PChannel pchannel;
   private final TopicPartition partition;
@@ -30,27 +31,29 @@ final class KafkaReader implements WalReader {
   private final LongSupplier last;
   private final ArrayDeque<ConsumerRecord<byte[], byte[]>> fetched = new ArrayDeque<>();
   private long position;
+  private boolean failed;
+  private boolean closed;
 
   /// Creates a reader at offset `from`; `last` supplies the highest offset that may be read.
   KafkaReader(
-      KafkaClientFactory clients,
+      ConsumerPool consumers,
       PChannel pchannel,
       List<WriterEpoch> epochs,
       long from,
       LongSupplier last) {
-    this.clients = clients;
-    this.consumer = clients.consumer(/* readCommitted= */ false);
+    this.consumers = consumers;
     this.pchannel = pchannel;
-    this.partition = KafkaLogOpener.partition(pchannel);
+    this.partition = KafkaTopics.logPartition(pchannel);
     this.epochs = epochs;
     this.last = last;
     this.position = from;
-    consumer.assign(List.of(partition));
+    this.consumer = consumers.borrow(partition);
     consumer.seek(partition, from);
   }
 
   @Override
   public List<WalRecord> readBatch(int maxBytes) {
+    Invariant.check(!closed, "the reader of %s is closed", pchannel);
     long end = last.getAsLong();
     List<WalRecord> batch = new ArrayList<>();
     long bytes = 0;
@@ -79,15 +82,17 @@ final class KafkaReader implements WalReader {
 
   private void fetch() {
     try {
-      clients.pollOrTimeOut(consumer, partition).forEach(fetched::add);
+      consumers.pollOrTimeOut(consumer, partition).forEach(fetched::add);
       if (fetched.isEmpty()) {
         // The fetch contained only control records.
         position = Math.max(position, consumer.position(partition));
       }
     } catch (OffsetOutOfRangeException e) {
-      long begin = new OffsetFinder(clients, pchannel, epochs).logStartOffset();
+      failed = true;
+      long begin = new OffsetFinder(consumers, pchannel, epochs).logStartOffset();
       throw WalErrors.truncated(pchannel, position, begin).causedBy(e);
     } catch (KafkaException e) {
+      failed = true;
       throw WalErrors.ioFailed(pchannel, "cannot be read", e);
     }
   }
@@ -99,6 +104,9 @@ final class KafkaReader implements WalReader {
 
   @Override
   public void close() {
-    consumer.close();
+    if (!closed) {
+      closed = true;
+      consumers.release(consumer, partition, /* reusable= */ !failed);
+    }
   }
 }

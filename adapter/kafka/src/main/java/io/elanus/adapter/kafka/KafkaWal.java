@@ -33,6 +33,7 @@ public final class KafkaWal implements WalBackend {
   private final KafkaConfig config;
   private final Threads threads;
   private final KafkaClientFactory clients;
+  private final ConsumerPool consumers;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -48,14 +49,18 @@ public final class KafkaWal implements WalBackend {
   private record Connection(
       KafkaProducer<byte[], byte[]> producer,
       Admin admin,
+      KafkaTopics topics,
       FenceMonitor monitor,
       Loop completions) {}
 
   /// Creates a backend without connecting to the brokers.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the TLS settings conflict or name an unusable file
   public KafkaWal(KafkaConfig config, Threads threads) {
     this.config = config;
     this.threads = threads;
     this.clients = new KafkaClientFactory(config);
+    this.consumers = new ConsumerPool(clients, config.requestTimeout());
   }
 
   private Connection connection() {
@@ -66,10 +71,13 @@ public final class KafkaWal implements WalBackend {
       Connection open = connection;
       if (open == null) {
         try {
+          KafkaProducer<byte[], byte[]> producer = clients.producer();
+          Admin admin = clients.admin();
           open =
               new Connection(
-                  clients.producer(),
-                  clients.admin(),
+                  producer,
+                  admin,
+                  new KafkaTopics(admin, config),
                   new FenceMonitor(clients, threads),
                   threads.loop("kafka/completions", 1 << 20));
         } catch (KafkaException e) {
@@ -96,20 +104,16 @@ public final class KafkaWal implements WalBackend {
         () -> openNow(pchannel, term, options), threads.blocking("kafka/open/" + pchannel));
   }
 
-  /// Commits a new [WriterEpoch], finds the first and last valid offsets (-1 if there are none) and
-  /// checks for data loss. Blocks.
+  /// Commits a new [WriterEpoch] and checks for data loss. Blocks.
   private WalLog openNow(PChannel pchannel, long term, WalOpenOptions options) {
     Connection open = connection();
-    List<WriterEpoch> epochs =
-        new KafkaLogOpener(clients, open.admin, config, pchannel).open(term, options.highWater());
+    KafkaLogOpener.Opened opened =
+        new KafkaLogOpener(clients, consumers, open.topics, config, pchannel)
+            .open(term, options.highWater());
     try {
-      OffsetFinder offsets = new OffsetFinder(clients, pchannel, epochs);
-      long markerOffset = epochs.getLast().offset();
-      long begin = offsets.logStartOffset();
-      long last = offsets.findLast(begin, markerOffset);
-      long first = last < 0 ? -1 : offsets.findFirst(begin, markerOffset);
+      List<WriterEpoch> epochs = opened.epochs();
       // Truncated records count toward the high-water mark.
-      long lastKnown = last < 0 && epochs.size() > 1 ? begin - 1 : last;
+      long lastKnown = opened.last() < 0 && epochs.size() > 1 ? opened.begin() - 1 : opened.last();
       if (options.highWater().value() > lastKnown) {
         throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.highWater());
       }
@@ -118,7 +122,7 @@ public final class KafkaWal implements WalBackend {
       return register(
           new KafkaLog(
               new KafkaLog.Deps(
-                  clients,
+                  consumers,
                   open.producer,
                   open.admin,
                   open.monitor,
@@ -127,7 +131,7 @@ public final class KafkaWal implements WalBackend {
                   config),
               pchannel,
               epochs,
-              first,
+              opened.first(),
               lastKnown),
           open.monitor);
     } catch (KafkaException e) {
@@ -196,10 +200,12 @@ public final class KafkaWal implements WalBackend {
     } catch (ExecutionException | TimeoutException e) {
       openLogs.forEach(KafkaLog::abandon);
     }
+    consumers.close();
     if (open != null) {
       open.monitor.close();
-      open.producer.close();
-      open.admin.close();
+      // Whatever is still pending has been abandoned.
+      open.producer.close(Duration.ZERO);
+      open.admin.close(Duration.ZERO);
       open.completions.close();
     }
   }

@@ -2,12 +2,16 @@ package io.elanus.adapter.kafka;
 
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalErrors;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /// Locates valid records in a Kafka log, skipping epoch markers, control records and the records of
 /// fenced writers. All methods block.
@@ -19,19 +23,21 @@ import org.apache.kafka.common.TopicPartition;
 final class OffsetFinder {
   /// The initial window of a backward search. It is small because records can be large and the last
   /// valid one is usually near the end.
-  private static final long FIRST_STEP_BACK = 4;
+  private static final long FIRST_STEP_BACK = 8;
+
+  private static final long MAX_STEP_BACK = 4096;
 
   private static final long NONE = -1;
 
-  private final KafkaClientFactory clients;
+  private final ConsumerPool consumers;
   private final PChannel pchannel;
   private final TopicPartition partition;
   private final List<WriterEpoch> epochs;
 
-  OffsetFinder(KafkaClientFactory clients, PChannel pchannel, List<WriterEpoch> epochs) {
-    this.clients = clients;
+  OffsetFinder(ConsumerPool consumers, PChannel pchannel, List<WriterEpoch> epochs) {
+    this.consumers = consumers;
     this.pchannel = pchannel;
-    this.partition = KafkaLogOpener.partition(pchannel);
+    this.partition = KafkaTopics.logPartition(pchannel);
     this.epochs = List.copyOf(epochs);
   }
 
@@ -46,7 +52,7 @@ final class OffsetFinder {
     return withConsumer(consumer -> {
       consumer.seek(partition, from);
       while (consumer.position(partition) < end) {
-        for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
+        for (ConsumerRecord<byte[], byte[]> record : consumers.pollOrTimeOut(consumer, partition)) {
           if (record.offset() < end && isValid(record)) {
             return record.offset();
           }
@@ -56,92 +62,113 @@ final class OffsetFinder {
     });
   }
 
-  /// Returns the offset of the last valid record in `[begin, end)`, or -1.
-  long findLast(long begin, long end) {
-    return withConsumer(consumer -> findLast(consumer, begin, end));
-  }
-
-  private long findLast(KafkaConsumer<byte[], byte[]> consumer, long begin, long end) {
-    // Kafka reads only forwards, so scan windows of growing size back from the end.
-    long to = end;
-    for (long step = FIRST_STEP_BACK; to > begin; step *= 8) {
-      long from = Math.max(begin, to - step);
-      long found = lastIn(consumer, from, to);
-      if (found != NONE) {
-        return found;
-      }
-      to = from;
-    }
-    return NONE;
-  }
-
-  /// Returns the offset of the first record that follows a failed send in the last epoch, or -1 if
-  /// there is none. Only records that were in flight are scanned, since acknowledged records
-  /// precede any gap.
+  /// The valid records at the ends of a log; each offset is -1 if there is no such record.
   ///
-  /// @param end the offset at which that epoch ends
-  long findGap(long end) {
-    return withConsumer(consumer -> {
-      long start = epochs.getLast().offset() + 1;
-      long begin =
-          Math.max(
-              start, consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L));
-      long last = findLast(consumer, begin, end);
-      if (last == NONE) {
+  /// @param gap the first record that follows a failed send in the last epoch. It and all later
+  ///   records must be invalidated, and `first` and `last` exclude them.
+  record Bounds(long first, long last, long gap) {}
+
+  /// The offset and headers of a valid record.
+  private record Header(long offset, long sequence, long acknowledged) {}
+
+  /// Examines the log from its [#logStartOffset], `begin`, to `end`, where the last epoch ends.
+  /// Only the records that were in flight are scanned for a gap, since acknowledged ones precede
+  /// any.
+  Bounds findBounds(long begin, long end) {
+    if (epochs.isEmpty()) {
+      return new Bounds(NONE, NONE, NONE);
+    }
+    BackwardScan scan = new BackwardScan(begin, end);
+    Header last = scan.lastBefore(end);
+    long gap = NONE;
+    long start = epochs.getLast().offset() + 1;
+    if (last != null && last.offset >= start) {
+      long from = Math.max(Math.max(begin, start), last.acknowledged);
+      // An epoch's first record has sequence 0; elsewhere the first sequence is unknown.
+      gap = findGap(scan.from(from), from == start ? 0 : NONE);
+      last = gap == NONE ? last : scan.lastBefore(gap);
+    }
+    return last == null ? new Bounds(NONE, NONE, gap) : new Bounds(scan.first(), last.offset, gap);
+  }
+
+  /// Finds a sequence gap; `first` is the expected first sequence, or -1 to accept any.
+  private static long findGap(Collection<Header> records, long first) {
+    long expected = first;
+    for (Header record : records) {
+      if (record.sequence == NONE) {
         return NONE;
       }
-      consumer.seek(partition, last);
-      long acknowledged =
-          WriterEpoch.acknowledgedBefore(
-              clients.pollOrTimeOut(consumer, partition).iterator().next().headers());
-      long from = Math.max(begin, acknowledged);
-      // An epoch's first record has sequence 0; elsewhere the first sequence is unknown.
-      return findGap(consumer, from, last, from == start ? 0 : NONE);
-    });
-  }
-
-  /// Scans for a sequence gap; `first` is the expected first sequence, or -1 to accept any.
-  private long findGap(KafkaConsumer<byte[], byte[]> consumer, long from, long last, long first) {
-    long expected = first;
-    consumer.seek(partition, from);
-    while (consumer.position(partition) <= last) {
-      for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
-        if (record.offset() > last || !isValid(record)) {
-          continue;
-        }
-        long sequence = WriterEpoch.sequenceOf(record.headers());
-        if (sequence == NONE) {
-          return NONE;
-        }
-        if (expected != NONE && sequence != expected) {
-          return record.offset();
-        }
-        expected = sequence + 1;
+      if (expected != NONE && record.sequence != expected) {
+        return record.offset;
       }
+      expected = record.sequence + 1;
     }
     return NONE;
+  }
+
+  /// The valid records in `[low, end)`. Kafka reads only forwards, so `low` moves back in windows.
+  private final class BackwardScan {
+    private final TreeMap<Long, Header> records = new TreeMap<>();
+    private final long begin;
+    private final long end;
+    private long low;
+
+    BackwardScan(long begin, long end) {
+      this.begin = begin;
+      this.end = end;
+      this.low = end;
+    }
+
+    @Nullable Header lastBefore(long offset) {
+      for (long step = FIRST_STEP_BACK;
+          records.lowerEntry(offset) == null && low > begin;
+          step = Math.min(step * 8, MAX_STEP_BACK)) {
+        extendTo(Math.max(begin, low - step));
+      }
+      Map.Entry<Long, Header> entry = records.lowerEntry(offset);
+      return entry == null ? null : entry.getValue();
+    }
+
+    Collection<Header> from(long offset) {
+      extendTo(offset);
+      return records.tailMap(offset).values();
+    }
+
+    /// Returns the offset of the first valid record, which must exist.
+    long first() {
+      return low == begin ? records.firstKey() : findFirst(begin, end);
+    }
+
+    private void extendTo(long offset) {
+      if (offset < low) {
+        low = withConsumer(consumer -> readWindow(consumer, offset));
+      }
+    }
+
+    private long readWindow(KafkaConsumer<byte[], byte[]> consumer, long offset) {
+      consumer.seek(partition, offset);
+      while (consumer.position(partition) < low) {
+        for (ConsumerRecord<byte[], byte[]> record : consumers.pollOrTimeOut(consumer, partition)) {
+          if (record.offset() < low && isValid(record)) {
+            records.put(
+                record.offset(),
+                new Header(
+                    record.offset(),
+                    WriterEpoch.sequenceOf(record.headers()),
+                    WriterEpoch.acknowledgedBefore(record.headers())));
+          }
+        }
+      }
+      return offset;
+    }
   }
 
   private long withConsumer(ToLongFunction<KafkaConsumer<byte[], byte[]>> lookup) {
-    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(/* readCommitted= */ false)) {
-      consumer.assign(List.of(partition));
-      return lookup.applyAsLong(consumer);
+    try {
+      return consumers.with(partition, lookup::applyAsLong);
     } catch (KafkaException e) {
       throw WalErrors.ioFailed(pchannel, "cannot be read", e);
     }
-  }
-
-  private long lastIn(KafkaConsumer<byte[], byte[]> consumer, long from, long to) {
-    long found = NONE;
-    consumer.seek(partition, from);
-    while (consumer.position(partition) < to) {
-      for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
-        if (record.offset() < to && isValid(record)) {
-          found = record.offset();
-        }
-      }
-    }
-    return found;
   }
 
   private boolean isValid(ConsumerRecord<byte[], byte[]> record) {

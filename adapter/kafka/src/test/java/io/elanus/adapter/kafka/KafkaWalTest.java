@@ -277,6 +277,23 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
+  void opensManyLogsConcurrentlyAndReadsEachOnesRecords() {
+    for (int term = 1; term <= 2; term++) {
+      List<CompletableFuture<WalLog>> opening = new ArrayList<>();
+      for (int i = 0; i < 8; i++) {
+        opening.add(wal.open(channel(i), term, WalOpenOptions.DEFAULT));
+      }
+      for (CompletableFuture<WalLog> each : opening) {
+        WalLog log = await(each);
+        String name = log.pchannel().name();
+        await(append(log, name));
+
+        assertThat(readAll(log, MessageId.NONE)).hasSize(term).containsOnly(name);
+      }
+    }
+  }
+
+  @Test
   void isReachableWhileBrokerIsUp() {
     await(wal.checkReachable(Duration.ofSeconds(WAIT_S)));
   }

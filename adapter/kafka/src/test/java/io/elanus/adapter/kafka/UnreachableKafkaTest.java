@@ -32,7 +32,8 @@ class UnreachableKafkaTest {
           Settings.of(
               Map.of("kafka.brokerList", "127.0.0.1:1", "elanus.kafka.requestTimeout", "1s")));
 
-  private final KafkaClientFactory clients = new KafkaClientFactory(CONFIG);
+  private final ConsumerPool consumers =
+      new ConsumerPool(new KafkaClientFactory(CONFIG), CONFIG.requestTimeout());
 
   private static void assertFailsRetriably(ThrowingCallable read) {
     assertThatExceptionOfType(DbException.class)
@@ -45,16 +46,16 @@ class UnreachableKafkaTest {
 
   @Test
   void offsetLookupsFailRetriably() {
-    OffsetFinder offsets = new OffsetFinder(clients, CHANNEL, EPOCHS);
+    OffsetFinder offsets = new OffsetFinder(consumers, CHANNEL, EPOCHS);
 
     assertFailsRetriably(offsets::logStartOffset);
     assertFailsRetriably(() -> offsets.findFirst(0, 5));
-    assertFailsRetriably(() -> offsets.findLast(0, 5));
+    assertFailsRetriably(() -> offsets.findBounds(0, 5));
   }
 
   @Test
   void readsFailRetriably() {
-    try (KafkaReader reader = new KafkaReader(clients, CHANNEL, EPOCHS, 0, () -> 5)) {
+    try (KafkaReader reader = new KafkaReader(consumers, CHANNEL, EPOCHS, 0, () -> 5)) {
       assertFailsRetriably(() -> reader.readBatch(1));
     }
   }
