@@ -1,11 +1,14 @@
 package io.elanus.server.cluster;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.role.coord.balance.ChannelAssignment;
@@ -14,6 +17,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,16 +25,27 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Routes each WAL call to the StreamingNode that owns its PChannel. While a channel is being
-/// reassigned, calls fail with the retriable `CHANNEL_NOT_AVAILABLE`.
+/// reassigned, calls fail with a retriable error.
+///
+/// If an append fails because the owner is unreachable, the failure is held back until the channel
+/// is reassigned, for up to a second. The caller's backoff thus stays short during a failover, and
+/// its retry follows the reassignment promptly. The router itself never repeats a call.
 ///
 /// Thread-safe: readers see immutable snapshots.
 public final class ChannelRouter implements StreamingService, AutoCloseable {
+  private static final Duration MAX_HOLD = Duration.ofSeconds(1);
+
+  /// An assignment, and the signal that a later one has replaced it.
+  private record Route(ChannelAssignment assignment, Cancellation superseded) {}
+
+  private final Threads threads;
   private final ServiceRegistry<StreamingService> nodes;
   private final PrefixWatcher watcher;
-  private volatile Map<PChannel, ChannelAssignment> owners = Map.of();
+  private volatile Map<PChannel, Route> routes = Map.of();
 
   public ChannelRouter(
       MetaStore meta, Threads threads, Loop loop, ServiceRegistry<StreamingService> nodes) {
+    this.threads = threads;
     this.nodes = nodes;
     this.watcher = new PrefixWatcher(meta, threads, loop, ChannelAssignment.PREFIX, this::onChange);
   }
@@ -41,31 +56,77 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   }
 
   private void onChange(Map<String, KeyValue> entries) {
-    TreeMap<PChannel, ChannelAssignment> updated = new TreeMap<>();
+    Map<PChannel, Route> before = routes;
+    TreeMap<PChannel, Route> updated = new TreeMap<>();
+    List<Route> replaced = new ArrayList<>();
     for (KeyValue entry : entries.values()) {
       ChannelAssignment assignment = WireJson.read(entry.value(), ChannelAssignment.class);
-      updated.put(assignment.pchannel(), assignment);
+      Route route = before.get(assignment.pchannel());
+      if (route != null && !route.assignment.equals(assignment)) {
+        replaced.add(route);
+        route = null;
+      }
+      updated.put(
+          assignment.pchannel(), route == null ? new Route(assignment, new Cancellation()) : route);
     }
-    owners = updated;
+    routes = updated;
+    replaced.forEach(route -> route.superseded.cancel(notAvailable(route.assignment.pchannel())));
+  }
+
+  private static DbException notAvailable(PChannel pchannel) {
+    return DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", pchannel);
   }
 
   /// Returns a client for the channel's current owner. Throws if it is unassigned or its owner has
   /// left.
   private StreamingService owner(PChannel pchannel) {
-    ChannelAssignment assignment = owners.get(pchannel);
-    if (assignment == null) {
-      throw DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", pchannel);
+    Route route = routes.get(pchannel);
+    if (route == null) {
+      throw notAvailable(pchannel);
     }
-    return nodes.node(assignment.node());
+    return nodes.node(route.assignment.node());
   }
 
   @Override
   public CompletableFuture<AppendResponse> append(CallContext context, AppendRequest request) {
+    PChannel pchannel = request.vchannel().pchannel();
+    Route route = routes.get(pchannel);
+    CompletableFuture<AppendResponse> response;
     try {
-      return owner(request.vchannel().pchannel()).append(context, request);
+      response = owner(pchannel).append(context, request);
     } catch (DbException e) {
-      return CompletableFuture.failedFuture(e);
+      response = CompletableFuture.failedFuture(e);
     }
+    return response.exceptionallyCompose(failure ->
+        route != null && Futures.unwrap(failure) instanceof DbException e && isUnreachable(e)
+            ? hold(route, context, e)
+            : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean isUnreachable(DbException error) {
+    return switch (error.code()) {
+      case NODE_NOT_FOUND, NODE_NOT_AVAILABLE, NODE_OFFLINE -> true;
+      default -> false;
+    };
+  }
+
+  /// Fails with `error` once `route` is superseded, leaving the caller time for a retry.
+  private <T> CompletableFuture<T> hold(Route route, CallContext context, DbException error) {
+    CompletableFuture<T> held = new CompletableFuture<>();
+    Duration half = context.deadline().remaining(threads.clock()).dividedBy(2);
+    Timers.Cancellable timer =
+        threads
+            .timers()
+            .after(
+                half.compareTo(MAX_HOLD) < 0 ? half : MAX_HOLD,
+                Runnable::run,
+                () -> held.completeExceptionally(error));
+    Cancellation.Registration registration =
+        route.superseded.onCancel(_ -> held.completeExceptionally(error));
+    return held.whenComplete((_, _) -> {
+      timer.cancel();
+      registration.close();
+    });
   }
 
   @Override

@@ -18,7 +18,9 @@ import io.elanus.role.streaming.recovery.RecoveryStore.Checkpoint;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.tail.ChannelTail;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,13 +90,15 @@ final class OwnedChannel {
             node.storage()
                 .wal()
                 .open(pchannel, term, new WalOpenOptions(stored.state().position()))
-                .thenCompose(log ->
-                    node.memory()
-                        .logReads()
-                        .run(
-                            LogReplay.BATCH_BYTES,
-                            node.threads().blocking("streaming/open/" + pchannel),
-                            () -> recover(node, store, stored, log, startNanos))));
+                .thenCompose(log -> {
+                  Executor executor = node.threads().blocking("streaming/open/" + pchannel);
+                  Supplier<OwnedChannel> recovery =
+                      () -> recover(node, store, stored, log, startNanos);
+                  // After a handover there is nothing to replay, so no need to queue behind reads.
+                  return log.lastId().isAfter(stored.state().position())
+                      ? node.memory().logReads().run(LogReplay.BATCH_BYTES, executor, recovery)
+                      : CompletableFuture.supplyAsync(recovery, executor);
+                }));
   }
 
   private static OwnedChannel recover(

@@ -72,20 +72,20 @@ final class RecoveryCheckpointer {
 
   private void onTimer() {
     if (running == null || running.isDone()) {
-      running = checkpoint();
+      running = logFailure(persistState().thenComposeAsync(_ -> truncate(), loop));
     }
   }
 
-  /// Takes a checkpoint. The future never fails: errors are logged and the next checkpoint retries.
-  CompletableFuture<Void> checkpoint() {
-    return sequencer
-        .stateSince(persistedVersion)
-        .thenComposeAsync(this::persist, loop)
-        .thenComposeAsync(_ -> truncate(), loop)
-        .exceptionally(e -> {
-          onFailure(e.getCause() == null ? e : e.getCause());
-          return null;
-        });
+  private CompletableFuture<Void> persistState() {
+    return sequencer.stateSince(persistedVersion).thenComposeAsync(this::persist, loop);
+  }
+
+  /// Returns a future that never fails: errors are logged and the next checkpoint retries.
+  private CompletableFuture<Void> logFailure(CompletableFuture<Void> checkpoint) {
+    return checkpoint.exceptionally(e -> {
+      onFailure(e.getCause() == null ? e : e.getCause());
+      return null;
+    });
   }
 
   private void onFailure(Throwable cause) {
@@ -126,14 +126,17 @@ final class RecoveryCheckpointer {
     return a.isAfter(b) ? b : a;
   }
 
-  /// Stops the timer and attempts a final checkpoint, after which the future completes.
+  /// Stops the timer and attempts a final checkpoint, after which the future completes. Truncation
+  /// is left to the next owner, which is waiting.
   CompletableFuture<Void> close() {
     timer.cancel();
     CompletableFuture<Void> last = new CompletableFuture<>();
     loop.execute(() -> {
       CompletableFuture<Void> before =
           running == null ? CompletableFuture.completedFuture(null) : running;
-      before.thenComposeAsync(_ -> checkpoint(), loop).whenComplete((_, _) -> last.complete(null));
+      before
+          .thenComposeAsync(_ -> logFailure(persistState()), loop)
+          .whenComplete((_, _) -> last.complete(null));
     });
     return last.thenRun(loop::close);
   }

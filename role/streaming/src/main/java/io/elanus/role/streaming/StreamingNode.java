@@ -8,6 +8,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.time.Timers;
 import io.elanus.base.trace.Span;
 import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
@@ -19,6 +20,7 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TxnService;
 import io.elanus.wire.service.WalTail;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +43,10 @@ import org.slf4j.LoggerFactory;
 public final class StreamingNode implements StreamingService, TxnService, WalTail, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
+  private static final Duration WAL_CHECK_TIMEOUT = Duration.ofSeconds(3);
+
+  /// How long a call waits for its channel to open before it is rejected.
+  private static final Duration MAX_OPEN_WAIT = Duration.ofSeconds(1);
 
   private final ChannelDeps channelDeps;
   private final Object lock = new Object();
@@ -51,6 +57,11 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   @GuardedBy("lock")
   private final TreeMap<PChannel, Slot> slots = new TreeMap<>();
 
+  /// The highest term of each channel that the coordinator has closed. It may have assigned the
+  /// channel to another node since, so a delayed call must not open it here.
+  @GuardedBy("lock")
+  private final TreeMap<PChannel, Long> revokedTerms = new TreeMap<>();
+
   @GuardedBy("lock")
   private boolean closed;
 
@@ -60,6 +71,13 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   /// Creates a node that owns no PChannel until the coordinator calls [#open].
   public StreamingNode(StreamingDeps deps) {
     this.channelDeps = ChannelDeps.of(deps);
+  }
+
+  /// Returns whether no channel is open, opening or closing.
+  public boolean isIdle() {
+    synchronized (lock) {
+      return slots.isEmpty();
+    }
   }
 
   // ---- StreamingService
@@ -74,6 +92,10 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
       if (closed) {
         return CompletableFuture.failedFuture(notAvailable(pchannel, "the node is closing"));
       }
+      if (isRevoked(request)) {
+        return CompletableFuture.failedFuture(
+            notAvailable(pchannel, "term " + request.term() + " was revoked"));
+      }
       if (previous != null && previous.term() > request.term()) {
         return CompletableFuture.failedFuture(
             notAvailable(pchannel, "it is open at the later term " + previous.term()));
@@ -87,6 +109,12 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
         .thenCompose(_ -> OwnedChannel.open(channelDeps, pchannel, request.term()))
         .whenComplete((channel, failure) -> finishOpening(request, opening, channel, failure));
     return opening.thenApply(channel -> opened(pchannel, channel));
+  }
+
+  @GuardedBy("lock")
+  private boolean isRevoked(OpenChannel request) {
+    Long revoked = revokedTerms.get(request.pchannel());
+    return revoked != null && revoked >= request.term();
   }
 
   private static ChannelOpened opened(PChannel pchannel, OwnedChannel channel) {
@@ -118,14 +146,17 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     boolean stillAssigned;
     synchronized (lock) {
       Slot current = slots.get(pchannel);
-      stillAssigned = !closed && current != null && current.term() == request.term();
+      stillAssigned =
+          !closed && current != null && current.term() == request.term() && !isRevoked(request);
       if (stillAssigned) {
         serving.put(pchannel, channel);
       }
     }
     if (!stillAssigned) {
-      channel.close("it is no longer assigned to this node");
-      opening.completeExceptionally(notAvailable(pchannel, "it was closed while opening"));
+      channel
+          .close("it is no longer assigned to this node")
+          .whenComplete((_, _) ->
+              opening.completeExceptionally(notAvailable(pchannel, "it was closed while opening")));
       return;
     }
     channel.sequencer().closed().thenAccept(reason -> onChannelClosed(request, channel, reason));
@@ -173,6 +204,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   public CompletableFuture<Done> close(CallContext context, CloseChannel request) {
     Slot slot;
     synchronized (lock) {
+      revokedTerms.merge(request.pchannel(), request.term(), Math::max);
       slot = slots.get(request.pchannel());
       if (slot == null || slot.term() > request.term()) {
         return CompletableFuture.completedFuture(Done.INSTANCE);
@@ -190,12 +222,21 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   @Override
   public CompletableFuture<OpenChannels> openChannels(
       CallContext context, FindOpenChannels request) {
+    return request.checkWal()
+        ? channelDeps.storage().wal().checkReachable(WAL_CHECK_TIMEOUT).thenApply(_ -> served())
+        : CompletableFuture.completedFuture(served());
+  }
+
+  private OpenChannels served() {
     List<ServedChannel> open = new ArrayList<>();
     serving.forEach((pchannel, channel) ->
         open.add(
             new ServedChannel(
-                new OpenChannel(pchannel, channel.term()), channel.sequencer().lastTick())));
-    return CompletableFuture.completedFuture(new OpenChannels(open));
+                new OpenChannel(pchannel, channel.term()),
+                channel.sequencer().lastTick(),
+                channel.sequencer().vchannelCount(),
+                channel.sequencer().appendedBytes())));
+    return new OpenChannels(open);
   }
 
   @Override
@@ -211,9 +252,37 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
       VChannel vchannel, Function<OwnedChannel, CompletableFuture<T>> call) {
     PChannel pchannel = vchannel.pchannel();
     OwnedChannel channel = serving.get(pchannel);
-    return channel == null
-        ? CompletableFuture.failedFuture(notAvailable(pchannel, "this node does not own it"))
-        : call.apply(channel);
+    return channel == null ? whenOpen(pchannel).thenCompose(call) : call.apply(channel);
+  }
+
+  /// Waits briefly for a channel that is opening, so that its writers resume without a backoff.
+  private CompletableFuture<OwnedChannel> whenOpen(PChannel pchannel) {
+    Slot slot;
+    synchronized (lock) {
+      slot = slots.get(pchannel);
+    }
+    CompletableFuture<Boolean> waited = new CompletableFuture<>();
+    if (slot == null) {
+      waited.complete(true);
+    } else {
+      Timers.Cancellable timer =
+          channelDeps
+              .threads()
+              .timers()
+              .after(MAX_OPEN_WAIT, Runnable::run, () -> waited.complete(true));
+      slot.channel()
+          .whenComplete((_, _) -> {
+            timer.cancel();
+            waited.complete(true);
+          });
+    }
+    return waited.thenApply(_ -> {
+      OwnedChannel channel = serving.get(pchannel);
+      if (channel == null) {
+        throw notAvailable(pchannel, "this node does not own it");
+      }
+      return channel;
+    });
   }
 
   @Override

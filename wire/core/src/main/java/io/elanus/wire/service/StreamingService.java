@@ -26,7 +26,10 @@ public interface StreamingService {
   ///   term is stale.
   CompletableFuture<ChannelOpened> open(CallContext context, OpenChannel request);
 
-  /// Gives up a PChannel. Does nothing if it is not open here or is open under a higher term.
+  /// Gives up a PChannel: rejects new appends, completes those in flight and persists a checkpoint.
+  /// Does nothing to a channel that is open under a higher term. Idempotent.
+  ///
+  /// @return completes once this node neither serves nor can open the channel under these terms
   CompletableFuture<Done> close(CallContext context, CloseChannel request);
 
   /// Lists the PChannels that this node currently serves.
@@ -66,10 +69,19 @@ public interface StreamingService {
   record ChannelOpened(PChannel pchannel, HybridTs lastTick) {}
 
   /// Requests the node's channel assignments.
-  record FindOpenChannels() {}
+  ///
+  /// @param checkWal whether to fail unless the node can reach the WAL's storage backend
+  record FindOpenChannels(boolean checkWal) {
+    public static final FindOpenChannels ALL = new FindOpenChannels(/* checkWal= */ false);
+  }
 
-  /// The assignment of a served `channel` and its highest time tick, `lastTick`.
-  record ServedChannel(OpenChannel channel, HybridTs lastTick) {}
+  /// The status of a served channel.
+  ///
+  /// @param channel its assignment
+  /// @param lastTick its highest time tick
+  /// @param vchannels the number of shards on it
+  /// @param appendedBytes the bytes appended since it was opened
+  record ServedChannel(OpenChannel channel, HybridTs lastTick, int vchannels, long appendedBytes) {}
 
   /// All `channels` that a node serves.
   record OpenChannels(List<ServedChannel> channels) {

@@ -2,54 +2,63 @@ package io.elanus.role.coord.balance;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
-import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.balance.BalancePolicy.ChannelLoad;
+import io.elanus.role.coord.balance.Channel.State;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.StreamingService.CloseChannel;
 import io.elanus.wire.service.StreamingService.FindOpenChannels;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.elanus.wire.service.StreamingService.OpenChannels;
 import io.elanus.wire.service.StreamingService.ServedChannel;
+import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Assigns each PChannel to the StreamingNode with the fewest channels (rules W-01, W-02).
+/// Keeps every PChannel assigned to one StreamingNode (rules W-01, W-02, W-15). The protocol is
+/// described in docs/internals/channel-assignment.md.
 ///
 /// A channel's *term* is the epoch of its assignment, like Kafka's leader epoch.
 ///
 /// | from | to | when |
 /// | --- | --- | --- |
-/// | UNINITIALIZED | ASSIGNED | its owner under the previous coordinator still serves it |
-/// | UNINITIALIZED, UNAVAILABLE | ASSIGNING | an owner and a higher term are chosen |
-/// | ASSIGNING | ASSIGNED | the node confirms that the WAL is open |
-/// | ASSIGNING | UNAVAILABLE | persisting fails, or the node rejects the term or leaves |
-/// | ASSIGNED | UNAVAILABLE | the node leaves or stops serving the channel |
+/// | UNAVAILABLE | PERSISTING | an owner and a higher term are chosen |
+/// | PERSISTING | OPENING | they are durable |
+/// | OPENING | ASSIGNED | the owner confirms that the WAL is open |
+/// | UNINITIALIZED | ASSIGNED | the stored owner serves the channel, or is live but silent |
+/// | UNINITIALIZED, OPENING, ASSIGNED | RELEASING | the owner cannot or should not serve it |
+/// | RELEASING | UNAVAILABLE | the owner confirms that it has closed the channel |
+/// | all but PERSISTING | UNAVAILABLE | the owner's session has ended |
 ///
 /// A new term is published to the TSO, then persisted, and only then sent to the node. The previous
 /// owner therefore gets no more time ticks by the time the new owner can write.
@@ -59,85 +68,60 @@ import org.slf4j.LoggerFactory;
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
   private static final int MAILBOX_CAPACITY = 65_536;
-  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
-  private static final Duration NO_NODE_DELAY = Duration.ofMillis(50);
-  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /// How long adoption and [#views] wait for a node to report its channels.
+  private static final Duration REPORT_WAIT = Duration.ofMillis(500);
+
+  /// Lets nodes that start together be balanced in one round.
+  private static final Duration MAX_SETTLE_TIME = Duration.ofSeconds(1);
 
   /// Stays below etcd's limit of 128 operations per transaction.
   private static final int MAX_CHANNELS_PER_TXN = 100;
 
   private static final ExponentialBackoff BACKOFF =
-      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(5));
+      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(500));
 
-  enum ChannelState {
-    /// Not yet examined by this coordinator.
-    UNINITIALIZED,
-    /// The assignment is being persisted or the WAL is being opened.
-    ASSIGNING,
-    /// The owner serves the channel.
-    ASSIGNED,
-    /// The channel needs a new assignment.
-    UNAVAILABLE;
-
-    private boolean canTransitionTo(ChannelState next) {
-      return switch (this) {
-        case UNINITIALIZED -> next == ASSIGNING || next == ASSIGNED;
-        case UNAVAILABLE -> next == ASSIGNING;
-        case ASSIGNING -> next == ASSIGNED || next == UNAVAILABLE;
-        case ASSIGNED -> next == UNAVAILABLE;
-      };
-    }
-  }
-
-  private static final class Channel {
-    final PChannel pchannel;
-    ChannelState state = ChannelState.UNINITIALIZED;
-    @Nullable NodeId node;
-    long term;
-    int failedOpens;
-
-    Channel(PChannel pchannel) {
-      this.pchannel = pchannel;
-    }
-
-    OpenChannel openRequest() {
-      return new OpenChannel(pchannel, term);
-    }
-
-    void transitionTo(ChannelState next) {
-      Invariant.check(
-          state.canTransitionTo(next),
-          "illegal transition of channel %s from %s to %s",
-          pchannel,
-          state,
-          next);
-      state = next;
-    }
-  }
+  /// The delay before reopening a WAL that is corrupt or has a newer format.
+  private static final Duration UNREADABLE_DELAY = Duration.ofSeconds(5);
 
   private final CoordinatorDeps.Environment runtime;
-  private final ServiceRegistry<StreamingService> nodes;
+  private final CoordConfig.Channels config;
+  private final ServiceRegistry<StreamingService> registry;
   private final FencedStore store;
   private final ChannelTerms terms;
   private final Loop loop;
-  private final List<PChannel> pchannels;
+  private final Executor onLoop;
+  private final Duration settleTime;
+  private final StreamingNodes nodes;
+  private final ChannelBalancer balancer;
+  private final List<PChannel> pchannels = new ArrayList<>();
   private final TreeMap<PChannel, Channel> channels = new TreeMap<>();
   private final ConcurrentSkipListMap<PChannel, NodeId> owners = new ConcurrentSkipListMap<>();
+  private final AtomicBoolean reconcileQueued = new AtomicBoolean();
+  private final List<Timers.Cancellable> timers = new ArrayList<>();
+  private boolean ownersDirty;
   private volatile CompletableFuture<Void> ready = new CompletableFuture<>();
   private volatile boolean closed;
-  private Timers.@Nullable Cancellable checkTimer;
   private volatile Runnable ownersChanged = () -> {};
 
   public ChannelAssigner(CoordinatorDeps deps, FencedStore store, ChannelTerms terms) {
     this.runtime = deps.runtime();
-    this.nodes = deps.nodes().streaming();
+    this.config = deps.config().channels();
+    this.registry = deps.nodes().streaming();
     this.store = store;
     this.terms = terms;
     this.loop = runtime.threads().loop("coord/balance", MAILBOX_CAPACITY);
-    this.pchannels = new ArrayList<>();
-    for (int i = 0; i < deps.config().channels().count(); i++) {
-      pchannels.add(PChannel.of(deps.config().channels().prefix(), i));
+    this.onLoop = LoopTimeouts.unlessClosed(loop);
+    Duration interval = config.balanceInterval();
+    this.settleTime = interval.compareTo(MAX_SETTLE_TIME) < 0 ? interval : MAX_SETTLE_TIME;
+    this.nodes = new StreamingNodes(registry, runtime.threads(), loop, settleTime);
+    this.balancer =
+        new ChannelBalancer(
+            config, channels, nodes, runtime.threads().clock(), onLoop, this::release);
+    for (int i = 0; i < config.count(); i++) {
+      pchannels.add(PChannel.of(config.prefix(), i));
     }
   }
 
@@ -149,87 +133,11 @@ public final class ChannelAssigner implements AutoCloseable {
   /// Loads the stored assignments. Must complete before the TSO starts, so that it rejects stale
   /// terms.
   public CompletableFuture<Void> load() {
-    return store.prefix(ChannelAssignment.PREFIX).thenAcceptAsync(this::load, loop);
-  }
-
-  /// Starts assigning in the background. Use [#whenReady] to wait for the result.
-  public CompletableFuture<Void> start() {
-    return CompletableFuture.runAsync(
-        () -> {
-          checkTimer =
-              runtime
-                  .threads()
-                  .timers()
-                  .every(CHECK_INTERVAL, LoopTimeouts.unlessClosed(loop), this::checkNodes);
-          adoptServedChannels();
-        },
-        loop);
-  }
-
-  /// Keeps the owner and term of channels that are still served, and assigns the rest.
-  private void adoptServedChannels() {
-    pollNodes()
-        .thenAcceptAsync(
-            served -> {
-              List<Channel> unassigned = new ArrayList<>();
-              for (Channel channel : channels.values()) {
-                NodeId node = channel.node;
-                if (node != null && lastTick(served.get(node), channel.openRequest()) != null) {
-                  onOpened(channel, node);
-                } else {
-                  unassigned.add(channel);
-                }
-              }
-              assign(unassigned);
-            },
-            LoopTimeouts.unlessClosed(loop));
-  }
-
-  /// Returns the channels that each node serves, omitting nodes that do not respond in time.
-  private CompletableFuture<Map<NodeId, List<ServedChannel>>> pollNodes() {
-    Map<NodeId, List<ServedChannel>> served = new ConcurrentSkipListMap<>();
-    List<CompletableFuture<?>> polls = new ArrayList<>();
-    Deadline deadline = Deadline.after(runtime.clock(), POLL_TIMEOUT);
-    CallContext context = new CallContext(deadline, "channels");
-    for (NodeId node : nodes.nodes()) {
-      CompletableFuture<OpenChannels> response;
-      try {
-        response = nodes.node(node).openChannels(context, new FindOpenChannels());
-      } catch (RuntimeException e) {
-        continue; // The node left after the list was read.
-      }
-      polls.add(
-          LoopTimeouts.withDeadline(
-                  deadline, runtime.threads(), LoopTimeouts.unlessClosed(loop), response)
-              .handle(
-                  (open, failure) -> failure == null ? served.put(node, open.channels()) : null));
-    }
-    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new)).thenApply(_ -> served);
-  }
-
-  /// Returns the last time tick of `channel`, or null if it is not served under that term.
-  private static @Nullable HybridTs lastTick(
-      @Nullable List<ServedChannel> served, OpenChannel channel) {
-    for (ServedChannel candidate : served == null ? List.<ServedChannel>of() : served) {
-      if (candidate.channel().equals(channel)) {
-        return candidate.lastTick();
-      }
-    }
-    return null;
-  }
-
-  /// Polls the StreamingNodes and returns the status of every channel in name order.
-  public CompletableFuture<List<ChannelView>> views() {
-    return pollNodes()
-        .thenApplyAsync(
-            served -> channels.values().stream().map(channel -> view(channel, served)).toList(),
-            loop);
-  }
-
-  private static ChannelView view(Channel channel, Map<NodeId, List<ServedChannel>> served) {
-    NodeId node = channel.state == ChannelState.ASSIGNED ? channel.node : null;
-    HybridTs tick = node == null ? null : lastTick(served.get(node), channel.openRequest());
-    return new ChannelView(channel.pchannel, node, channel.term, tick);
+    // The refresh ensures that a stored owner is missing from the members only if it has left.
+    return store
+        .prefix(ChannelAssignment.PREFIX)
+        .thenAcceptAsync(this::load, loop)
+        .thenCompose(_ -> registry.refresh());
   }
 
   private void load(RangeResult stored) {
@@ -243,210 +151,355 @@ public final class ChannelAssigner implements AutoCloseable {
     }
   }
 
+  /// Starts assigning in the background. Use [#whenReady] to wait for the result.
+  public CompletableFuture<Void> start() {
+    return CompletableFuture.runAsync(
+        () -> {
+          Timers scheduler = runtime.threads().timers();
+          registry.onChange(this::requestReconcile);
+          timers.add(scheduler.every(POLL_INTERVAL, onLoop, this::poll));
+          timers.add(scheduler.every(config.balanceInterval(), onLoop, balancer::balance));
+          timers.add(scheduler.after(REPORT_WAIT, onLoop, this::adoptFromSilentOwners));
+          poll();
+        },
+        loop);
+  }
+
   /// Returns a future that completes when every channel is assigned. After a channel loses its
   /// owner, later calls return a new, incomplete future.
   public CompletableFuture<Void> whenReady() {
     return ready;
   }
 
-  /// Returns the node that serves `pchannel`, or null while it is unassigned.
+  /// Returns the node that serves `pchannel`, or null while it is changing owners.
   public @Nullable NodeId owner(PChannel pchannel) {
     return owners.get(pchannel);
   }
 
-  /// Sets the listener that runs on this assigner's event loop whenever a channel gets an owner.
+  /// Sets the listener that runs on this assigner's event loop, without delay, after [#owner] has
+  /// changed for any channel.
   public void onOwnersChanged(Runnable listener) {
     ownersChanged = listener;
   }
 
-  /// Assigns the channels in batches, waiting for a StreamingNode if none is alive.
-  private void assign(List<Channel> unassigned) {
-    if (closed || unassigned.isEmpty()) {
-      return;
+  /// Polls the owners and returns the status of every channel in name order.
+  public CompletableFuture<List<ChannelView>> views() {
+    Map<OpenChannel, HybridTs> ticks = new ConcurrentHashMap<>();
+    List<CompletableFuture<?>> polls = new ArrayList<>();
+    for (NodeId node : new TreeSet<>(owners.values())) {
+      polls.add(
+          nodes
+              .call(
+                  node,
+                  REPORT_WAIT,
+                  (client, context) -> client.openChannels(context, FindOpenChannels.ALL))
+              .thenAccept(open ->
+                  open.channels().forEach(each -> ticks.put(each.channel(), each.lastTick()))));
     }
-    List<NodeId> liveNodes = nodes.nodes();
-    if (liveNodes.isEmpty()) {
-      schedule(NO_NODE_DELAY, () -> assign(unassigned));
-      return;
-    }
-    for (int from = 0; from < unassigned.size(); from += MAX_CHANNELS_PER_TXN) {
-      assign(
-          unassigned.subList(from, Math.min(unassigned.size(), from + MAX_CHANNELS_PER_TXN)),
-          liveNodes);
+    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new))
+        .handleAsync(
+            (_, _) -> channels.values().stream().map(channel -> view(channel, ticks)).toList(),
+            loop);
+  }
+
+  private ChannelView view(Channel channel, Map<OpenChannel, HybridTs> ticks) {
+    return new ChannelView(
+        channel.pchannel, owner(channel.pchannel), channel.term, ticks.get(channel.openRequest()));
+  }
+
+  // ---- Following the members
+
+  private void requestReconcile() {
+    if (reconcileQueued.compareAndSet(false, true)) {
+      loop.post(
+          () -> {
+            reconcileQueued.set(false);
+            reconcile();
+          },
+          runtime.threads().timers());
     }
   }
 
-  private void assign(List<Channel> unassigned, List<NodeId> liveNodes) {
-    Txn.Builder txn = Txn.builder();
-    for (Channel channel : unassigned) {
-      channel.transitionTo(ChannelState.ASSIGNING);
-      channel.node = chooseNode(channel, liveNodes);
+  /// Takes channels from nodes that have left or are stopping, and assigns those without an owner.
+  private void reconcile() {
+    if (closed) {
+      return;
+    }
+    if (nodes.update()) {
+      runtime.threads().timers().after(settleTime, onLoop, balancer::balance);
+    }
+    List<NodeId> candidates = nodes.candidates();
+    boolean canDrain = !candidates.isEmpty() && !nodes.isStopping(candidates.getFirst());
+    for (Channel channel : channels.values()) {
+      State state = channel.state();
+      if (state == State.UNAVAILABLE || state == State.PERSISTING) {
+        continue;
+      }
+      if (!nodes.isLive(channel.node)) {
+        transition(channel, State.UNAVAILABLE);
+      } else if (canDrain && state != State.RELEASING && nodes.isStopping(channel.owner())) {
+        release(channel);
+      }
+    }
+    if (!candidates.isEmpty()) {
+      assignUnavailable(candidates);
+    }
+    if (ownersDirty) {
+      ownersDirty = false;
+      ownersChanged.run();
+    }
+  }
+
+  /// Changes the state of a channel, and keeps `owners` and `ready` consistent with it.
+  private void transition(Channel channel, State next) {
+    channel.transitionTo(next);
+    if (next == State.ASSIGNED) {
+      owners.put(channel.pchannel, channel.owner());
+      if (owners.size() == channels.size()) {
+        log.atInfo().addKeyValue("channels", channels.size()).log("all channels are assigned");
+        ready.complete(null);
+      }
+    } else if (owners.remove(channel.pchannel) == null) {
+      return;
+    } else if (ready.isDone()) {
+      ready = new CompletableFuture<>();
+    }
+    ownersDirty = true;
+    requestReconcile();
+  }
+
+  // ---- Polling the owners
+
+  /// Asks each node that has channels what it serves. Other nodes are not polled, so the cost does
+  /// not grow with the cluster.
+  private void poll() {
+    reconcile();
+    Map<NodeId, Map<Channel, Long>> versions = new TreeMap<>();
+    for (Channel channel : channels.values()) {
+      if (channel.state() != State.UNAVAILABLE) {
+        versions
+            .computeIfAbsent(channel.owner(), _ -> new LinkedHashMap<>())
+            .put(channel, channel.version());
+      }
+    }
+    versions.forEach((node, polled) -> {
+      if (polled.keySet().stream().anyMatch(channel -> channel.state() != State.ASSIGNED)) {
+        nodes.evictIfSilent(node);
+      }
+      nodes.poll(node, response -> onReport(polled, response));
+    });
+    balancer.resume();
+  }
+
+  /// Handles a node's report on the channels that have not changed since it was polled.
+  private void onReport(Map<Channel, Long> polled, OpenChannels response) {
+    Map<OpenChannel, ServedChannel> served = new HashMap<>();
+    response.channels().forEach(each -> served.put(each.channel(), each));
+    polled.forEach((channel, version) -> {
+      State state = channel.state();
+      if (!isCurrent(channel, version)
+          || (state != State.ASSIGNED && state != State.UNINITIALIZED)) {
+        return;
+      }
+      ServedChannel report = served.get(channel.openRequest());
+      if (report == null) {
+        release(channel);
+        return;
+      }
+      channel.record(report, runtime.threads().clock().nanoTime());
+      if (state == State.UNINITIALIZED) {
+        transition(channel, State.ASSIGNED);
+      }
+    });
+  }
+
+  /// Presumes that a live owner serves its channels, as no other node may. A later poll corrects
+  /// that if necessary.
+  private void adoptFromSilentOwners() {
+    for (Channel channel : channels.values()) {
+      if (channel.state() == State.UNINITIALIZED) {
+        transition(channel, State.ASSIGNED);
+      }
+    }
+  }
+
+  // ---- Assigning
+
+  private void assignUnavailable(List<NodeId> candidates) {
+    List<Channel> unavailable =
+        channels.values().stream().filter(each -> each.state() == State.UNAVAILABLE).toList();
+    if (unavailable.isEmpty()) {
+      return;
+    }
+    List<ChannelLoad> placed = new ArrayList<>();
+    List<ChannelLoad> unplaced = new ArrayList<>();
+    for (Channel channel : channels.values()) {
+      if (channel.target != null && !candidates.contains(channel.target)) {
+        channel.target = null;
+      }
+      boolean needsNode = channel.state() == State.UNAVAILABLE && channel.target == null;
+      (needsNode ? unplaced : placed).add(channel.load(runtime.threads().clock()));
+    }
+    Map<PChannel, NodeId> chosen = BalancePolicy.place(candidates, placed, unplaced);
+    for (Channel channel : unavailable) {
+      transition(channel, State.PERSISTING);
+      channel.node = channel.target == null ? chosen.get(channel.pchannel) : channel.target;
+      channel.target = null;
       channel.term = Math.max(channel.term, terms.term(channel.pchannel)) + 1;
       terms.raise(channel.pchannel, channel.term);
-      ChannelAssignment assignment =
-          new ChannelAssignment(channel.pchannel, channel.node, channel.term);
-      txn.put(ChannelAssignment.PREFIX + channel.pchannel.name(), WireJson.write(assignment));
+    }
+    log.atInfo().addKeyValue("channels", unavailable.size()).log("assigning channels");
+    for (int from = 0; from < unavailable.size(); from += MAX_CHANNELS_PER_TXN) {
+      int to = Math.min(unavailable.size(), from + MAX_CHANNELS_PER_TXN);
+      persist(unavailable.subList(from, to), /* retries= */ 0);
+    }
+  }
+
+  /// Stores the assignments and then opens the channels. A retry writes the same values, because a
+  /// failed attempt may still take effect.
+  private void persist(List<Channel> batch, int retries) {
+    if (closed) {
+      return;
+    }
+    Txn.Builder txn = Txn.builder();
+    for (Channel channel : batch) {
+      txn.put(
+          ChannelAssignment.PREFIX + channel.pchannel.name(),
+          WireJson.write(new ChannelAssignment(channel.pchannel, channel.owner(), channel.term)));
     }
     store
         .commit(txn)
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure == null) {
-                unassigned.forEach(this::open);
-                return;
-              }
-              unassigned.forEach(channel -> channel.transitionTo(ChannelState.UNAVAILABLE));
-              if (!store.isDeposed()) {
-                log.atWarn()
-                    .setCause(failure)
-                    .log("failed to persist channel assignment, retrying");
-                schedule(BACKOFF.max(), () -> assign(unassigned));
+                batch.forEach(channel -> transition(channel, State.OPENING));
+                batch.forEach(this::open);
+                requestReconcile(); // An owner may have left or started to stop meanwhile.
+              } else if (!store.isDeposed()) {
+                if (isWorthLogging(retries)) {
+                  log.atWarn().setCause(failure).log("failed to persist assignments, retrying");
+                }
+                runtime
+                    .threads()
+                    .timers()
+                    .after(backoff(retries), onLoop, () -> persist(batch, retries + 1));
               }
             },
-            loop);
+            onLoop);
   }
 
-  /// Returns the live node with the fewest other channels. The previous owner wins ties.
-  private NodeId chooseNode(Channel channel, List<NodeId> liveNodes) {
-    Map<NodeId, Integer> load = new TreeMap<>();
-    liveNodes.forEach(node -> load.put(node, 0));
-    for (Channel other : channels.values()) {
-      NodeId node = other.node;
-      if (other != channel && node != null) {
-        load.computeIfPresent(node, (_, count) -> count + 1);
-      }
-    }
-    NodeId best = liveNodes.getFirst();
-    for (NodeId node : liveNodes) {
-      if (load.getOrDefault(node, 0) < load.getOrDefault(best, 0)) {
-        best = node;
-      }
-    }
-    NodeId previous = channel.node;
-    boolean keepsPrevious =
-        previous != null
-            && load.containsKey(previous)
-            && load.getOrDefault(previous, 0) <= load.getOrDefault(best, 0);
-    return keepsPrevious && previous != null ? previous : best;
-  }
-
-  /// Instructs the channel's owner to open the WAL. The assignment must be durable already.
   private void open(Channel channel) {
-    NodeId node = channel.node;
-    if (closed || node == null) {
-      return;
-    }
-    Deadline deadline = Deadline.after(runtime.clock(), OPEN_TIMEOUT);
-    CallContext context = new CallContext(deadline, "open-" + channel.pchannel);
-    CompletableFuture<?> opened;
-    try {
-      opened = nodes.node(node).open(context, channel.openRequest());
-    } catch (RuntimeException e) {
-      opened = CompletableFuture.failedFuture(e);
-    }
-    LoopTimeouts.withDeadline(deadline, runtime.threads(), LoopTimeouts.unlessClosed(loop), opened)
+    long version = channel.version();
+    OpenChannel request = channel.openRequest();
+    nodes
+        .call(channel.owner(), CALL_TIMEOUT, (client, context) -> client.open(context, request))
         .whenCompleteAsync(
             (_, failure) -> {
+              if (!isCurrent(channel, version)) {
+                return;
+              }
               if (failure == null) {
-                onOpened(channel, node);
+                channel.failedOpens = 0;
+                nodes.recordSuccess(channel.owner());
+                transition(channel, State.ASSIGNED);
               } else {
-                onOpenFailed(channel, node, Futures.unwrap(failure));
+                onOpenFailed(channel, WireStatus.classify(failure));
               }
             },
-            loop);
+            onLoop);
   }
 
-  private void onOpened(Channel channel, NodeId node) {
-    channel.transitionTo(ChannelState.ASSIGNED);
-    channel.failedOpens = 0;
-    owners.put(channel.pchannel, node);
-    log.atDebug()
-        .addKeyValue("pchannel", channel.pchannel)
-        .addKeyValue("node", node)
-        .addKeyValue("term", channel.term)
-        .log("channel assigned");
-    boolean allAssigned =
-        channels.values().stream().allMatch(c -> c.state == ChannelState.ASSIGNED);
-    if (allAssigned && !ready.isDone()) {
-      log.atInfo().addKeyValue("channels", channels.size()).log("all channels are assigned");
-      ready.complete(null);
-    }
-    ownersChanged.run();
-  }
-
-  /// Retries with the same term, or makes a new assignment if the node rejected the term or left.
-  private void onOpenFailed(Channel channel, NodeId node, Throwable cause) {
-    if (closed) {
-      return;
-    }
-    log.atWarn()
-        .addKeyValue("pchannel", channel.pchannel)
-        .addKeyValue("node", node)
-        .addKeyValue("term", channel.term)
-        .setCause(cause)
-        .log("failed to open channel, retrying");
-    Duration delay = BACKOFF.jitteredDelay(channel.failedOpens++, runtime.rng());
-    boolean rejected =
-        cause instanceof DbException error && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE;
-    if (rejected || !nodes.nodes().contains(node)) {
-      channel.transitionTo(ChannelState.UNAVAILABLE);
-      schedule(delay, () -> assign(List.of(channel)));
-    } else {
-      schedule(delay, () -> open(channel));
-    }
-  }
-
-  /// Reassigns channels whose owner has left the cluster or no longer serves them.
-  private void checkNodes() {
-    List<NodeId> liveNodes = nodes.nodes();
-    reassign(
-        channels.values().stream()
-            .filter(channel -> channel.state == ChannelState.ASSIGNED)
-            .filter(channel -> channel.node != null && !liveNodes.contains(channel.node))
-            .toList());
-    Map<OpenChannel, Channel> assigned = new LinkedHashMap<>();
-    for (Channel channel : channels.values()) {
-      if (channel.state == ChannelState.ASSIGNED) {
-        assigned.put(channel.openRequest(), channel);
+  /// Repeats the call, unless the term is stale or another node may succeed.
+  private void onOpenFailed(Channel channel, DbException error) {
+    int retries = channel.failedOpens++;
+    logFailure("open", channel, retries, error);
+    switch (error.code()) {
+      case DATA_INTEGRITY, OPERATION_UNSUPPORTED ->
+          retry(channel, UNREADABLE_DELAY, () -> open(channel));
+      case CHANNEL_NOT_AVAILABLE -> retry(channel, backoff(retries), () -> release(channel));
+      // The node may still be replaying the WAL, which a repeated call waits for.
+      case DEADLINE_EXCEEDED, NODE_NOT_AVAILABLE ->
+          retry(channel, backoff(retries), () -> open(channel));
+      default -> {
+        nodes.recordFailure(channel.owner());
+        boolean hasAlternative = !nodes.candidates().contains(channel.owner());
+        retry(
+            channel,
+            backoff(retries),
+            hasAlternative ? () -> release(channel) : () -> open(channel));
       }
     }
-    pollNodes()
-        .thenAcceptAsync(
-            served -> {
-              List<Channel> lost = new ArrayList<>();
-              assigned.forEach((open, channel) -> {
-                NodeId node = channel.node;
-                List<ServedChannel> reported = node == null ? null : served.get(node);
-                // The response is stale for a channel that was reassigned during the poll.
-                boolean unchanged =
-                    channel.state == ChannelState.ASSIGNED && channel.openRequest().equals(open);
-                if (unchanged && reported != null && lastTick(reported, open) == null) {
-                  lost.add(channel);
-                }
-              });
-              reassign(lost);
+  }
+
+  // ---- Releasing
+
+  /// Asks the owner to close the channel, until it confirms or its session ends. Even an owner that
+  /// does not serve the channel must confirm, since a delayed call could still open it there.
+  private void release(Channel channel) {
+    transition(channel, State.RELEASING);
+    sendClose(channel, /* retries= */ 0);
+  }
+
+  private void sendClose(Channel channel, int retries) {
+    long version = channel.version();
+    CloseChannel request = new CloseChannel(channel.pchannel, channel.term);
+    nodes
+        .call(channel.owner(), CALL_TIMEOUT, (client, context) -> client.close(context, request))
+        .whenCompleteAsync(
+            (_, failure) -> {
+              if (!isCurrent(channel, version)) {
+                return;
+              }
+              if (failure == null) {
+                transition(channel, State.UNAVAILABLE);
+                requestReconcile();
+              } else {
+                logFailure("close", channel, retries, WireStatus.classify(failure));
+                retry(channel, backoff(retries), () -> sendClose(channel, retries + 1));
+              }
             },
-            LoopTimeouts.unlessClosed(loop));
+            onLoop);
   }
 
-  private void reassign(List<Channel> lost) {
-    for (Channel channel : lost) {
-      channel.transitionTo(ChannelState.UNAVAILABLE);
-      owners.remove(channel.pchannel);
-    }
-    if (!lost.isEmpty()) {
-      if (ready.isDone()) {
-        ready = new CompletableFuture<>();
-      }
-      log.atInfo()
-          .addKeyValue("channels", lost.size())
-          .log("reassigning channels that lost their owner");
-      assign(lost);
-    }
+  // ---- Retrying
+
+  private boolean isCurrent(Channel channel, long version) {
+    return !closed && !store.isDeposed() && channel.version() == version;
   }
 
-  private void schedule(Duration delay, Runnable step) {
-    runtime.threads().timers().after(delay, LoopTimeouts.unlessClosed(loop), step);
+  private Duration backoff(int retries) {
+    return BACKOFF.jitteredDelay(retries, runtime.rng());
+  }
+
+  /// Runs `step` after `delay`, unless the channel has changed its state by then.
+  private void retry(Channel channel, Duration delay, Runnable step) {
+    long version = channel.version();
+    runtime
+        .threads()
+        .timers()
+        .after(
+            delay,
+            onLoop,
+            () -> {
+              if (isCurrent(channel, version)) {
+                step.run();
+              }
+            });
+  }
+
+  /// Selects the attempts whose number is a power of two, to avoid flooding the log.
+  private static boolean isWorthLogging(int retries) {
+    return Integer.bitCount(retries + 1) == 1;
+  }
+
+  private static void logFailure(String call, Channel channel, int retries, DbException error) {
+    if (isWorthLogging(retries)) {
+      log.atWarn()
+          .addKeyValue("pchannel", channel.pchannel)
+          .addKeyValue("node", channel.node)
+          .addKeyValue("term", channel.term)
+          .log("failed to {} channel, retrying: {}", call, error.getMessage());
+    }
   }
 
   @Override
@@ -454,9 +507,7 @@ public final class ChannelAssigner implements AutoCloseable {
     closed = true;
     try {
       loop.execute(() -> {
-        if (checkTimer != null) {
-          checkTimer.cancel();
-        }
+        timers.forEach(Timers.Cancellable::cancel);
         ready.completeExceptionally(
             DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));
       });

@@ -30,8 +30,11 @@ import org.slf4j.LoggerFactory;
 /// Confined to the broadcaster's event loop.
 final class AppendScheduler {
   private static final Logger log = LoggerFactory.getLogger(AppendScheduler.class);
+
+  /// The maximum is low because it adds to the time for which a channel's failover blocks DDL.
   private static final ExponentialBackoff BACKOFF =
-      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(5));
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(500));
+
   private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
 
   private final BroadcasterDeps deps;

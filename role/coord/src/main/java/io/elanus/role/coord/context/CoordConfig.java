@@ -31,7 +31,7 @@ public record CoordConfig(
         ConfigBinder.bind(PrivilegeGroupConfig.class, settings));
   }
 
-  /// The number and names of PChannels: `<clusterPrefix>-<dmlPrefix>_<i>`.
+  /// The number and the balancing of PChannels, and their names: `<clusterPrefix>-<dmlPrefix>_<i>`.
   public record Channels(
       @Key(
               value = "msgChannel.chanNamePrefix.cluster",
@@ -48,7 +48,40 @@ public record CoordConfig(
               max = "4096",
               defaultValue = "16",
               doc = "Number of PChannels. It may be increased but must not be decreased.")
-          int count) {
+          int count,
+      @Key(
+              value = "streaming.walBalancer.balancePolicy.allowRebalance",
+              defaultValue = "true",
+              doc =
+                  "Whether PChannels move to balance the StreamingNodes. If not, they move only"
+                      + " when their node stops or fails.")
+          boolean allowRebalance,
+      @Key(
+              value = "streaming.walBalancer.triggerInterval",
+              unit = "s",
+              defaultValue = "5s",
+              doc =
+                  "Interval at which the balance of the PChannels is checked. It is also checked"
+                      + " shortly after a StreamingNode joins.")
+          Duration balanceInterval,
+      @Key(
+              value = "streaming.walBalancer.balancePolicy.minRebalanceIntervalThreshold",
+              min = "0",
+              unit = "s",
+              defaultValue = "1m",
+              doc = "Minimum time between two moves of a PChannel because of its load.")
+          Duration cooldown) {
+    /// Creates settings with the default balancing.
+    public Channels(String clusterPrefix, String dmlPrefix, int count) {
+      this(
+          clusterPrefix,
+          dmlPrefix,
+          count,
+          DEFAULT.channels().allowRebalance(),
+          DEFAULT.channels().balanceInterval(),
+          DEFAULT.channels().cooldown());
+    }
+
     /// Returns the common prefix of all PChannel names.
     public String prefix() {
       return clusterPrefix + "-" + dmlPrefix;

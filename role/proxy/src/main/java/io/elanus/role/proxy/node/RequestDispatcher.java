@@ -374,7 +374,13 @@ final class RequestDispatcher implements ProxyApi {
             pipeline.admit(
                 context,
                 QuotaRequest.of(Operation.FLUSH, database, collection),
-                () -> services.data().flush(context, new DataCoordService.FlushCollection(id))));
+                () -> seal(context, new DataCoordService.FlushCollection(id))));
+  }
+
+  /// Retries while a channel of the collection moves. Sealing twice is harmless.
+  private CompletableFuture<DataCoordService.FlushResponse> seal(
+      CallContext context, DataCoordService.FlushCollection request) {
+    return deps.retry().onRoutingError(context, () -> services.data().flush(context, request));
   }
 
   @Override

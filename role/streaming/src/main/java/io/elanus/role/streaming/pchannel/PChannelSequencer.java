@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +81,10 @@ public final class PChannelSequencer {
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private volatile @Nullable Throwable closeReason;
 
+  // Written only on the loop.
+  private volatile int vchannelCount;
+  private final AtomicLong appendedBytes = new AtomicLong();
+
   // The remaining fields are confined to the loop.
   private final ChannelState confirmed;
   private ChannelState working;
@@ -124,6 +129,7 @@ public final class PChannelSequencer {
         new TxnManager(log.term(), services.threads(), config, services.memory(), this::append);
     this.confirmed = deps.channel().recovered();
     this.working = confirmed.copy();
+    this.vchannelCount = confirmed.shards().size();
     this.ticks = new TickWatermark(confirmed.lastTick());
     this.conflicts =
         new WriteConflicts(
@@ -147,6 +153,16 @@ public final class PChannelSequencer {
   /// Returns the confirmed tick: every message up to it is durable or has permanently failed.
   public HybridTs lastTick() {
     return ticks.confirmed();
+  }
+
+  /// Returns the number of shards on the channel.
+  public int vchannelCount() {
+    return vchannelCount;
+  }
+
+  /// Returns the encoded size of all messages that this sequencer has written.
+  public long appendedBytes() {
+    return appendedBytes.get();
   }
 
   /// Returns a future that completes with the cause when the channel stops accepting appends.
@@ -495,6 +511,8 @@ public final class PChannelSequencer {
     } else {
       publisher.publish(units, batch.lastId(), batch.lastTick());
       version++;
+      vchannelCount = confirmed.shards().size();
+      appendedBytes.addAndGet(batch.bytes());
       metrics.recordBatch(batch.size(), batch.bytes());
       sealDue |= closeReason == null && sealer.recordAppend(batch.bytes(), confirmed);
     }

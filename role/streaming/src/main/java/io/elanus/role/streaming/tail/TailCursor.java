@@ -180,7 +180,8 @@ public final class TailCursor implements WalTail.Subscription {
   /// Delivers the next cached units, or starts a log read if they have been evicted.
   private void pump() {
     pumpQueued.set(false);
-    if (cancelled || reading || paused) {
+    // A reader learns that the channel has closed even while it is paused or catching up.
+    if (cancelled || ((reading || paused) && !tail.isClosed())) {
       return;
     }
     switch (tail.nextSlice(this)) {

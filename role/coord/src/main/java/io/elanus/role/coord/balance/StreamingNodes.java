@@ -1,0 +1,182 @@
+package io.elanus.role.coord.balance;
+
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.role.coord.context.LoopTimeouts;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ServiceRegistry;
+import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.StreamingService.FindOpenChannels;
+import io.elanus.wire.service.StreamingService.OpenChannels;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Calls the StreamingNodes, and tracks which of them are live and fit to take channels.
+///
+/// Confined to the event loop of the [ChannelAssigner], except for [#call].
+final class StreamingNodes {
+  private static final Logger log = LoggerFactory.getLogger(StreamingNodes.class);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
+
+  /// How long a node may hold up a channel without responding before it is evicted.
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(10);
+
+  /// How long a node is avoided after consecutive failures.
+  private static final ExponentialBackoff PENALTY =
+      new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(2));
+
+  private static final class Node {
+    final Deadline settledAt;
+    boolean polling;
+
+    /// Set while the latest poll is unanswered.
+    @Nullable Deadline evictAt;
+
+    @Nullable Deadline avoidedUntil;
+    int failures;
+
+    Node(Deadline settledAt) {
+      this.settledAt = settledAt;
+    }
+  }
+
+  private final ServiceRegistry<StreamingService> registry;
+  private final Threads threads;
+  private final Loop loop;
+  private final Duration settleTime;
+  private final TreeMap<NodeId, Node> live = new TreeMap<>();
+
+  /// Creates an empty view. A node takes part in balancing `settleTime` after it was first seen.
+  StreamingNodes(
+      ServiceRegistry<StreamingService> registry, Threads threads, Loop loop, Duration settleTime) {
+    this.registry = registry;
+    this.threads = threads;
+    this.loop = loop;
+    this.settleTime = settleTime;
+  }
+
+  /// Reads the membership and returns whether a node has joined.
+  boolean update() {
+    List<NodeId> members = registry.nodes();
+    live.keySet().retainAll(new HashSet<>(members));
+    int known = live.size();
+    for (NodeId id : members) {
+      live.computeIfAbsent(id, _ -> new Node(Deadline.after(threads.clock(), settleTime)));
+    }
+    return live.size() > known;
+  }
+
+  boolean isLive(@Nullable NodeId id) {
+    return id != null && live.containsKey(id);
+  }
+
+  boolean isStopping(NodeId id) {
+    return registry.isStopping(id);
+  }
+
+  /// Returns the best nodes there are for a channel that needs an owner: those that are neither
+  /// stopping nor avoided, else those that are not stopping, else all.
+  List<NodeId> candidates() {
+    List<NodeId> running = running(node -> !isAvoided(node));
+    if (running.isEmpty()) {
+      running = running(_ -> true);
+    }
+    return running.isEmpty() ? List.copyOf(live.keySet()) : running;
+  }
+
+  /// Returns the nodes among which channels may be balanced.
+  List<NodeId> settled() {
+    return running(node -> !isAvoided(node) && node.settledAt.hasPassed(threads.clock()));
+  }
+
+  private List<NodeId> running(Predicate<Node> condition) {
+    return live.entrySet().stream()
+        .filter(entry -> !isStopping(entry.getKey()) && condition.test(entry.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private boolean isAvoided(Node node) {
+    return node.avoidedUntil != null && !node.avoidedUntil.hasPassed(threads.clock());
+  }
+
+  /// Avoids a node that could not take a channel. Failures during the penalty do not extend it.
+  void recordFailure(NodeId id) {
+    Node node = live.get(id);
+    if (node != null && !isAvoided(node)) {
+      node.avoidedUntil = Deadline.after(threads.clock(), PENALTY.delay(node.failures++));
+    }
+  }
+
+  void recordSuccess(NodeId id) {
+    Node node = live.get(id);
+    if (node != null) {
+      node.failures = 0;
+      node.avoidedUntil = null;
+    }
+  }
+
+  /// Asks a node what it serves, unless the previous poll is still in flight. `onResponse` runs on
+  /// the loop, and only if the node responds.
+  void poll(NodeId id, Consumer<OpenChannels> onResponse) {
+    Node node = live.get(id);
+    if (node == null || node.polling) {
+      return;
+    }
+    node.polling = true;
+    if (node.evictAt == null) {
+      node.evictAt = Deadline.after(threads.clock(), MAX_SILENCE);
+    }
+    call(id, POLL_TIMEOUT, (client, context) -> client.openChannels(context, FindOpenChannels.ALL))
+        .whenCompleteAsync(
+            (response, failure) -> {
+              node.polling = false;
+              if (failure == null) {
+                node.evictAt = null;
+                onResponse.accept(response);
+              }
+            },
+            LoopTimeouts.unlessClosed(loop));
+  }
+
+  /// Ends the session of a node that has not responded for [#MAX_SILENCE]. That is the only safe
+  /// way to take a channel from a node that reaches the metadata store but not the coordinator.
+  void evictIfSilent(NodeId id) {
+    Node node = live.get(id);
+    if (node != null && node.evictAt != null && node.evictAt.hasPassed(threads.clock())) {
+      log.atWarn().addKeyValue("node", id).log("evicting an unreachable StreamingNode");
+      node.evictAt = Deadline.after(threads.clock(), MAX_SILENCE);
+      registry.evict(id);
+    }
+  }
+
+  /// Calls a node. The future fails if the node has left, and at the latest after `timeout`.
+  <T> CompletableFuture<T> call(
+      NodeId id,
+      Duration timeout,
+      BiFunction<StreamingService, CallContext, CompletableFuture<T>> call) {
+    Deadline deadline = Deadline.after(threads.clock(), timeout);
+    try {
+      return LoopTimeouts.withDeadline(
+          deadline,
+          threads,
+          LoopTimeouts.unlessClosed(loop),
+          call.apply(registry.node(id), new CallContext(deadline, "channels")));
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+}
