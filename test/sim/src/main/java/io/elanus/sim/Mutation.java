@@ -58,6 +58,8 @@ enum Mutation {
   STOPPING_IS_NOT_ANNOUNCED("R-26", 1),
   /// Watch events for channel assignments are never delivered.
   ASSIGNMENT_EVENTS_ARE_LOST("W-02", 1),
+  /// A channel is moved although its previous owner has not closed it.
+  HANDOVERS_SKIP_THE_CLOSE("W-15", 1),
   /// Proxy caches remain stale after a DDL operation.
   CACHES_ARE_NOT_INVALIDATED("R-11", 1),
   /// A proxy keeps serving after its session has expired.
@@ -108,6 +110,7 @@ enum Mutation {
   boolean skipsCall(String method) {
     return switch (this) {
       case CACHES_ARE_NOT_INVALIDATED -> method.equals("invalidate");
+      case HANDOVERS_SKIP_THE_CLOSE -> method.equals("close");
       case DELETES_ARE_NOT_FORWARDED -> method.equals("applyDeletes");
       case FLUSHES_ARE_NOT_REPORTED -> method.equals("reportFlushed");
       case DELTAS_ARE_NOT_REPORTED -> method.equals("reportDelta");

@@ -45,7 +45,9 @@ final class SimCluster implements Deployment {
   static final Map<String, String> SETTINGS =
       Map.ofEntries(
           Map.entry("common.gracefulTime", Integer.toString(GRACEFUL_MS)),
-          Map.entry("rootCoord.dmlChannelNum", "2"),
+          Map.entry("rootCoord.dmlChannelNum", "4"),
+          Map.entry("streaming.walBalancer.triggerInterval", "300ms"),
+          Map.entry("streaming.walBalancer.balancePolicy.minRebalanceIntervalThreshold", "1s"),
           Map.entry("indexCoord.segment.minSegmentNumRowsToEnableIndex", "4"),
           Map.entry("dataCoord.compaction.checkDelay", "50ms"),
           Map.entry("dataCoord.compaction.min.segment", "2"),
@@ -79,6 +81,7 @@ final class SimCluster implements Deployment {
   private final WalBackend wal;
   private final Mutation mutation;
   private final ObjectStore objects;
+  private final ChannelOwnership channels;
   private final NodeSettings settings = NodeSettings.bind(Settings.of(SETTINGS));
   private final Map<String, Slot> slots = new LinkedHashMap<>();
 
@@ -94,6 +97,7 @@ final class SimCluster implements Deployment {
     this.network = network;
     this.rng = rng;
     this.violations = violations;
+    this.channels = new ChannelOwnership(violations);
     SimMachine stores =
         new SimMachine(scheduler, rng.split("stores"), "stores", violations::reportFault);
     this.meta = new MemoryMetaStore(stores.clock(), stores.timers());
@@ -166,6 +170,7 @@ final class SimCluster implements Deployment {
               ? proxy.clientApi()
               : process.clientApi());
     }
+    channels.observe(machine, services);
     network.serve(machine, services, node -> node.equals(process.id()));
     process
         .start(machine.name())
@@ -233,6 +238,10 @@ final class SimCluster implements Deployment {
     network.onProcessExit(machine);
     slot.process = null;
     scheduler.after(RESTART_DELAY.toNanos() + rng.nextInt(3_000) * 1_000_000L, () -> start(slot));
+  }
+
+  ChannelOwnership channels() {
+    return channels;
   }
 
   @Override

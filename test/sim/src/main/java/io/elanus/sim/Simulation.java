@@ -37,6 +37,7 @@ public final class Simulation {
   /// @param operations the number of client operations
   /// @param failures the number of operations that returned an error, which is legal under faults
   /// @param faults the number of random faults, excluding thread stalls
+  /// @param handovers the number of channels that were moved away from a node that served them
   /// @param startCounts the number of process starts by host
   public record Outcome(
       long seed,
@@ -46,6 +47,7 @@ public final class Simulation {
       long operations,
       long failures,
       int faults,
+      int handovers,
       Map<String, Integer> startCounts) {
     public Outcome {
       violations = List.copyOf(violations);
@@ -131,6 +133,7 @@ public final class Simulation {
         operations,
         failures,
         simulation.faults.injected(),
+        simulation.deployment instanceof SimCluster cluster ? cluster.channels().handovers() : 0,
         simulation.deployment.startCounts());
   }
 
@@ -160,6 +163,10 @@ public final class Simulation {
           "the final check", RECOVERY_TIMEOUT, (_, _) -> client.checkFinalState())) {
         return;
       }
+    }
+    if (deployment instanceof SimCluster cluster) {
+      retryUntilSuccess(
+          "channel balancing", RECOVERY_TIMEOUT, (_, _) -> cluster.channels().checkBalance());
     }
   }
 

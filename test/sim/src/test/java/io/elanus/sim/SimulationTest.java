@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +60,14 @@ class SimulationTest {
 
     assertThat(outcome.violations()).isEmpty();
     assertThat(outcome.startCounts().values()).containsOnly(2);
+  }
+
+  /// Guards against settings or timings under which the runs no longer exercise handovers.
+  @Test
+  @Tag("full")
+  void channelsAreHandedOverUnderRandomFaults() {
+    assertThat(LongStream.rangeClosed(1, 20).anyMatch(seed -> Simulation.run(seed).handovers() > 2))
+        .isTrue();
   }
 
   /// Seed 7 simulates a cluster and seed 9 a standalone server.
