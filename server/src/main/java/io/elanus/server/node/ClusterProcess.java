@@ -416,7 +416,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private boolean holdsNoChannels() {
-    return streamingNode == null || !canHandOver(Role.STREAMING_NODE) || true /*SI*/;
+    return streamingNode == null || !canHandOver(Role.STREAMING_NODE) || streamingNode.isIdle();
   }
 
   private boolean holdsNoSegments() {
