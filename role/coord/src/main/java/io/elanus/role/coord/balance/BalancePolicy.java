@@ -127,9 +127,15 @@ final class BalancePolicy {
     return moves(bins);
   }
 
-  /// Returns the lightest of `moves` that at most double the channel count of each destination, or
-  /// give it its first channel. A process that has just started opens channels slowly, and that
-  /// should affect few clients.
+  /// Returns the number of handovers that should run at once. Opening a channel takes CPU time, so
+  /// a channel pauses for less if the others keep being served until it is their turn.
+  static int maxConcurrentMoves(int channels) {
+    return Math.max(2, channels / 8);
+  }
+
+  /// Returns the lightest of `moves`, up to [#maxConcurrentMoves], that at most double the channel
+  /// count of each destination or give it its first channel. A process that has just started opens
+  /// channels slowly, and that should affect few clients.
   static SortedMap<PChannel, NodeId> rampUp(
       SortedMap<PChannel, NodeId> moves, List<ChannelLoad> channels) {
     Map<NodeId, Integer> allowed = new TreeMap<>();
@@ -143,7 +149,7 @@ final class BalancePolicy {
     SortedMap<PChannel, NodeId> selected = new TreeMap<>();
     for (Item item : items) {
       NodeId to = moves.get(item.load.pchannel);
-      if (to != null && allowed.getOrDefault(to, 1) > 0) {
+      if (to != null && selected.size() < maxConcurrentMoves(items.size()) && allowed.getOrDefault(to, 1) > 0) {
         allowed.put(to, allowed.getOrDefault(to, 1) - 1);
         selected.put(item.load.pchannel, to);
       }

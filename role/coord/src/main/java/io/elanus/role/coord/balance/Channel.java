@@ -51,6 +51,9 @@ final class Channel {
   /// The destination of a planned move, until it is assigned.
   @Nullable NodeId target;
 
+  /// The previous owner during a handover, until the new one serves the channel or fails to.
+  @Nullable NodeId source;
+
   /// The end of the cooldown after a move that evened out the weights, or null.
   @Nullable Deadline pinnedUntil;
 
@@ -79,6 +82,11 @@ final class Channel {
   /// Returns the owner, which every channel has from its first assignment on.
   NodeId owner() {
     return Objects.requireNonNull(node);
+  }
+
+  /// Returns the moving average of the VChannel count.
+  double vchannels() {
+    return vchannels;
   }
 
   OpenChannel openRequest() {

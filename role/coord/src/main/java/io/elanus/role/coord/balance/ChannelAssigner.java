@@ -29,6 +29,7 @@ import io.elanus.wire.service.StreamingService.ServedChannel;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -119,7 +120,7 @@ public final class ChannelAssigner implements AutoCloseable {
     this.nodes = new StreamingNodes(registry, runtime.threads(), loop, settleTime);
     this.balancer =
         new ChannelBalancer(
-            config, channels, nodes, runtime.threads().clock(), onLoop, this::release);
+            config, channels, nodes, runtime.threads().clock(), onLoop, this::handOver);
     for (int i = 0; i < config.count(); i++) {
       pchannels.add(PChannel.of(config.prefix(), i));
     }
@@ -166,7 +167,7 @@ public final class ChannelAssigner implements AutoCloseable {
   }
 
   /// Returns a future that completes when every channel is assigned. After a channel loses its
-  /// owner, later calls return a new, incomplete future.
+  /// owner other than by a handover, later calls return a new, incomplete future.
   public CompletableFuture<Void> whenReady() {
     return ready;
   }
@@ -229,19 +230,17 @@ public final class ChannelAssigner implements AutoCloseable {
       runtime.threads().timers().after(settleTime, onLoop, balancer::balance);
     }
     List<NodeId> candidates = nodes.candidates();
-    boolean canDrain = !candidates.isEmpty() && !nodes.isStopping(candidates.getFirst());
     for (Channel channel : channels.values()) {
       State state = channel.state();
-      if (state == State.UNAVAILABLE || state == State.PERSISTING) {
-        continue;
-      }
-      if (!nodes.isLive(channel.node)) {
+      if (state != State.UNAVAILABLE && state != State.PERSISTING && !nodes.isLive(channel.node)) {
         transition(channel, State.UNAVAILABLE);
-      } else if (canDrain && state != State.RELEASING && nodes.isStopping(channel.owner())) {
-        release(channel);
+        markUnready();
       }
     }
     if (!candidates.isEmpty()) {
+      if (!nodes.isStopping(candidates.getFirst())) {
+        drain();
+      }
       assignUnavailable(candidates);
     }
     if (ownersDirty) {
@@ -250,10 +249,35 @@ public final class ChannelAssigner implements AutoCloseable {
     }
   }
 
+  /// Hands over the channels of each stopping node, a few at a time and those with the fewest
+  /// VChannels first.
+  private void drain() {
+    Map<NodeId, Integer> moving = new HashMap<>();
+    List<Channel> waiting = new ArrayList<>();
+    for (Channel channel : channels.values()) {
+      if (channel.source != null) {
+        moving.merge(channel.source, 1, Integer::sum);
+      }
+      if (channel.state() == State.OPENING && nodes.isStopping(channel.owner())) {
+        release(channel);
+      } else if (channel.state() == State.ASSIGNED && nodes.isStopping(channel.owner())) {
+        waiting.add(channel);
+      }
+    }
+    waiting.sort(Comparator.comparingDouble(Channel::vchannels));
+    int limit = BalancePolicy.maxConcurrentMoves(channels.size());
+    for (Channel channel : waiting) {
+      if (moving.merge(channel.owner(), 1, Integer::sum) <= limit) {
+        handOver(channel);
+      }
+    }
+  }
+
   /// Changes the state of a channel, and keeps `owners` and `ready` consistent with it.
   private void transition(Channel channel, State next) {
     channel.transitionTo(next);
     if (next == State.ASSIGNED) {
+      channel.source = null;
       owners.put(channel.pchannel, channel.owner());
       if (owners.size() == channels.size()) {
         log.atInfo().addKeyValue("channels", channels.size()).log("all channels are assigned");
@@ -261,11 +285,17 @@ public final class ChannelAssigner implements AutoCloseable {
       }
     } else if (owners.remove(channel.pchannel) == null) {
       return;
-    } else if (ready.isDone()) {
-      ready = new CompletableFuture<>();
+    } else if (channel.source == null) {
+      markUnready();
     }
     ownersDirty = true;
     requestReconcile();
+  }
+
+  private void markUnready() {
+    if (ready.isDone()) {
+      ready = new CompletableFuture<>();
+    }
   }
 
   // ---- Polling the owners
@@ -411,6 +441,8 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// Repeats the call, unless the term is stale or another node may succeed.
   private void onOpenFailed(Channel channel, DbException error) {
+    channel.source = null;
+    markUnready();
     int retries = channel.failedOpens++;
     logFailure("open", channel, retries, error);
     switch (error.code()) {
@@ -432,6 +464,12 @@ public final class ChannelAssigner implements AutoCloseable {
   }
 
   // ---- Releasing
+
+  /// Starts a planned move. It is brief, so new DDL does not wait for it.
+  private void handOver(Channel channel) {
+    channel.source = channel.owner();
+    release(channel);
+  }
 
   /// Asks the owner to close the channel, until it confirms or its session ends. Even an owner that
   /// does not serve the channel must confirm, since a delayed call could still open it there.

@@ -33,26 +33,26 @@ final class ChannelBalancer {
   private final StreamingNodes nodes;
   private final Clock clock;
   private final Executor loop;
-  private final Consumer<Channel> release;
+  private final Consumer<Channel> handOver;
   private boolean probing;
 
   /// Whether the counts are uneven, or a round had to be skipped.
   private boolean unfinished;
 
-  /// Creates a balancer of a live view of `channels`, which starts a handover by calling `release`.
+  /// Creates a balancer of a live view of `channels`, which starts a move by calling `handOver`.
   ChannelBalancer(
       CoordConfig.Channels config,
       SortedMap<PChannel, Channel> channels,
       StreamingNodes nodes,
       Clock clock,
       Executor loop,
-      Consumer<Channel> release) {
+      Consumer<Channel> handOver) {
     this.config = config;
     this.channels = channels;
     this.nodes = nodes;
     this.clock = clock;
     this.loop = loop;
-    this.release = release;
+    this.handOver = handOver;
   }
 
   /// Runs another round if the last one left work to do.
@@ -138,7 +138,7 @@ final class ChannelBalancer {
       if (byWeight) {
         channel.pinnedUntil = Deadline.after(clock, config.cooldown());
       }
-      release.accept(channel);
+      handOver.accept(channel);
     }
   }
 }

@@ -157,7 +157,7 @@ class BalancePolicyProperties {
       rates.add(perNode(nodes, channels, ChannelLoad::bytesPerSecond).getLast());
     }
 
-    assertThat(counts).containsExactly(1.0, 2.0, 4.0, 8.0, 8.0);
+    assertThat(counts).containsExactly(1.0, 2.0, 4.0, 6.0, 8.0);
     assertThat(rates).startsWith(0.0).endsWith(2 * BUSY);
   }
 

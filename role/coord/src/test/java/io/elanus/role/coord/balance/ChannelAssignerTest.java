@@ -307,7 +307,7 @@ class ChannelAssignerTest {
   }
 
   @Test
-  void drainsAllChannelsOfAStoppingNodeAtOnce() {
+  void drainsAStoppingNodeAFewChannelsAtATime() {
     Node first = join();
     ChannelAssigner assigner = start();
     Node second = join();
@@ -315,7 +315,8 @@ class ChannelAssignerTest {
 
     registry.stop(first.id);
     threads.pump();
-    assertThat(first.queued).hasSize(16);
+    assertThat(first.queued).hasSize(2);
+    assertThat(assigner.whenReady()).isCompleted();
     assertThat(second.served).isEmpty();
 
     first.thaw();
@@ -370,7 +371,7 @@ class ChannelAssignerTest {
     registry.stop(first.id);
     threads.pump();
     deposed.close();
-    first.queued.subList(8, 16).clear(); // Half of the calls are lost.
+    first.queued.removeLast(); // One of the calls is lost.
     first.thaw();
 
     ChannelAssigner successor = start();
