@@ -149,7 +149,9 @@ final class BalancePolicy {
     SortedMap<PChannel, NodeId> selected = new TreeMap<>();
     for (Item item : items) {
       NodeId to = moves.get(item.load.pchannel);
-      if (to != null && selected.size() < maxConcurrentMoves(items.size()) && allowed.getOrDefault(to, 1) > 0) {
+      if (to != null
+          && selected.size() < maxConcurrentMoves(items.size())
+          && allowed.getOrDefault(to, 1) > 0) {
         allowed.put(to, allowed.getOrDefault(to, 1) - 1);
         selected.put(item.load.pchannel, to);
       }
