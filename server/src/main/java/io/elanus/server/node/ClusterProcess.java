@@ -428,7 +428,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private boolean holdsNoChannels() {
-    return streamingNode == null || !canHandOver(Role.STREAMING_NODE) || true /*SI*/;
+    return streamingNode == null || !canHandOver(Role.STREAMING_NODE) || (streamingNode.isIdle() && Objects.requireNonNull(shardDelegators).isIdle());
   }
 
   private boolean holdsNoSegments() {
