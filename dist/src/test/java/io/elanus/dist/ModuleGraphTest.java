@@ -197,7 +197,12 @@ class ModuleGraphTest {
   void librariesAreConfinedToTheirPackages() {
     Map<String, List<String>> allowedPackages =
         Map.ofEntries(
-            Map.entry("io.netty", List.of("io.elanus.server.transport", "io.elanus.server.rpc")),
+            Map.entry(
+                "io.netty",
+                List.of(
+                    "io.elanus.server.transport",
+                    "io.elanus.server.rpc",
+                    "io.elanus.adapter.etcd")),
             Map.entry("org.bouncycastle", List.of("io.elanus.server.transport")),
             Map.entry(
                 "io.grpc",

@@ -2,6 +2,7 @@ package io.elanus.testkit;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a single-node etcd as a child process on free local ports. The executable is
@@ -11,22 +12,38 @@ import org.jspecify.annotations.Nullable;
 public final class EtcdServer implements AutoCloseable {
   private final Path directory;
   private final String program;
+  private final List<String> tlsOptions;
   private final int clientPort;
   private final int peerPort;
   private @Nullable Process process;
 
-  private EtcdServer(Path directory, String program) throws IOException {
+  private EtcdServer(Path directory, List<String> tlsOptions) throws IOException {
     this.directory = directory;
-    this.program = program;
+    this.program =
+        ServerProcesses.findProgram("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
+    this.tlsOptions = tlsOptions;
     this.clientPort = ServerProcesses.freePort();
     this.peerPort = ServerProcesses.freePort();
   }
 
   /// Starts a server with its data in `directory` and waits until it listens.
   public static EtcdServer start(Path directory) throws IOException, InterruptedException {
-    String program =
-        ServerProcesses.findProgram("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
-    EtcdServer server = new EtcdServer(directory, program);
+    EtcdServer server = new EtcdServer(directory, List.of());
+    server.start();
+    return server;
+  }
+
+  /// Starts a server that requires TLS with a client certificate signed by `authority`.
+  public static EtcdServer startWithTls(Path directory, Certificates.Pair identity, Path authority)
+      throws IOException, InterruptedException {
+    EtcdServer server =
+        new EtcdServer(
+            directory,
+            List.of(
+                "--cert-file=" + identity.certificate(),
+                "--key-file=" + identity.key(),
+                "--trusted-ca-file=" + authority,
+                "--client-cert-auth"));
     server.start();
     return server;
   }
@@ -35,21 +52,23 @@ public final class EtcdServer implements AutoCloseable {
   public void start() throws IOException, InterruptedException {
     String peers = "http://" + ServerProcesses.HOST + ":" + peerPort;
     Path output = directory.resolve("etcd.log");
-    Process started =
+    String clients = (tlsOptions.isEmpty() ? "http://" : "https://") + endpoint();
+    ProcessBuilder builder =
         new ProcessBuilder(
                 program,
                 "--name=one",
                 "--data-dir=" + directory.resolve("etcd"),
-                "--listen-client-urls=http://" + endpoint(),
-                "--advertise-client-urls=http://" + endpoint(),
+                "--listen-client-urls=" + clients,
+                "--advertise-client-urls=" + clients,
                 "--listen-peer-urls=" + peers,
                 "--initial-advertise-peer-urls=" + peers,
                 "--initial-cluster=one=" + peers,
                 "--logger=zap",
                 "--log-level=error")
             .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+            .redirectOutput(output.toFile());
+    builder.command().addAll(tlsOptions);
+    Process started = builder.start();
     process = started;
     ServerProcesses.awaitListening(started, clientPort, output);
   }

@@ -48,16 +48,45 @@ public record EtcdConfig(
     @Key(
             value = "etcd.ssl.enabled",
             defaultValue = "false",
+            doc = "Whether to connect to etcd over TLS.")
+        boolean sslEnabled,
+    @Key(
+            value = "etcd.ssl.tlsCACert",
+            defaultValue = "",
             doc =
-                "Whether to connect to etcd over TLS. Not supported yet: true is rejected at"
-                    + " startup.")
-        boolean sslEnabled) {
+                "PEM file with the CA certificates that verify etcd. If empty, the JVM's trust"
+                    + " store is used.")
+        String sslAuthorities,
+    @Key(
+            value = "etcd.ssl.tlsCert",
+            defaultValue = "",
+            doc = "PEM file with the client certificate chain, if etcd requires one.")
+        String sslCertificate,
+    @Key(
+            value = "etcd.ssl.tlsKey",
+            defaultValue = "",
+            doc = "PEM file with the unencrypted private key of `etcd.ssl.tlsCert`.")
+        String sslKey,
+    @Key(
+            value = "etcd.ssl.tlsMinVersion",
+            defaultValue = "1.3",
+            doc = "Lowest TLS version for etcd: 1.2 or 1.3. The values 1.0 and 1.1 mean 1.2.")
+        String sslMinVersion) {
   public EtcdConfig {
-    if (sslEnabled) {
-      throw DbException.withMessageSuffix(
-          ErrorCode.PARAMETER_INVALID,
-          "setting etcd.ssl.enabled: TLS to etcd is not supported yet; set it to false");
+    if (!sslEnabled && endpoints.contains("https://")) {
+      throw invalid("etcd.endpoints", "an https address needs etcd.ssl.enabled=true");
     }
+    if (sslEnabled && sslCertificate.isEmpty() != sslKey.isEmpty()) {
+      throw invalid("etcd.ssl.tlsCert", "set it together with etcd.ssl.tlsKey, or neither");
+    }
+    if (!sslMinVersion.matches("1\\.[0-3]")) {
+      throw invalid("etcd.ssl.tlsMinVersion", "expected 1.2 or 1.3, got '" + sslMinVersion + "'");
+    }
+  }
+
+  static DbException invalid(String key, String problem) {
+    return DbException.withMessageSuffix(
+        ErrorCode.PARAMETER_INVALID, "setting " + key + ": " + problem);
   }
 
   /// Returns a copy with different endpoints and root path.
@@ -70,7 +99,11 @@ public record EtcdConfig(
         authEnabled,
         userName,
         password,
-        sslEnabled);
+        sslEnabled,
+        sslAuthorities,
+        sslCertificate,
+        sslKey,
+        sslMinVersion);
   }
 
   List<URI> uris() {

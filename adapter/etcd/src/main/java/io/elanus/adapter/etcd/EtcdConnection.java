@@ -116,9 +116,7 @@ final class EtcdConnection implements AutoCloseable {
             .after(
                 config.requestTimeout(),
                 Runnable::run,
-                () ->
-                    request.response.completeExceptionally(
-                        EtcdErrors.timedOut(config.endpoints(), config.requestTimeout())));
+                () -> request.response.completeExceptionally(EtcdErrors.timedOut(config)));
     request.response.whenComplete((_, _) -> {
       timer.cancel();
       remove(request);

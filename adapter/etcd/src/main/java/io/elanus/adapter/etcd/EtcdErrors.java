@@ -18,9 +18,16 @@ final class EtcdErrors {
         ErrorCode.SERVICE_UNAVAILABLE, "the metadata store is closed");
   }
 
-  static DbException timedOut(String endpoints, Object timeout) {
+  static DbException timedOut(EtcdConfig config) {
+    // gRPC keeps reconnecting after a failed handshake, so that also ends in a timeout.
+    String hint = config.sslEnabled() ? ", or the TLS handshake failed; check etcd.ssl.*" : "";
     return DbException.withMessageSuffix(
-            ErrorCode.IO_FAILED, "etcd at " + endpoints + " did not respond within " + timeout)
+            ErrorCode.IO_FAILED,
+            "etcd at "
+                + config.endpoints()
+                + " did not respond within "
+                + config.requestTimeout()
+                + hint)
         .asRetriable();
   }
 

@@ -77,6 +77,7 @@ public final class EtcdMetaStore implements MetaStore {
   /// Creates a store that connects lazily. Requests fail with IO_FAILED while etcd is unreachable.
   ///
   /// @param rng generates the client id, so it must be seeded differently in each process
+  /// @throws DbException PARAMETER_INVALID if a TLS file is missing or malformed
   public static EtcdMetaStore open(EtcdConfig config, Threads threads, Rng rng) {
     ClientBuilder builder =
         Client.builder()
@@ -85,6 +86,9 @@ public final class EtcdMetaStore implements MetaStore {
             .keepaliveTimeout(PING_TIMEOUT)
             .keepaliveWithoutCalls(true)
             .interceptor(new UnaryDeadlineInterceptor(config.requestTimeout()));
+    if (config.sslEnabled()) {
+      builder.sslContext(EtcdTls.context(config));
+    }
     if (config.authEnabled()) {
       builder.user(EtcdKeys.bytes(config.userName())).password(EtcdKeys.bytes(config.password()));
     }

@@ -33,8 +33,8 @@ public record S3Config(
             value = "minio.useIAM",
             defaultValue = "false",
             doc =
-                "Whether to use the AWS default credentials chain (environment, profile,"
-                    + " instance role) instead of the configured keys.")
+                "Whether to use the AWS default credentials chain (environment, web identity token,"
+                    + " profile, instance role) instead of the configured keys.")
         boolean useIam,
     @Key(
             value = "minio.useSSL",
