@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
-/// The entry point of the `elanus` command. Exits with 0 on success, 1 on failure, 2 on a usage
-/// error and 3 when a cluster process loses its session.
+/// The entry point of the `elanus` command. Exits with 0 on success, 1 on failure and 2 on a usage
+/// error.
 ///
 /// Confined to the main thread.
 public final class Main {
@@ -38,11 +38,17 @@ public final class Main {
     List<String> rest = args.isEmpty() ? args : args.subList(1, args.size());
     Optional<ServerKind> server = ServerKind.of(command);
     if (server.isPresent()) {
-      return server.get() == ServerKind.STANDALONE
-          ? StandaloneCommand.run(rest)
-          : RoleCommand.run(server.get(), rest);
+      return switch (server.get()) {
+        case STANDALONE -> StandaloneCommand.run(rest);
+        case CLUSTER -> ClusterCommand.run(rest);
+        case COORDINATOR, PROXY, STREAMINGNODE, QUERYNODE, DATANODE ->
+            RoleCommand.run(server.get(), rest);
+      };
     }
     switch (command) {
+      case "check" -> {
+        return CheckCommand.run(rest);
+      }
       case "train" -> TrainCommand.run();
       case "backup", "restore" -> BackupCommand.run(command, rest);
       case "settings" ->

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// The commands that run a server.
 enum ServerKind {
   STANDALONE("Runs a complete server in one process.", null),
+  CLUSTER("Runs a cluster on this machine, with its own etcd, Kafka and S3 server.", null),
   COORDINATOR(
       "Runs a coordinator. One per cluster is active; the others are on standby.",
       Role.COORDINATOR),
@@ -23,7 +24,7 @@ enum ServerKind {
 
   private final String description;
 
-  /// Null for the standalone server, which runs all roles.
+  /// Null for the commands that run all roles.
   private final @Nullable Role role;
 
   ServerKind(String description, @Nullable Role role) {
@@ -38,6 +39,11 @@ enum ServerKind {
 
   static Optional<ServerKind> of(String command) {
     return Arrays.stream(values()).filter(kind -> kind.command().equals(command)).findFirst();
+  }
+
+  /// Returns the commands that run one role each.
+  static List<ServerKind> singleRoles() {
+    return Arrays.stream(values()).filter(kind -> kind.role != null).toList();
   }
 
   /// Returns the summary shown by `--help`.

@@ -19,10 +19,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 ///
-/// @param data the data directory; used only by a standalone server
+/// @param data the data directory; not used by a single role
 /// @param config a YAML configuration file, or null
 /// @param overrides settings from `--set` and from shorthand options such as `--port`
-record ServerOptions(Path data, @Nullable Path config, Map<String, String> overrides) {
+/// @param processes the number of processes by the command of each role; used only by a local
+///   cluster
+/// @param environment the environment variables
+record ServerOptions(
+    Path data,
+    @Nullable Path config,
+    Map<String, String> overrides,
+    Map<String, Integer> processes,
+    Map<String, String> environment) {
+  private static final int MAX_PROCESSES_PER_ROLE = 16;
+
   /// Maps each shorthand option to its setting.
   private static final Map<String, String> SHORTHANDS =
       Map.of(
@@ -37,12 +47,44 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> overr
 
   ServerOptions {
     overrides = Map.copyOf(overrides);
+    processes = Map.copyOf(processes);
+    environment = Map.copyOf(environment);
+  }
+
+  /// Returns these options with other environment variables than those of this process.
+  ServerOptions withEnvironment(Map<String, String> other) {
+    return new ServerOptions(data, config, overrides, processes, other);
+  }
+
+  /// Omits the settings and the environment, which may contain secrets.
+  @Override
+  public String toString() {
+    return "ServerOptions[data=" + data + ", config=" + config + "]";
+  }
+
+  private static String defaultData(ServerKind kind) {
+    return kind == ServerKind.CLUSTER ? "./elanus-cluster" : "./elanus-data";
+  }
+
+  /// Returns the name of the option that counts the processes of a role, such as `querynodes`.
+  private static String countOption(ServerKind role) {
+    return role == ServerKind.PROXY ? "proxies" : role.command() + "s";
   }
 
   private static Options options(ServerKind kind) {
     Options options = new Options();
-    if (kind == ServerKind.STANDALONE) {
-      options.addOption(option("data", "DIR", "Data directory (default: ./elanus-data)."));
+    if (kind == ServerKind.STANDALONE || kind == ServerKind.CLUSTER) {
+      options.addOption(
+          option("data", "DIR", "Data directory (default: " + defaultData(kind) + ")."));
+    }
+    if (kind == ServerKind.CLUSTER) {
+      for (ServerKind role : ServerKind.singleRoles()) {
+        options.addOption(
+            option(
+                countOption(role),
+                "N",
+                "Number of " + role.command() + " processes (default: 1)."));
+      }
     }
     if (kind.hasClients()) {
       options.addOption(
@@ -109,9 +151,27 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> overr
     String config = line.getOptionValue("config");
     return Optional.of(
         new ServerOptions(
-            Path.of(line.getOptionValue("data", "./elanus-data")),
+            Path.of(line.getOptionValue("data", defaultData(kind))),
             config == null ? null : Path.of(config),
-            overrides));
+            overrides,
+            kind == ServerKind.CLUSTER ? processes(line) : Map.of(),
+            System.getenv()));
+  }
+
+  private static Map<String, Integer> processes(CommandLine line) throws UsageException {
+    Map<String, Integer> processes = new LinkedHashMap<>();
+    for (ServerKind role : ServerKind.singleRoles()) {
+      String text = line.getOptionValue(countOption(role), "1");
+      int count = text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+      if (count < 1 || count > MAX_PROCESSES_PER_ROLE) {
+        throw new UsageException(
+            "--%s needs a number from 1 to %d, got '%s'"
+                .formatted(countOption(role), MAX_PROCESSES_PER_ROLE, text),
+            ServerKind.CLUSTER.command());
+      }
+      processes.put(role.command(), count);
+    }
+    return processes;
   }
 
   static void printHelp(ServerKind kind) {

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /// Starts, exercises and restarts a temporary server. The build runs this once to record the AOT
@@ -24,7 +25,9 @@ final class TrainCommand {
     try {
       List<String> args =
           List.of("--data", directory.toString(), "--port", "0", "--management-port", "0");
-      ServerOptions options = ServerOptions.parse(ServerKind.STANDALONE, args).orElseThrow();
+      // The environment may have the settings of a real server, such as its authentication.
+      ServerOptions options =
+          ServerOptions.parse(ServerKind.STANDALONE, args).orElseThrow().withEnvironment(Map.of());
       try (StandaloneNode node = StandaloneCommand.start(options)) {
         TrainingRun.begin(node, ROUNDS);
       }

@@ -14,14 +14,16 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The settings from the configuration file, overridden by the command line.
+/// The settings from the configuration file, overridden by the environment, overridden by the
+/// command line.
 ///
 /// Immutable.
 ///
-/// @param ignored the unknown keys of the file
+/// @param ignored the unknown keys of the file and the unknown `ELANUS_` variables
 record UserSettings(Settings settings, Set<String> ignored) {
   private static final Logger log = LoggerFactory.getLogger(UserSettings.class);
 
@@ -36,11 +38,24 @@ record UserSettings(Settings settings, Set<String> ignored) {
     return records;
   }
 
+  /// Like [#merge], for a server in this JVM: also warns if its heap does not fit the budget.
+  static UserSettings read(ServerOptions options, List<Class<? extends Record>> additional)
+      throws StartupException {
+    UserSettings merged = merge(options, additional);
+    if (ConfigBinder.bind(MemoryConfig.class, merged.settings()).isHeapOversized()) {
+      Main.printMessage(
+          "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "
+              + MemoryBudget.SETTING);
+    }
+    return merged;
+  }
+
   /// Reads and merges the settings. An unknown key is an error on the command line, but only a
-  /// warning in the file, which may have been written for Milvus.
+  /// warning in the file, which may have been written for Milvus, and in the environment, which
+  /// other programs share.
   ///
   /// @param additional configuration records specific to the command
-  static UserSettings read(ServerOptions options, List<Class<? extends Record>> additional)
+  static UserSettings merge(ServerOptions options, List<Class<? extends Record>> additional)
       throws StartupException {
     Set<String> known = ConfigBinder.knownKeys(configTypes(additional));
     Settings fromFile =
@@ -53,7 +68,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
               + " in --set; docs/reference/settings.md lists them",
           null);
     }
-    Set<String> ignored = fromFile.unknownKeys(known);
+    Set<String> ignored = new TreeSet<>(fromFile.unknownKeys(known));
     if (!ignored.isEmpty()) {
       List<String> shown = ignored.stream().limit(SHOWN_KEYS).toList();
       int others = ignored.size() - shown.size();
@@ -64,12 +79,14 @@ record UserSettings(Settings settings, Set<String> ignored) {
               + String.join(", ", shown)
               + (others > 0 ? " and " + others + " more (all are in the log)" : ""));
     }
-    Settings settings = fromFile.with(options.overrides());
-    if (ConfigBinder.bind(MemoryConfig.class, settings).isHeapOversized()) {
+    EnvironmentSettings environment = EnvironmentSettings.read(options.environment(), known);
+    if (!environment.unknown().isEmpty()) {
+      ignored.addAll(environment.unknown());
       Main.printMessage(
-          "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "
-              + MemoryBudget.SETTING);
+          "warning: these environment variables are not settings of this command, and are ignored: "
+              + String.join(", ", environment.unknown()));
     }
+    Settings settings = fromFile.with(environment.values()).with(options.overrides());
     return new UserSettings(settings, ignored);
   }
 

@@ -202,7 +202,26 @@ class CommandLineTest {
   @Test
   void rejectsUnsupportedStores() {
     assertOneLine(run("proxy", "--set", "mq.type=pulsar"), "mq.type", "kafka", "pulsar");
-    assertOneLine(run("proxy", "--set", "etcd.ssl.enabled=true"), "etcd.ssl.enabled");
+    assertOneLine(run("proxy", "--set", "etcd.endpoints=https://a:1"), "etcd.ssl.enabled");
+  }
+
+  @Test
+  void localClusterValidatesOptionsBeforeStarting() {
+    String data = directory.resolve("data").toString();
+
+    assertOneLine(run("cluster", "--data", data, "--querynodes", "0"), "--querynodes", "1 to 16");
+    assertOneLine(run("cluster", "--data", data, "--set", "proxy.maxShardNum=x"), "maxShardNum");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void checksSettingsWithoutStarting() throws IOException {
+    Path config = Files.writeString(directory.resolve("c.yaml"), "etcd.endpionts: a:1\n");
+
+    assertThat(output("check", "proxy", "--set", "etcd.endpoints=a:1")).contains("valid");
+    assertOneLine(run("check", "proxy", "--set", "minio.port=0"), "minio.port");
+    assertOneLine(run("check", "proxy", "--config", config.toString()), "etcd.endpionts");
+    assertOneLine(run("check"), "server command");
   }
 
   @Test

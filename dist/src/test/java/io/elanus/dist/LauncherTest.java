@@ -142,6 +142,14 @@ class LauncherTest {
         .containsExactly("-XX:+Use" + collector + "GC");
   }
 
+  @Test
+  void sizesHeapByBudgetFromEnvironment() throws Exception {
+    environment.put("ELANUS_MEMORY_BUDGET_MB", "1024");
+
+    assertThat(serverArguments()).contains("-Xmx512m");
+    assertThat(serverArguments("--set", "elanus.memory.budgetMb=512")).contains("-Xmx256m");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "JAVA_TOOL_OPTIONS, -XX:+UseParallelGC",

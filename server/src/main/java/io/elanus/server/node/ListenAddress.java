@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
 /// @param port 0 selects a free port
 /// @param portOption the command-line option that sets the port
 /// @param hostOption the command-line option that sets the host
-record ListenAddress(String purpose, String host, int port, String portOption, String hostOption) {
+public record ListenAddress(
+    String purpose, String host, int port, String portOption, String hostOption) {
 
   /// Binds and releases the port. Another process can still bind it before the server does.
   ///
   /// @throws StartupException if the address is invalid or unavailable
-  void checkBindable() throws StartupException {
+  public void checkBindable() throws StartupException {
     InetAddress address = resolve();
     try (ServerSocket probe = new ServerSocket()) {
       // Matches the server's socket, which ignores connections in TIME_WAIT.

@@ -1,0 +1,54 @@
+package io.elanus.dist;
+
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.StartupException;
+import java.util.List;
+import java.util.Optional;
+
+/// Implements `elanus check COMMAND [OPTIONS]`, which validates the options, the configuration file
+/// and the environment of a server without starting it or connecting to its stores.
+///
+/// Confined to the main thread.
+final class CheckCommand {
+  private static final String USAGE =
+      """
+      Usage: elanus check COMMAND [OPTIONS]
+      Validates the options, the configuration file and the environment of a server command, such as
+      'proxy', without starting it. Fails if a setting is invalid or would be ignored.\
+      """;
+
+  private CheckCommand() {}
+
+  /// Returns 0 if every setting is known and valid, and 1 if one would be ignored.
+  static int run(List<String> args) throws UsageException, StartupException {
+    if (args.contains("--help") || args.contains("-h")) {
+      System.out.println(USAGE);
+      return 0;
+    }
+    Optional<ServerKind> kind = args.isEmpty() ? Optional.empty() : ServerKind.of(args.getFirst());
+    if (kind.isEmpty()) {
+      throw new UsageException("expected a server command, such as 'proxy'", "check");
+    }
+    ServerOptions options =
+        ServerOptions.parse(kind.get(), args.subList(1, args.size())).orElseThrow();
+    Logging.toConsole();
+    if (!validate(kind.get(), options).ignored().isEmpty()) {
+      return 1;
+    }
+    System.out.println("the settings are valid");
+    return 0;
+  }
+
+  /// Reads the settings and binds every configuration record of `kind`.
+  static UserSettings validate(ServerKind kind, ServerOptions options) throws StartupException {
+    List<Class<? extends Record>> additional =
+        kind == ServerKind.STANDALONE ? List.of() : ClusterStorage.CONFIG_TYPES;
+    UserSettings settings = UserSettings.merge(options, additional);
+    NodeSettings.bind(settings.settings());
+    for (Class<? extends Record> type : UserSettings.configTypes(additional)) {
+      ConfigBinder.bind(type, settings.settings());
+    }
+    return settings;
+  }
+}

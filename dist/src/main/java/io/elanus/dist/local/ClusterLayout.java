@@ -1,0 +1,144 @@
+package io.elanus.dist.local;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.elanus.adapter.s3.S3Config;
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.server.config.ServerConfig;
+import io.elanus.server.config.StartupException;
+import io.elanus.server.node.ListenAddress;
+import io.elanus.server.transport.PortConfig;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// The processes of a local cluster with their ports and command lines. Creating a layout checks
+/// that the programs exist and the ports are free, and writes nothing.
+///
+/// Immutable.
+final class ClusterLayout {
+  private static final int MIN_BUDGET_MB = 512;
+  private static final String DRAIN_DELAY = "elanus.cluster.drainDelay";
+
+  private final LocalKafka kafka;
+  private final List<Service> stores;
+  private final List<Service> roles = new ArrayList<>();
+
+  ClusterLayout(ClusterSpec spec, Consumer<String> progress) throws StartupException, IOException {
+    PortConfig clients = ConfigBinder.bind(PortConfig.class, spec.settings());
+    ServerConfig server = ConfigBinder.bind(ServerConfig.class, spec.settings());
+    Ports ports = new Ports(spec.data());
+    claimChosenPorts(ports, clients, server, spec.processes().getOrDefault(ClusterSpec.PROXY, 0));
+    Service etcd = Stores.etcd(spec.data(), ports, spec.environment());
+    S3Config account = ConfigBinder.bind(S3Config.class, spec.settings());
+    Service s3 = Stores.s3(spec.data(), ports, spec.environment(), account);
+    kafka = new LocalKafka(spec.data(), ports, spec.environment());
+    stores = List.of(etcd, s3, kafka.service());
+
+    Map<String, String> shared = new TreeMap<>();
+    shared.put("etcd.endpoints", Ports.LOOPBACK + ":" + etcd.port());
+    shared.put("minio.address", Ports.LOOPBACK + ":" + s3.port());
+    shared.put("kafka.brokerList", Ports.LOOPBACK + ":" + kafka.service().port());
+    shared.put("localStorage.path", spec.data().resolve("files").toString());
+    shared.put("elanus.cluster.port", "0");
+    for (String key : shared.keySet()) {
+      if (spec.settings().get(key) != null) {
+        progress.accept("warning: ignoring " + key + ", which a local cluster sets itself");
+      }
+    }
+    if (spec.settings().get(DRAIN_DELAY) == null) {
+      shared.put(DRAIN_DELAY, "1ms"); // There is no load balancer to wait for.
+    }
+    if (spec.settings().get(MemoryBudget.SETTING) == null && !isHeapSizeChosen()) {
+      shared.put(MemoryBudget.SETTING, Long.toString(budgetMb(spec)));
+    }
+    for (Map.Entry<String, Integer> role : spec.processes().entrySet()) {
+      boolean isProxy = role.getKey().equals(ClusterSpec.PROXY);
+      for (int i = 0; i < role.getValue(); i++) {
+        int port = !isProxy ? -1 : clients.port() == 0 ? ports.free() : clients.port() + i;
+        boolean isChosen = isProxy && i == 0 && server.managementPort() > 0;
+        int managementPort = isChosen ? server.managementPort() : ports.free();
+        roles.add(role(spec, role.getKey(), i + 1, shared, port, managementPort));
+      }
+    }
+  }
+
+  private static void claimChosenPorts(
+      Ports ports, PortConfig clients, ServerConfig server, int proxies) throws StartupException {
+    if (server.managementPort() < 0) {
+      throw new StartupException(
+          "a local cluster needs its management ports; use --management-port 0 for a free one",
+          null);
+    }
+    for (int i = 0; i < proxies && clients.port() > 0; i++) {
+      ports.claim(
+          new ListenAddress("client", clients.bind(), clients.port() + i, "--port", "--bind"));
+    }
+    if (server.managementPort() > 0) {
+      ports.claim(
+          new ListenAddress(
+              "management",
+              server.managementBind(),
+              server.managementPort(),
+              "--management-port",
+              "--management-bind"));
+    }
+  }
+
+  /// Returns whether the user's JVM options, which the roles inherit, set the maximum heap size.
+  private static boolean isHeapSizeChosen() {
+    return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .anyMatch(option -> option.matches("-Xmx.*|-XX:Max(HeapSize|RAM).*"));
+  }
+
+  /// Divides three quarters of the machine's memory; by default each role would claim half of it.
+  private static long budgetMb(ClusterSpec spec) {
+    long machineMb =
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize() >> 20;
+    int processes = spec.processes().values().stream().mapToInt(Integer::intValue).sum();
+    return Math.max(MIN_BUDGET_MB, machineMb * 3 / 4 / processes);
+  }
+
+  private static Service role(
+      ClusterSpec spec,
+      String role,
+      int number,
+      Map<String, String> shared,
+      int port,
+      int managementPort) {
+    List<String> command = new ArrayList<>(spec.launcher());
+    command.add(role);
+    command.addAll(spec.roleArguments());
+    shared.forEach((key, value) -> command.addAll(List.of("--set", key + "=" + value)));
+    command.addAll(List.of("--management-port", Integer.toString(managementPort)));
+    if (port >= 0) {
+      command.addAll(List.of("--port", Integer.toString(port)));
+    }
+    Map<String, String> environment = new HashMap<>(spec.environment());
+    // A restarted role must not rebuild the jars that the others are running from.
+    environment.put("ELANUS_BUILDING", "1");
+    return new Service(role + "-" + number, command, environment, port, managementPort);
+  }
+
+  LocalKafka kafka() {
+    return kafka;
+  }
+
+  List<Service> stores() {
+    return stores;
+  }
+
+  List<Service> roles() {
+    return List.copyOf(roles);
+  }
+
+  /// Returns the processes of one role, in the order of their numbers.
+  List<Service> processesOf(String role) {
+    return roles.stream().filter(service -> service.name().startsWith(role + "-")).toList();
+  }
+}

@@ -1,0 +1,43 @@
+package io.elanus.dist.local;
+
+import io.elanus.base.config.Settings;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// What the user asks of a local cluster.
+///
+/// Immutable.
+///
+/// @param data the directory for the stores and the logs
+/// @param processes the number of processes, at least 1, by the command of each role
+/// @param settings the user's settings from all sources
+/// @param launcher the command line that runs `elanus`
+/// @param roleArguments the options that pass the user's settings on to each role
+/// @param environment locates the programs, and is inherited by the roles
+public record ClusterSpec(
+    Path data,
+    Map<String, Integer> processes,
+    Settings settings,
+    List<String> launcher,
+    List<String> roleArguments,
+    Map<String, String> environment) {
+  static final String PROXY = "proxy";
+  static final String COORDINATOR = "coordinator";
+
+  public ClusterSpec {
+    data = data.toAbsolutePath().normalize();
+    processes = Collections.unmodifiableMap(new TreeMap<>(processes));
+    launcher = List.copyOf(launcher);
+    roleArguments = List.copyOf(roleArguments);
+    environment = Map.copyOf(environment);
+  }
+
+  /// Omits the settings and the environment, which may contain secrets.
+  @Override
+  public String toString() {
+    return "local cluster " + processes + " in " + data;
+  }
+}
