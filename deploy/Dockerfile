@@ -1,0 +1,28 @@
+# Build from the root of the repository: docker build -f deploy/Dockerfile -t elanus:0.1.0 .
+FROM maven:3.9-eclipse-temurin-25 AS build
+WORKDIR /src
+COPY . .
+RUN mvn -B -ntp -Dmaven.test.skip -Dfast -pl dist -am package
+
+# A JDK rather than a JRE, because recording the AOT cache needs its tools.
+FROM eclipse-temurin:25-jdk
+COPY --from=build /src/dist/target/elanus/lib /opt/elanus/lib
+COPY bin/elanus deploy/healthcheck /opt/elanus/bin/
+ENV PATH=/opt/elanus/bin:$PATH
+# The cache is valid only for this JDK and these paths, so that of the build stage cannot be copied.
+RUN elanus train \
+    && chmod -R a+rX /opt/elanus \
+    && groupadd --gid 10001 elanus \
+    && useradd --uid 10001 --gid 10001 --home-dir /var/lib/elanus --no-create-home elanus \
+    && install -d -o elanus -g elanus -m 700 /var/lib/elanus
+
+# Numeric, so that Kubernetes can verify runAsNonRoot.
+USER 10001:10001
+WORKDIR /var/lib/elanus
+VOLUME /var/lib/elanus
+ENV ELANUS_PROXY_BIND=0.0.0.0
+ENV ELANUS_MANAGEMENT_BIND=0.0.0.0
+EXPOSE 19530 9091
+HEALTHCHECK --interval=5s --timeout=3s --start-period=120s CMD ["healthcheck"]
+ENTRYPOINT ["elanus"]
+CMD ["standalone"]

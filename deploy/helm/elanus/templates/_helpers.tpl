@@ -1,0 +1,63 @@
+{{/* The prefix of all names. It leaves room for the longest role within 63 characters. */}}
+{{- define "elanus.name" -}}
+{{- ternary .Release.Name (printf "%s-elanus" .Release.Name) (contains "elanus" .Release.Name) | trunc 49 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- define "elanus.selector" -}}
+app.kubernetes.io/name: elanus
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "elanus.labels" -}}
+{{ include "elanus.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end -}}
+
+{{/* The environment of every role. */}}
+{{- define "elanus.env" -}}
+{{- $secrets := dict "ELANUS_CLUSTER_SECRET" "cluster-secret" "ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD" "root-password" -}}
+{{- if not .Values.config.minio.useIAM -}}
+{{- $secrets = merge $secrets (dict "ELANUS_MINIO_ACCESSKEYID" "s3-access-key" "ELANUS_MINIO_SECRETACCESSKEY" "s3-secret-key") -}}
+{{- end -}}
+- {name: JAVA_OPTS, value: {{ .Values.javaOptions | quote }}}
+- {name: ELANUS_PROXY_BIND, value: 0.0.0.0}
+- {name: ELANUS_PROXY_PORT, value: "19530"}
+- {name: ELANUS_MANAGEMENT_BIND, value: 0.0.0.0}
+- {name: ELANUS_COMMON_HTTP_MANAGEMENTPORT, value: "9091"}
+- {name: ELANUS_CLUSTER_BIND, value: 0.0.0.0}
+- {name: ELANUS_CLUSTER_PORT, value: "19531"}
+- name: ELANUS_CLUSTER_ADDRESS
+  valueFrom:
+    fieldRef: {fieldPath: status.podIP}
+- {name: ELANUS_CLUSTER_DRAINDELAY, value: {{ int .Values.drain.delaySeconds }}s}
+- {name: ELANUS_COMMON_GRACEFULSTOPTIMEOUT, value: {{ int .Values.drain.timeoutSeconds }}s}
+- {name: ELANUS_LOCALSTORAGE_PATH, value: /var/lib/elanus/files}
+{{- range $variable, $key := $secrets }}
+- name: {{ $variable }}
+  valueFrom:
+    secretKeyRef:
+      name: {{ $.Values.secrets.existingSecret | default (include "elanus.name" $) }}
+      key: {{ $key }}
+{{- end }}
+{{- with .Values.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}
+
+{{/* Spreads the pods of a role over nodes. Takes a dict with root and role. */}}
+{{- define "elanus.antiAffinity" -}}
+{{- $labels := include "elanus.selector" .root | fromYaml | merge (dict "app.kubernetes.io/component" .role) -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $labels) -}}
+podAntiAffinity:
+{{- if eq .root.Values.antiAffinity "required" }}
+  requiredDuringSchedulingIgnoredDuringExecution:
+    - {{ toJson $term }}
+{{- else if eq .root.Values.antiAffinity "preferred" }}
+  preferredDuringSchedulingIgnoredDuringExecution:
+    - weight: 100
+      podAffinityTerm: {{ toJson $term }}
+{{- else }}
+{{- fail "antiAffinity must be preferred or required" }}
+{{- end }}
+{{- end -}}

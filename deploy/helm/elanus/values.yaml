@@ -1,0 +1,110 @@
+image:
+  # Build it from deploy/Dockerfile and push it to your registry.
+  repository: elanus
+  # Defaults to the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The configuration file of all processes; any setting can be added. The three addresses are required.
+config:
+  etcd:
+    endpoints: ""
+  kafka:
+    brokerList: ""
+  minio:
+    address: ""
+    bucketName: elanus
+    # If true, the S3 keys are not needed; see serviceAccount.annotations.
+    useIAM: false
+  common:
+    security:
+      authorizationEnabled: true
+
+secrets:
+  # A Secret with the keys cluster-secret, root-password, s3-access-key and s3-secret-key, instead of the values below.
+  existingSecret: ""
+  # At least 16 characters; authenticates internal RPC. Changing it requires stopping all pods.
+  clusterSecret: ""
+  # Applies only to the first start.
+  rootPassword: ""
+  s3AccessKey: ""
+  s3SecretKey: ""
+
+drain:
+  # How long a stopping proxy keeps serving, while Kubernetes removes it from the Service.
+  delaySeconds: 5
+  # The bound on the whole drain. The pods' grace period is 15 seconds longer.
+  timeoutSeconds: 60
+
+# The memory budget is twice the heap, so this gives it 80 % of a container's memory limit.
+javaOptions: -XX:MaxRAMPercentage=40
+
+# Each role also accepts affinity, nodeSelector and tolerations, which replace the values further down.
+# There are no CPU limits, because a throttled process can miss the renewal of its session.
+roles:
+  coordinator:
+    replicas: 2
+    resources:
+      requests: {cpu: 500m, memory: 2Gi}
+      limits: {memory: 2Gi}
+  proxy:
+    replicas: 2
+    resources:
+      requests: {cpu: "1", memory: 2Gi}
+      limits: {memory: 2Gi}
+  streamingnode:
+    replicas: 2
+    resources:
+      requests: {cpu: "1", memory: 4Gi}
+      limits: {memory: 4Gi}
+  querynode:
+    replicas: 2
+    resources:
+      requests: {cpu: "2", memory: 8Gi}
+      limits: {memory: 8Gi}
+  datanode:
+    replicas: 1
+    resources:
+      requests: {cpu: "1", memory: 4Gi}
+      limits: {memory: 4Gi}
+
+service:
+  type: ClusterIP
+  port: 19530
+  annotations: {}
+
+serviceAccount:
+  # For example the IAM role of a web identity.
+  annotations: {}
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+
+# Whether the pods of a role must run on different nodes (required) or only should (preferred).
+antiAffinity: preferred
+affinity: {}
+nodeSelector: {}
+tolerations: []
+
+podAnnotations:
+  prometheus.io/scrape: "true"
+  prometheus.io/port: "9091"
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  seccompProfile: {type: RuntimeDefault}
+
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+# For further secrets, such as ELANUS_KAFKA_SASLPASSWORD, and for certificates.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

@@ -1,0 +1,152 @@
+"""Renders the Helm chart and the Compose file, and gives what each container would get to `elanus check`.
+
+Requires helm, docker-compose, pytest and PyYAML, but neither Docker nor Kubernetes. $ELANUS names the launcher.
+"""
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+ELANUS = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
+CHART = ROOT / "deploy/helm/elanus"
+ROLES = {"coordinator", "proxy", "streamingnode", "querynode", "datanode"}
+STORES = {"config.etcd.endpoints": "{a:2379,b:2379}", "config.kafka.brokerList": "k:9092", "config.minio.address": "s3:9000"}
+SECRETS = {"secrets.clusterSecret": "cluster-secret-value", "secrets.rootPassword": "root-password-value",
+           "secrets.s3AccessKey": "access-key-value", "secrets.s3SecretKey": "secret-key-value"}
+COMPOSE_SECRETS = {"CLUSTER_SECRET": "cluster-secret-value", "ROOT_PASSWORD": "password", "S3_SECRET_KEY": "secret-key"}
+IMAGE_ENVIRONMENT = dict(re.findall(r"^ENV (ELANUS_\w+)=(.*)", (ROOT / "deploy/Dockerfile").read_text(), re.MULTILINE))
+SERVICE_LINKS = {"ELANUS_PORT": "tcp://10.0.0.1:19530", "ELANUS_SERVICE_HOST": "10.0.0.1", "MINIO_PORT": "tcp://10.0.0.2:9000"}
+
+
+def run(*command, environment=None):
+    result = subprocess.run(command, env=os.environ | (environment or {}), capture_output=True, text=True, timeout=600)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
+
+
+def helm(*arguments, values):
+    return run("helm", *arguments, *(f"--set={key}={value}" for key, value in values.items()))
+
+
+def render(values):
+    """Returns the chart's objects by kind."""
+    objects = {}
+    for document in filter(None, yaml.safe_load_all(helm("template", "test", CHART, values=values))):
+        objects.setdefault(document["kind"], []).append(document)
+    return objects
+
+
+def pods(objects):
+    return {pod["spec"]["containers"][0]["name"]: pod for pod in (each["spec"]["template"] for each in objects["Deployment"])}
+
+
+def pod_environment(container, secret):
+    """Resolves the variables as the kubelet does; `secret` is the content of the only Secret."""
+    def resolve(variable):
+        source = variable.get("valueFrom", {})
+        if "secretKeyRef" in source:
+            return secret[source["secretKeyRef"]["key"]]
+        return {"status.podIP": "10.1.2.3"}[source["fieldRef"]["fieldPath"]] if source else variable["value"]
+
+    return IMAGE_ENVIRONMENT | SERVICE_LINKS | {variable["name"]: resolve(variable) for variable in container["env"]}
+
+
+def check_pod(pod, objects, secret, directory):
+    container = pod["spec"]["containers"][0]
+    for name, text in objects["ConfigMap"][0]["data"].items():
+        (directory / name).write_text(text)
+    mount = next(each["mountPath"] for each in container["volumeMounts"] if each["name"] == "config")
+    arguments = [argument.replace(mount, str(directory)) for argument in container["args"]]
+    run(ELANUS, "check", *arguments, environment=pod_environment(container, secret))
+
+
+@pytest.fixture(scope="module")
+def chart():
+    return render(STORES | SECRETS)
+
+
+def test_chart_passes_lint():
+    helm("lint", "--strict", CHART, values=STORES | SECRETS)
+
+
+def test_server_accepts_the_settings_of_every_pod(chart, tmp_path):
+    assert set(pods(chart)) == ROLES
+    for pod in pods(chart).values():
+        check_pod(pod, chart, chart["Secret"][0]["stringData"], tmp_path)
+
+
+def test_mistyped_variable_fails_the_check():
+    with pytest.raises(AssertionError, match="ELANUS_CLUSTER_SECERT") as failure:
+        run(ELANUS, "check", "proxy", environment={"ELANUS_CLUSTER_SECERT": "hunter2"})
+    assert "hunter2" not in str(failure.value).partition("\nassert")[0]
+
+
+def test_secrets_appear_only_in_the_secret(chart):
+    others = json.dumps({kind: objects for kind, objects in chart.items() if kind != "Secret"})
+    assert not [value for value in SECRETS.values() if value in others]
+
+
+def test_existing_secret_and_web_identity(tmp_path):
+    objects = render(STORES | {"secrets.existingSecret": "mine", "config.minio.useIAM": "true", "antiAffinity": "required",
+                               "config.elanus.cluster.maxMessageSize": 1 << 28})
+    pod = pods(objects)["querynode"]
+
+    assert "Secret" not in objects
+    assert set(re.findall(r'"secretKeyRef": {"name": "(\w+)"', json.dumps(pod))) == {"mine"}
+    assert list(pod["spec"]["affinity"]["podAntiAffinity"]) == ["requiredDuringSchedulingIgnoredDuringExecution"]
+    check_pod(pod, objects, {"cluster-secret": "x" * 16, "root-password": "password"}, tmp_path)
+
+
+@pytest.mark.parametrize("missing", [*STORES, *SECRETS])
+def test_chart_names_a_missing_value(missing):
+    with pytest.raises(AssertionError, match=f"set {missing}"):
+        render({key: value for key, value in (STORES | SECRETS).items() if key != missing})
+
+
+def test_selectors_match_one_role_each(chart):
+    def selected(selector):
+        return [role for role, pod in pods(chart).items() if selector.items() <= pod["metadata"]["labels"].items()]
+
+    assert selected(chart["Service"][0]["spec"]["selector"]) == ["proxy"]
+    for kind in ("Deployment", "PodDisruptionBudget"):
+        assert sorted(selected(each["spec"]["selector"]["matchLabels"]) for each in chart[kind]) == sorted([role] for role in ROLES)
+
+
+def test_probes_and_grace_period_fit_the_settings(chart):
+    for pod in pods(chart).values():
+        container = pod["spec"]["containers"][0]
+        environment = pod_environment(container, chart["Secret"][0]["stringData"])
+        ports = {port["name"]: str(port["containerPort"]) for port in container["ports"]}
+        for probe, path in {"startupProbe": "/livez", "livenessProbe": "/livez", "readinessProbe": "/readyz"}.items():
+            assert container[probe]["httpGet"]["path"] == path
+            assert ports[container[probe]["httpGet"]["port"]] == environment["ELANUS_COMMON_HTTP_MANAGEMENTPORT"]
+        assert pod["spec"]["terminationGracePeriodSeconds"] > int(environment["ELANUS_COMMON_GRACEFULSTOPTIMEOUT"].rstrip("s"))
+
+
+def compose(environment):
+    command = ["docker-compose", "--env-file", os.devnull, "-f", ROOT / "deploy/compose.yaml", "config", "--format", "json"]
+    return json.loads(run(*command, environment=environment))["services"]
+
+
+def test_server_accepts_the_settings_of_every_compose_service(tmp_path):
+    shim = tmp_path / "elanus"
+    shim.write_text(f'#!/bin/sh\n[ -n "$ELANUS_CLUSTER_ADDRESS" ] && exec "{ELANUS}" check "$@"\n')
+    shim.chmod(0o755)
+    services = compose(COMPOSE_SECRETS)
+
+    assert set(services) == ROLES | {"etcd", "kafka", "s3"}
+    for role in ROLES:
+        command = [word.replace("$$", "$") for word in services[role]["entrypoint"] + services[role]["command"]]
+        path = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+        assert "valid" in run(*command, environment=IMAGE_ENVIRONMENT | services[role]["environment"] | path)
+
+
+@pytest.mark.parametrize("missing", COMPOSE_SECRETS)
+def test_compose_file_has_no_default_secret(missing):
+    with pytest.raises(AssertionError, match=f"{missing} is missing"):
+        compose(COMPOSE_SECRETS | {missing: ""})
