@@ -1,0 +1,235 @@
+"""Runs etcd, Kafka, an S3 server, Elanus's roles and HAProxy as child processes, each on its own host of a network.
+
+$ELANUS names the launcher. The stores are found as by `elanus cluster`; run that once to download Kafka.
+"""
+import json
+import os
+import secrets
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import urllib.request
+from collections import Counter
+from pathlib import Path
+
+from network import BOUND_TO_PARENT
+
+ROOT = Path(__file__).resolve().parents[2]
+ELANUS = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
+# Small enough for 17 processes on two cores. $JAVA_OPTS is appended for the roles.
+JVM_OPTIONS = ["-Xmx384m", "-XX:TieredStopAtLevel=1"]
+PORT, PEER_PORT, MANAGEMENT_PORT = 25000, 25001, 25002
+STARTUP_SECONDS = 300
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+class Failure(Exception):
+    """The cluster did not do what it must, or could not be started."""
+
+
+def wait_for(what, condition, seconds):
+    deadline = time.monotonic() + seconds
+    while not (result := condition()):
+        if time.monotonic() > deadline:
+            raise Failure(f"waited {seconds} s for {what}")
+        time.sleep(0.2)
+    return result
+
+
+def find_program(*names):
+    """Returns the first of `names` that its $ELANUS_NAME gives, or else the first on the PATH, with its path."""
+    for name in sorted(names, key=lambda name: f"ELANUS_{name.upper()}" not in os.environ):
+        if path := shutil.which(os.environ.get(f"ELANUS_{name.upper()}", name)):
+            return name, path
+    raise Failure(f"{' or '.join(names)} is not on the PATH")
+
+
+def kafka_command():
+    cache = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache"), "elanus")
+    libs = os.environ.get("ELANUS_KAFKA_LIBS") or max(cache.glob("kafka-*"), default=None)
+    if not libs:
+        raise Failure("Kafka's jars are missing: run `bin/elanus cluster` once, or set ELANUS_KAFKA_LIBS")
+    java = Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else find_program("java")[1]
+    return [java, *JVM_OPTIONS, "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+            "-Dorg.slf4j.simpleLogger.showDateTime=true", "-cp", f"{libs}/*"]
+
+
+class Process:
+    """A store, a role or the load balancer. Start it from the main thread, whose end kills it."""
+
+    def __init__(self, kind, name, host, directory):
+        self.kind, self.name, self.host, self.address = kind, name, host, host.address
+        self.data, self.log = directory / name, directory / f"{name}.log"
+        self.command, self.environment, self.is_role, self.child = [], {}, False, None
+
+    def start(self, command=None):
+        with self.log.open("a") as log:
+            self.child = subprocess.Popen([*self.host.enter, *BOUND_TO_PARENT, *(command or self.command)], stdout=log,
+                                          stderr=log, env=os.environ | self.environment, start_new_session=True)
+
+    def is_alive(self):
+        return self.child is not None and self.child.poll() is None
+
+    def stop(self, number):
+        """Sends a signal and waits for the process to exit."""
+        if self.is_alive():
+            self.child.send_signal(number)
+            wait_for(f"{self.name} to exit", lambda: not self.is_alive(), STARTUP_SECONDS)
+
+    def get(self, path):
+        """Returns the body of a successful response from the management port, or None."""
+        try:
+            with HTTP.open(f"http://{self.address}:{MANAGEMENT_PORT}{path}", timeout=3) as response:
+                return response.read()
+        except OSError:
+            return None
+
+    def is_ready(self):
+        if not self.is_alive():
+            raise Failure(f"{self.name} exited with code {self.child.returncode}; see {self.log}")
+        if self.is_role:
+            return self.get("/readyz") is not None
+        with socket.socket() as probe:
+            probe.settimeout(1)
+            return probe.connect_ex((self.address, PORT)) == 0
+
+    def await_ready(self):
+        wait_for(f"{self.name} to be ready", self.is_ready, STARTUP_SECONDS)
+
+
+class Cluster:
+    """A context manager that kills all processes on exit, and keeps their data and logs after a failure."""
+
+    def __init__(self, network, roles, store_replicas, settings=(), keep=False):
+        self.network, self.keep, self.processes = network, keep, []
+        self.directory = Path(tempfile.mkdtemp(prefix="elanus-cluster-test-"))
+        self.secret = secrets.token_hex(16)
+        self.add_etcd(store_replicas)
+        self.add_kafka(store_replicas)
+        self.add_s3()
+        for role, count in roles.items():
+            for process in self.add(role, count):
+                self.configure_role(process, settings)
+        self.balancer = self.add_balancer()
+
+    def __enter__(self):
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        return self
+
+    def __exit__(self, error_type, *_):
+        for process in reversed(self.processes):
+            process.stop(signal.SIGKILL)
+        if error_type or self.keep:
+            print(f"data and logs are in {self.directory}")
+        else:
+            shutil.rmtree(self.directory)
+
+    def add(self, kind, count):
+        self.processes += [Process(kind, f"{kind}-{i + 1}", self.network.add_host(), self.directory) for i in range(count)]
+        return self.of(kind)
+
+    def of(self, kind):
+        return [process for process in self.processes if process.kind == kind]
+
+    def roles(self):
+        return [process for process in self.processes if process.is_role]
+
+    def endpoints(self, kind):
+        return ",".join(f"{process.address}:{PORT}" for process in self.of(kind))
+
+    def add_etcd(self, count):
+        members = self.add("etcd", count)
+        for member in members:
+            clients, peers = f"http://{member.address}:{PORT}", f"http://{member.address}:{PEER_PORT}"
+            member.command = [
+                find_program("etcd")[1], f"--name={member.name}", f"--data-dir={member.data}", "--logger=zap", "--pre-vote",
+                f"--listen-client-urls={clients}", f"--advertise-client-urls={clients}",
+                f"--listen-peer-urls={peers}", f"--initial-advertise-peer-urls={peers}",
+                "--initial-cluster=" + ",".join(f"{each.name}=http://{each.address}:{PEER_PORT}" for each in members),
+                "--auto-compaction-mode=periodic", "--auto-compaction-retention=5m"]
+
+    def add_kafka(self, count):
+        brokers = self.add("kafka", count)
+        for number, broker in enumerate(brokers):
+            settings = {
+                "process.roles": "broker,controller", "node.id": number, "log.dirs": broker.data,
+                "controller.quorum.voters": ",".join(f"{i}@{each.address}:{PEER_PORT}" for i, each in enumerate(brokers)),
+                "controller.listener.names": "CONTROLLER",
+                "listeners": f"PLAINTEXT://{broker.address}:{PORT},CONTROLLER://{broker.address}:{PEER_PORT}",
+                "auto.create.topics.enable": "false", "log.cleaner.dedupe.buffer.size": 1 << 23,
+                "default.replication.factor": count, "min.insync.replicas": min(count, 2),
+                "offsets.topic.replication.factor": count, "transaction.state.log.num.partitions": 4,
+                "transaction.state.log.replication.factor": count, "transaction.state.log.min.isr": min(count, 2)}
+            file = broker.data.with_suffix(".properties")
+            file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+            broker.command = [*kafka_command(), "kafka.Kafka", file]
+
+    def add_s3(self):
+        [server], (name, path) = self.add("s3", 1), find_program("versitygw", "minio")
+        server.data.mkdir()
+        if name == "versitygw":
+            server.command = [path, "--port", self.endpoints("s3"), "--quiet", "posix", server.data]
+            server.environment = {"ROOT_ACCESS_KEY": "elanus", "ROOT_SECRET_KEY": self.secret}
+        else:
+            server.command = [path, "server", server.data, "--address", self.endpoints("s3")]
+            server.environment = {"MINIO_ROOT_USER": "elanus", "MINIO_ROOT_PASSWORD": self.secret, "MINIO_BROWSER": "off",
+                                  "MINIO_UPDATE": "off", "HOME": str(self.directory)}
+
+    def configure_role(self, process, settings):
+        process.is_role = True
+        process.command = [ELANUS, process.kind, *(f"--set={setting}" for setting in settings)]
+        process.environment = {
+            "JAVA_OPTS": " ".join([*JVM_OPTIONS, os.environ.get("JAVA_OPTS", "")]),
+            "ELANUS_ETCD_ENDPOINTS": self.endpoints("etcd"), "ELANUS_KAFKA_BROKERLIST": self.endpoints("kafka"),
+            "ELANUS_MINIO_ADDRESS": self.endpoints("s3"), "ELANUS_LOCALSTORAGE_PATH": str(process.data),
+            "ELANUS_MINIO_ACCESSKEYID": "elanus", "ELANUS_MINIO_SECRETACCESSKEY": self.secret,
+            "ELANUS_CLUSTER_BIND": process.address, "ELANUS_CLUSTER_PORT": str(PEER_PORT), "ELANUS_CLUSTER_SECRET": self.secret,
+            "ELANUS_PROXY_BIND": process.address, "ELANUS_PROXY_PORT": str(PORT),
+            "ELANUS_MANAGEMENT_BIND": process.address, "ELANUS_COMMON_HTTP_MANAGEMENTPORT": str(MANAGEMENT_PORT)}
+
+    def add_balancer(self):
+        [balancer], [first, second] = self.add("haproxy", 1), self.of("proxy")
+        balancer.command = [find_program("haproxy")[1], "-db", "-f", ROOT / "deploy/haproxy.cfg"]
+        balancer.environment = {"LISTEN": self.endpoints("haproxy"), "PROXY_1": first.address, "PROXY_2": second.address,
+                                "CLIENT_PORT": str(PORT), "MANAGEMENT_PORT": str(MANAGEMENT_PORT)}
+        return balancer
+
+    def start(self, except_for=()):
+        for broker in self.of("kafka"):
+            broker.start([*kafka_command(), "kafka.tools.StorageTool", "format", "--cluster-id", "ZWxhbnVzLXRlc3RzLTAwMQ",
+                          "--config", broker.command[-1]])
+        for broker in self.of("kafka"):
+            if broker.child.wait() != 0:
+                raise Failure(f"cannot format {broker.name}; see {broker.log}")
+        stores = self.of("etcd") + self.of("kafka") + self.of("s3")
+        for group in stores, [role for role in self.roles() if role not in except_for], [self.balancer]:
+            print("starting", ", ".join(process.name for process in group), flush=True)
+            for process in group:
+                process.start()
+            for process in group:
+                process.await_ready()
+
+    def await_ready(self):
+        """Raises a Failure if a process has exited or stays unready."""
+        for process in self.processes:
+            process.await_ready()
+
+    def active_coordinator(self):
+        def find():
+            return next((each for each in self.of("coordinator") if each.get("/api/v1/_cluster/channels")), None)
+
+        return wait_for("an active coordinator", find, STARTUP_SECONDS)
+
+    def channel_counts(self):
+        """Returns the number of open channels of each streaming node that has any, in ascending order."""
+        channels = json.loads(self.active_coordinator().get("/api/v1/_cluster/channels") or "[]")
+        return sorted(Counter(channel["node"] for channel in channels if channel["open"]).values())
+
+
+def add_common_options(parser):
+    parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for all roles")
+    parser.add_argument("--keep", action="store_true", help="keep the data and the logs even on success")

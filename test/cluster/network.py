@@ -1,0 +1,80 @@
+"""Gives each process of a test cluster its own address, on loopback or in its own network namespace."""
+import itertools
+import os
+import subprocess
+import sys
+import time
+from typing import NamedTuple
+
+# Has the kernel kill a child when the thread that started it ends, so that nothing outlives a killed harness.
+BOUND_TO_PARENT = ["setpriv", "--pdeathsig", "KILL"]
+
+
+class Host(NamedTuple):
+    address: str
+    enter: tuple = ()  # The command prefix that runs a program on this host.
+
+
+class Loopback:
+    """Hosts are addresses in 127.0.0.0/8, which Linux routes without any setup."""
+
+    def __init__(self):
+        self.subnet, self.numbers = f"127.{1 + os.getpid() // 256 % 254}.{os.getpid() % 256}", itertools.count(2)
+
+    def add_host(self):
+        return Host(f"{self.subnet}.{next(self.numbers)}")
+
+
+class Namespaces:
+    """Hosts are network namespaces on a bridge, which can be partitioned with nftables.
+
+    The bridge is in a namespace too, and no namespace has a name. The machine's own interfaces and rules are therefore
+    never touched, and everything disappears with the processes.
+    """
+
+    SUBNET = "10.77.0"
+
+    @staticmethod
+    def isolate_this_process():
+        """Restarts the script in a new network namespace, unless that has happened."""
+        if os.environ.get("ISOLATED_PID") != str(os.getpid()):
+            as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
+            os.execvpe("unshare", ["unshare", "--net", *as_root, *sys.orig_argv], os.environ | {"ISOLATED_PID": str(os.getpid())})
+
+    def __init__(self):
+        assert os.environ.get("ISOLATED_PID") == str(os.getpid()), "call isolate_this_process first"
+        self.numbers, self.holders, self.partitioned = itertools.count(2), [], set()
+        ip((), "link set lo up", "link add hub type bridge", f"address add {self.SUBNET}.1/24 dev hub", "link set hub up")
+
+    def add_host(self):
+        number = next(self.numbers)
+        holder = subprocess.Popen([*BOUND_TO_PARENT, "unshare", "--net", "sleep", "infinity"], start_new_session=True)
+        self.holders.append(holder)
+        namespace = f"/proc/{holder.pid}/ns/net"
+        while os.readlink(namespace) == os.readlink("/proc/self/ns/net"):
+            time.sleep(0.01)
+        host = Host(f"{self.SUBNET}.{number}", ("nsenter", f"--net={namespace}"))
+        ip((), f"link add host{number} type veth peer name eth0 netns {holder.pid}", f"link set host{number} master hub up")
+        ip(host.enter, "link set lo up", f"address add {host.address}/24 dev eth0", "link set eth0 up")
+        return host
+
+    def partition(self, host, others):
+        """Silently drops all packets between `host` and `others`."""
+        # Both sides drop on input, because a drop on output would be reported to the sender.
+        for receiver, senders in [(host, others)] + [(other, [host]) for other in others]:
+            addresses = ", ".join(sender.address for sender in senders)
+            nft(receiver, "add table ip faults", "add chain ip faults input { type filter hook input priority 0; }",
+                f"add rule ip faults input ip saddr {{ {addresses} }} drop")
+            self.partitioned.add(receiver)
+
+    def heal(self):
+        while self.partitioned:
+            nft(self.partitioned.pop(), "delete table ip faults")
+
+
+def ip(enter, *commands):
+    subprocess.run([*enter, "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+
+def nft(host, *commands):
+    subprocess.run([*host.enter, "nft", "-f", "-"], input="\n".join(commands) + "\n", text=True, check=True)
