@@ -39,15 +39,18 @@ public final class RouteCache {
   private final QueryCoordService query;
   private final DataCoordService data;
   private final Clock clock;
+  private final Runnable onStale;
   private final ConcurrentMap<CollectionId, CompletableFuture<CollectionRoute>> routes =
       new ConcurrentHashMap<>();
 
   private final Set<CollectionId> refreshing = ConcurrentHashMap.newKeySet();
 
-  public RouteCache(QueryCoordService query, DataCoordService data, Clock clock) {
+  /// Creates an empty cache that runs `onStale` whenever a read makes it reload a cached route.
+  public RouteCache(QueryCoordService query, DataCoordService data, Clock clock, Runnable onStale) {
     this.query = query;
     this.data = data;
     this.clock = clock;
+    this.onStale = onStale;
   }
 
   /// Returns the route of a collection. Fails with COLLECTION_NOT_LOADED if the collection is not
@@ -113,6 +116,7 @@ public final class RouteCache {
     if (cached == null || !refreshing.add(id)) {
       return;
     }
+    onStale.run();
     load(new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId()), id)
         .whenComplete((route, failure) -> {
           if (failure == null) {
@@ -127,8 +131,8 @@ public final class RouteCache {
   /// Evicts `stale` unless a different route has already replaced it.
   public void invalidateIfSame(CollectionId id, CollectionRoute stale) {
     CompletableFuture<CollectionRoute> cached = entryOf(id, stale);
-    if (cached != null) {
-      routes.remove(id, cached);
+    if (cached != null && routes.remove(id, cached)) {
+      onStale.run();
     }
   }
 

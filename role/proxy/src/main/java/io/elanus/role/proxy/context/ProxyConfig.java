@@ -119,7 +119,7 @@ public record ProxyConfig(
                   "Whether REST returns INT64 values as JSON numbers rather than strings. The header Accept-Type-Allow-Int64 overrides it.")
           boolean int64AsNumber) {}
 
-  /// Timeouts and time thresholds.
+  /// Timeouts, time thresholds and pacing.
   public record Timing(
       @Key(
               value = "common.gracefulTime",
@@ -140,7 +140,14 @@ public record ProxyConfig(
               defaultValue = "600",
               unit = "s",
               doc = "Timeout of a request for which the client set no deadline.")
-          Duration defaultTimeout) {}
+          Duration defaultTimeout,
+      @Key(
+              value = "elanus.proxy.maxLookupRate",
+              defaultValue = "10000",
+              doc =
+                  "Maximum number of calls per second with which all proxies together fill their"
+                      + " collection and route caches from the coordinator. Further calls wait.")
+          int maxLookupRate) {}
 
   /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.
   public ReadLimits limits(CachedCollection collection) {

@@ -56,6 +56,13 @@ final class ProxyMetrics {
     (hit ? cacheHits : cacheMisses).increment();
   }
 
+  /// Returns the counter of cached routes that a read found outdated.
+  Counter staleRoutes() {
+    return Counter.builder("milvus_proxy_stale_route_count")
+        .description("Cached routes that a read found outdated.")
+        .register(registry);
+  }
+
   /// Returns the distribution of the number of requests per timestamp allocation.
   DistributionSummary timestampBatches() {
     return DistributionSummary.builder("milvus_proxy_timestamp_batch_size")

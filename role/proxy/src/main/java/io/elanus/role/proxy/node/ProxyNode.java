@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.Clock;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.text.file.FileResourceCache;
@@ -11,6 +12,7 @@ import io.elanus.role.proxy.access.AccessManager;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.role.proxy.cache.LookupLimiter;
 import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.context.AnalyzerFiles;
@@ -34,8 +36,12 @@ import io.elanus.role.proxy.write.InsertTask;
 import io.elanus.role.proxy.write.UpsertTask;
 import io.elanus.role.proxy.write.WalWriter;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import io.elanus.wire.service.QueryCoordService;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.CompletableFuture;
 
@@ -47,6 +53,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private static final int CONVERSION_THREADS = 2;
   private static final int CONVERSION_QUEUE_CAPACITY = 1024;
 
+  private final LookupLimiter lookups;
   private final ProxyDeps deps;
   private final ReadStepRunner readSteps;
   private final AccessManager access;
@@ -81,13 +88,16 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     FairPool conversionPool =
         new FairPool(threads, "proxy/convert", CONVERSION_THREADS, CONVERSION_QUEUE_CAPACITY);
     RequestRetrier retry = new RequestRetrier(threads, threads.blocking("proxy/retry"));
+    this.lookups =
+        new LookupLimiter(
+            config.timing().maxLookupRate(),
+            environment.quotaPeers().proxies(),
+            threads,
+            environment.metrics());
     this.deps =
         new ProxyDeps(
             services,
-            new ProxyDeps.Caches(
-                new CollectionCache(
-                    services.catalog(), threads.clock(), metrics::recordCacheLookup),
-                new RouteCache(services.query(), services.data(), threads.clock())),
+            createCaches(services, lookups, threads.clock(), metrics),
             new TimestampBatcher(services.tso(), threads, metrics.timestampBatches()),
             retry,
             new GuaranteeTs(config.timing().gracefulTime()),
@@ -135,6 +145,20 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     this.dispatcher = new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access);
   }
 
+  private static ProxyDeps.Caches createCaches(
+      ProxyServices services, LookupLimiter lookups, Clock clock, ProxyMetrics metrics) {
+    return new ProxyDeps.Caches(
+        new CollectionCache(
+            lookups.limit(CatalogService.class, services.catalog()),
+            clock,
+            metrics::recordCacheLookup),
+        new RouteCache(
+            lookups.limit(QueryCoordService.class, services.query()),
+            lookups.limit(DataCoordService.class, services.data()),
+            clock,
+            metrics.staleRoutes()::increment));
+  }
+
   /// Returns the API to serve to clients, which authorizes every call if authorization is enabled.
   public ProxyApi clientApi() {
     return access.authorizing(dispatcher, deps.caches().collections());
@@ -172,6 +196,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     fileSourceRegistration.close();
     deps.conversionPool().close();
     readSteps.close();
+    lookups.close();
     access.close();
   }
 }
