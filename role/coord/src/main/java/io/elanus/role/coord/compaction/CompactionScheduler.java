@@ -121,6 +121,7 @@ public final class CompactionScheduler {
   private final DataNodeSlots slots;
   private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
   private final Set<Task> tasks = new LinkedHashSet<>();
+  private final TreeMap<CollectionId, Set<Task>> tasksByCollection = new TreeMap<>();
 
   private final TreeSet<CollectionId> toCheck = new TreeSet<>();
 
@@ -228,7 +229,7 @@ public final class CompactionScheduler {
     for (SegmentRecord record : segments.of(id).live()) {
       String failure = record.attemptsOf(TaskAttempts.COMPACTION).assumingStopped().failure();
       if (failure != null
-          && !reservedSegments().contains(record.id())
+          && !reservedSegments(id).contains(record.id())
           && loggedAsFailed.add(record.id())) {
         log.atWarn()
             .addKeyValue("collection", id)
@@ -247,7 +248,7 @@ public final class CompactionScheduler {
 
   /// Returns the segments that are reserved or are backing off after a failed compaction.
   private Set<SegmentId> ineligibleSegments(CollectionId id) {
-    Set<SegmentId> ineligible = reservedSegments();
+    Set<SegmentId> ineligible = reservedSegments(id);
     for (SegmentRecord record : segments.of(id).live()) {
       if (attempts.delayNanos(record, TaskAttempts.COMPACTION) > 0) {
         ineligible.add(record.id());
@@ -256,21 +257,24 @@ public final class CompactionScheduler {
     return ineligible;
   }
 
-  /// Returns a new set of the excluded segments and the inputs of queued or running compactions.
-  private Set<SegmentId> reservedSegments() {
+  /// Returns a new set of the excluded segments and the inputs of the collection's queued or
+  /// running compactions.
+  private Set<SegmentId> reservedSegments(CollectionId id) {
     Set<SegmentId> reserved = new TreeSet<>(excluded.get());
-    tasks.forEach(task -> reserved.addAll(task.plan.inputs()));
+    tasksByCollection
+        .getOrDefault(id, Set.of())
+        .forEach(task -> reserved.addAll(task.plan.inputs()));
     return reserved;
   }
 
   /// Plans a manual compaction or a force merge.
   List<CompactionPlan> manualPlans(CollectionId id, CompactionPlanner.Mode mode) {
-    return manualPlanner(id, mode).plan(reservedSegments());
+    return manualPlanner(id, mode).plan(reservedSegments(id));
   }
 
   List<CompactionPlan> clusteringPlans(CollectionId id, FieldId clusteringKey) {
     return manualPlanner(id, CompactionPlanner.Mode.MANUAL)
-        .planClustering(reservedSegments(), clusteringKey);
+        .planClustering(reservedSegments(id), clusteringKey);
   }
 
   private CompactionPlanner manualPlanner(CollectionId id, CompactionPlanner.Mode mode) {
@@ -280,7 +284,7 @@ public final class CompactionScheduler {
 
   /// Returns the collection's live segments that no compaction or other task has reserved.
   List<SegmentId> unreservedSegments(CollectionId id) {
-    Set<SegmentId> reserved = reservedSegments();
+    Set<SegmentId> reserved = reservedSegments(id);
     return segments.of(id).live().stream()
         .map(SegmentRecord::id)
         .filter(segment -> !reserved.contains(segment))
@@ -300,8 +304,7 @@ public final class CompactionScheduler {
 
   private void runIfIdle(CollectionId id) {
     // One at a time, because each reserves the segments that the next one needs.
-    while (idleWaiters.containsKey(id)
-        && tasks.stream().noneMatch(task -> task.plan.collection().equals(id))) {
+    while (idleWaiters.containsKey(id) && !tasksByCollection.containsKey(id)) {
       List<Runnable> waiters = idleWaiters.get(id);
       Runnable next = waiters.removeFirst();
       if (waiters.isEmpty()) {
@@ -314,6 +317,8 @@ public final class CompactionScheduler {
 
   private void finish(Task task) {
     tasks.remove(task);
+    tasksByCollection.computeIfPresent(
+        task.plan.collection(), (_, own) -> own.remove(task) && own.isEmpty() ? null : own);
     requestCheck(task.plan.collection());
     runIfIdle(task.plan.collection());
     slots.release(Objects.requireNonNull(task.node));
@@ -344,6 +349,7 @@ public final class CompactionScheduler {
   private void submit(CompactionPlan plan, CompletionHook hook) {
     Task task = new Task(plan, hook);
     tasks.add(task);
+    tasksByCollection.computeIfAbsent(plan.collection(), _ -> new LinkedHashSet<>()).add(task);
     enqueue(task);
   }
 

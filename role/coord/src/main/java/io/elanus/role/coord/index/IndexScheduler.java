@@ -30,15 +30,16 @@ import io.elanus.wire.service.DataNodeService.IndexBuilt;
 import io.elanus.wire.service.ServiceRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.Iterator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,7 +91,10 @@ public final class IndexScheduler {
   private final BiConsumer<CollectionId, SegmentRecord> onBuildFinished;
   private final AttemptTracker attempts;
   private final Coalescer<CollectionId> scans;
-  private final TreeSet<Task> pending = new TreeSet<>();
+
+  /// Has no empty sets.
+  private final TreeMap<CollectionId, TreeSet<Task>> pending = new TreeMap<>();
+
   private final TreeMap<Task, Build> running = new TreeMap<>();
 
   /// The collection whose build started last.
@@ -145,7 +149,7 @@ public final class IndexScheduler {
         Task task = new Task(id, record.id(), index.id());
         if (!running.containsKey(task)
             && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
-          pending.add(task);
+          enqueue(task);
         }
       }
     }
@@ -202,36 +206,60 @@ public final class IndexScheduler {
         scheduleDispatch(NO_NODE_RETRY_DELAY);
         return;
       }
-      pending.remove(task);
+      dequeue(task);
       start(task, node);
     }
-    pending.stream()
+    pending.values().stream()
+        .flatMap(TreeSet::stream)
         .mapToLong(this::delayNanos)
         .min()
         .ifPresent(delay -> scheduleDispatch(Duration.ofNanos(delay)));
   }
 
+  private void enqueue(Task task) {
+    pending.computeIfAbsent(task.collection(), _ -> new TreeSet<>()).add(task);
+  }
+
+  private void dequeue(Task task) {
+    pending.computeIfPresent(
+        task.collection(), (_, tasks) -> tasks.remove(task) && tasks.isEmpty() ? null : tasks);
+  }
+
   /// Returns the next due build, preferring collections with fewer running builds and breaking ties
-  /// round-robin. Removes pending builds that will never be due.
+  /// round-robin. It stops at the first collection without a running build, so its cost does not
+  /// grow with the backlog. Removes the builds it meets that will never be due.
   private @Nullable Task nextDueTask() {
-    Map<CollectionId, Task> due = new TreeMap<>();
-    for (Iterator<Task> tasks = pending.iterator(); tasks.hasNext(); ) {
-      Task task = tasks.next();
-      if (!due.containsKey(task.collection())) {
-        long delay = delayNanos(task);
-        if (delay == AttemptTracker.NEVER) {
-          tasks.remove();
-        } else if (delay == 0) {
-          due.put(task.collection(), task);
-        }
+    Map<CollectionId, Integer> runningCounts = new HashMap<>();
+    running.keySet().forEach(task -> runningCounts.merge(task.collection(), 1, Integer::sum));
+    List<Task> obsolete = new ArrayList<>();
+    Task best = null;
+    int fewest = Integer.MAX_VALUE;
+    CollectionId id = lastServed;
+    for (int left = pending.size(); left > 0 && fewest > 0; left--) {
+      id = Objects.requireNonNullElse(pending.higherKey(id), pending.firstKey());
+      int count = runningCounts.getOrDefault(id, 0);
+      Task due =
+          count < fewest ? firstDue(Objects.requireNonNull(pending.get(id)), obsolete) : null;
+      if (due != null) {
+        best = due;
+        fewest = count;
       }
     }
-    return due.values().stream()
-        .min(
-            Comparator.comparingLong((Task task) -> runningCount(task.collection()))
-                // False sorts first, so the collections after lastServed take precedence.
-                .thenComparing(task -> task.collection().compareTo(lastServed) <= 0))
-        .orElse(null);
+    obsolete.forEach(this::dequeue);
+    return best;
+  }
+
+  private @Nullable Task firstDue(SortedSet<Task> tasks, List<Task> obsolete) {
+    for (Task task : tasks) {
+      long delay = delayNanos(task);
+      if (delay == 0) {
+        return task;
+      }
+      if (delay == AttemptTracker.NEVER) {
+        obsolete.add(task);
+      }
+    }
+    return null;
   }
 
   /// Returns the time until a pending build may start: zero for now, or [AttemptTracker#NEVER].
@@ -259,10 +287,6 @@ public final class IndexScheduler {
     return loop.nanoTime() - build.startedNanos();
   }
 
-  private long runningCount(CollectionId collection) {
-    return running.keySet().stream().filter(task -> task.collection().equals(collection)).count();
-  }
-
   private void scheduleDispatch(Duration delay) {
     if (retry != null) {
       retry.cancel();
@@ -272,14 +296,17 @@ public final class IndexScheduler {
 
   /// Returns the least busy node that has a slot for `task`.
   private @Nullable NodeId nodeFor(Task task, List<NodeId> liveNodes) {
+    Map<NodeId, List<Build>> byNode =
+        running.values().stream().collect(Collectors.groupingBy(Build::node));
+    boolean hasNoBuild =
+        running.keySet().stream().noneMatch(other -> other.collection().equals(task.collection()));
     NodeId best = null;
     long least = (long) config.tasksPerNode() + EXTRA_SLOTS;
     for (NodeId node : liveNodes) {
-      List<Build> builds =
-          running.values().stream().filter(build -> build.node().equals(node)).toList();
+      List<Build> builds = byNode.getOrDefault(node, List.of());
       boolean hasSlot =
           builds.size() < config.tasksPerNode()
-              || (runningCount(task.collection()) == 0
+              || (hasNoBuild
                   && builds.stream().allMatch(build -> ageNanos(build) >= LONG_BUILD.toNanos()));
       if (hasSlot && builds.size() < least) {
         least = builds.size();
@@ -407,7 +434,7 @@ public final class IndexScheduler {
         node,
         error,
         () -> {
-          pending.add(task);
+          enqueue(task);
           finish(task);
           SegmentRecord record = segments.of(task.collection()).record(task.segment());
           if (record != null) {
