@@ -45,6 +45,7 @@ public final class Main {
     switch (command) {
       case "train" -> TrainCommand.run();
       case "backup", "restore" -> BackupCommand.run(command, rest);
+      case "capacity" -> print(List.of(), CapacityCommand.run(rest));
       case "settings" ->
           print(
               rest,

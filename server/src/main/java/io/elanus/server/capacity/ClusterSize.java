@@ -1,0 +1,13 @@
+package io.elanus.server.capacity;
+
+/// The size of a cluster whose collections are all alike, indexed and loaded with one replica.
+///
+/// Immutable.
+///
+/// @param nodes the processes of all roles, including the proxies
+/// @param channels the PChannels
+/// @param shards the shards per collection
+/// @param fields the fields per collection
+/// @param segments the flushed segments of all collections
+public record ClusterSize(
+    int nodes, int proxies, int channels, int collections, int shards, int fields, long segments) {}

@@ -1,0 +1,67 @@
+package io.elanus.bench.scale;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.SegmentId;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// A QueryNode that loads instantly and whose segments have no rows.
+///
+/// Thread-safe.
+final class FakeQueryNode implements QueryNodeService {
+  private final Map<SegmentId, HeldSegment> held = new ConcurrentHashMap<>();
+
+  @Override
+  public CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request) {
+    SegmentMeta segment = request.segment();
+    held.put(segment.id(), new HeldSegment(segment.id(), segment.location()));
+    return CompletableFuture.completedFuture(
+        new SegmentLoaded(segment.id(), segment.stats().rows(), segment.stats().sizeBytes()));
+  }
+
+  @Override
+  public CompletableFuture<Done> release(CallContext context, ReleaseSegments request) {
+    request.segments().forEach(held::remove);
+    return CompletableFuture.completedFuture(Done.INSTANCE);
+  }
+
+  @Override
+  public CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request) {
+    return CompletableFuture.completedFuture(new HeldSegments(List.copyOf(held.values())));
+  }
+
+  @Override
+  public CompletableFuture<Done> applyDeletes(CallContext context, ApplyDeletes request) {
+    return CompletableFuture.completedFuture(Done.INSTANCE);
+  }
+
+  @Override
+  public CompletableFuture<SegmentRows> query(CallContext context, QuerySegments request) {
+    return CompletableFuture.completedFuture(
+        new SegmentRows(PrimaryKeys.of(new long[0]), new long[0], new RowRef[0], /* count= */ 0));
+  }
+
+  @Override
+  public CompletableFuture<SegmentHits> search(CallContext context, SearchSegments request) {
+    return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));
+  }
+
+  @Override
+  public CompletableFuture<SegmentTerms> countTerms(
+      CallContext context, CountSegmentTerms request) {
+    return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));
+  }
+
+  @Override
+  public CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request) {
+    return CompletableFuture.failedFuture(DbException.of(ErrorCode.UNIMPLEMENTED));
+  }
+}
