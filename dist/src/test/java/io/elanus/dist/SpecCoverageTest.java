@@ -27,8 +27,7 @@ class SpecCoverageTest {
   private static final Pattern SOURCE_LINK = Pattern.compile("(?m)^\\[\\w+]: (\\S+\\.java)$");
 
   /// The only rules that may lack a test.
-  private static final Set<String> NOT_IMPLEMENTED =
-      Set.of("R-15", "R-24", "R-30", "R-31", "R-32", "R-33");
+  private static final Set<String> NOT_IMPLEMENTED = Set.of("R-15", "R-24");
 
   /// Build output is skipped also because parallel module builds change it during the walk.
   private static final Set<String> SKIPPED_DIRECTORIES = Set.of("target", "node_modules");
