@@ -26,24 +26,17 @@ class SpecCoverageTest {
   private static final Pattern TEST_METHOD = Pattern.compile("(?m)^  (?:final )?void (\\w+)\\(");
   private static final Pattern SOURCE_LINK = Pattern.compile("(?m)^\\[\\w+]: (\\S+\\.java)$");
 
-  /// The only rules that may lack a test.
-  private static final Set<String> NOT_IMPLEMENTED = Set.of("R-15", "R-24");
-
   /// Build output is skipped also because parallel module builds change it during the walk.
   private static final Set<String> SKIPPED_DIRECTORIES = Set.of("target", "node_modules");
 
   @Test
-  void everyImplementedRuleHasAStatementAndATest() throws IOException {
+  void everyRuleHasAStatementAndATest() throws IOException {
     Map<String, String> rules = rules();
 
-    assertThat(rules.keySet()).containsAll(NOT_IMPLEMENTED);
+    assertThat(rules).isNotEmpty();
     rules.forEach((rule, body) -> {
-      if (NOT_IMPLEMENTED.contains(rule)) {
-        assertThat(body).as("rule %s", rule).startsWith("**Not implemented.**");
-      } else {
-        assertThat(body).as("statement of rule %s", rule).doesNotStartWith("Tests:");
-        assertThat(findAll(LISTED_TEST, body)).as("tests of rule %s", rule).isNotEmpty();
-      }
+      assertThat(body).as("statement of rule %s", rule).doesNotStartWith("Tests:");
+      assertThat(findAll(LISTED_TEST, body)).as("tests of rule %s", rule).isNotEmpty();
     });
   }
 

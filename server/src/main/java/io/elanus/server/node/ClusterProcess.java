@@ -428,7 +428,9 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private boolean holdsNoChannels() {
-    return streamingNode == null || !canHandOver(Role.STREAMING_NODE) || (streamingNode.isIdle() && Objects.requireNonNull(shardDelegators).isIdle());
+    return streamingNode == null
+        || !canHandOver(Role.STREAMING_NODE)
+        || (streamingNode.isIdle() && Objects.requireNonNull(shardDelegators).isIdle());
   }
 
   private boolean holdsNoSegments() {

@@ -1,11 +1,11 @@
 package io.elanus.server.node;
 
-import io.elanus.wire.status.WireStatus;
 import com.sun.management.OperatingSystemMXBean;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeService;
+import io.elanus.wire.status.WireStatus;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +27,11 @@ record NodeReporter(
   public CompletableFuture<NodeReport> describe(CallContext context, DescribeNode request) {
     Coordinator active = status.activeCoordinator();
     CompletableFuture<List<String>> clusterProblems =
-        active == null ? CompletableFuture.completedFuture(List.of()) : active.problems(context).exceptionally(failure -> List.of(WireStatus.classify(failure).getMessage()));
+        active == null
+            ? CompletableFuture.completedFuture(List.of())
+            : active
+                .problems(context)
+                .exceptionally(failure -> List.of(WireStatus.classify(failure).getMessage()));
     return clusterProblems.thenApplyAsync(
         found ->
             new NodeReport(

@@ -2,7 +2,6 @@ package io.elanus.server.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.wire.service.NodeService;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
@@ -14,6 +13,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;

@@ -1,7 +1,5 @@
 package io.elanus.role.coord;
 
-import io.elanus.wire.service.QueryCoordService.FindUnservedShards;
-import io.elanus.wire.service.QueryCoordService.UnservedShard;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
@@ -38,6 +36,8 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.QueryCoordService.FindUnservedShards;
+import io.elanus.wire.service.QueryCoordService.UnservedShard;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.TsoService;
 import java.util.ArrayList;

@@ -295,8 +295,8 @@ final class QueryViewPlanner {
 
   /// Returns the ServiceTime that the delegator must reach before it receives `next`. A compacted
   /// segment lacks the rows deleted up to some tick. A delegator that reads below that tick would
-  /// miss the old version of an upserted row without seeing the new one. Imported rows, which
-  /// share one timestamp, are not in the WAL: a read without the TSO (rule C-09) finds them only if
+  /// miss the old version of an upserted row without seeing the new one. Imported rows, which share
+  /// one timestamp, are not in the WAL: a read without the TSO (rule C-09) finds them only if
   /// ServiceTime has passed that timestamp.
   HybridTs requiredServiceTime(PlannedView next) {
     HybridTs required = stored.readableFrom(vchannel);
@@ -305,7 +305,8 @@ final class QueryViewPlanner {
       if (record != null && !views.acked().segments().containsKey(id)) {
         required = HybridTs.max(required, record.meta().deletesAppliedTs());
         SegmentStats stats = record.meta().stats();
-        if (stats.minTs().equals(stats.maxTs()) && stats.maxTs().isAfter(stored.checkpointTick(vchannel))) {
+        if (stats.minTs().equals(stats.maxTs())
+            && stats.maxTs().isAfter(stored.checkpointTick(vchannel))) {
           required = HybridTs.max(required, stats.maxTs());
         }
       }
