@@ -7,6 +7,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalErrors;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalReader;
@@ -112,6 +113,10 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   /// The sequence of the next record. Confined to `sendLoop`.
   private long nextSequence;
 
+  /// The value of `read` if the last check found the log waiting for the monitor, else [#NONE].
+  @GuardedBy("lock")
+  private long stalledAt = NONE;
+
   /// Creates the handle for a newly committed epoch. Blocks while it looks up the record limit.
   ///
   /// @param epochs all epochs of the log, ending with this writer's
@@ -130,6 +135,11 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     this.last = last;
     this.read = ownEpoch.offset() + 1;
     this.maxRecordBytes = deps.limits.maxRecordBytes(deps.admin, partition.topic());
+    Timers.Cancellable stallTimer =
+        deps.threads
+            .timers()
+            .every(deps.config.requestTimeout(), deps.completions, this::abandonIfStalled);
+    drained.thenRun(stallTimer::cancel);
   }
 
   private record OffsetWaiter(long offset, CompletableFuture<Void> reached)
@@ -388,6 +398,27 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     if (advanced) {
       scheduleCompletion();
     }
+  }
+
+  /// Closes the log if the monitor has not advanced for a whole request timeout. The producer's
+  /// timeout does not cover that wait, and a node that is cut off from the brokers could otherwise
+  /// neither serve the channel nor give it up.
+  private void abandonIfStalled() {
+    synchronized (lock) {
+      long reached = read;
+      Batch head = inFlight.peek();
+      boolean awaitsMonitor =
+          (head != null && head.pendingSends == 0 && head.last() >= reached)
+              || waiting.stream().anyMatch(waiter -> waiter.offset > reached);
+      if (!awaitsMonitor || stalledAt != reached) {
+        stalledAt = awaitsMonitor ? reached : NONE;
+        return;
+      }
+    }
+    markClosed(
+        DbException.withMessageSuffix(
+            ErrorCode.CHANNEL_NOT_AVAILABLE, "timed out reading the tail of " + pchannel));
+    abandon();
   }
 
   @Override

@@ -8,18 +8,27 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.SystemThreads;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Tests that reads fail with a retriable error when no broker is reachable.
+/// Tests that reads and appends fail when no broker is reachable.
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
 class UnreachableKafkaTest {
   private static final PChannel CHANNEL = PChannel.of("gone", 0);
@@ -57,6 +66,51 @@ class UnreachableKafkaTest {
   void readsFailRetriably() {
     try (KafkaReader reader = new KafkaReader(consumers, CHANNEL, EPOCHS, 0, () -> 5)) {
       assertFailsRetriably(() -> reader.readBatch(1));
+    }
+  }
+
+  /// Acknowledges every send, like a broker just before it becomes unreachable.
+  private static final class AcknowledgingProducer extends KafkaProducer<byte[], byte[]> {
+    AcknowledgingProducer() {
+      super(
+          Map.of("bootstrap.servers", CONFIG.brokers()),
+          new ByteArraySerializer(),
+          new ByteArraySerializer());
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> send(
+        ProducerRecord<byte[], byte[]> record, Callback callback) {
+      var metadata = new RecordMetadata(KafkaTopics.logPartition(CHANNEL), 1, 0, 0, 0, 0);
+      callback.onCompletion(metadata, null);
+      return CompletableFuture.completedFuture(metadata);
+    }
+  }
+
+  @Test
+  void closesALogWhoseAppendCannotBeConfirmed() {
+    KafkaClientFactory clients = new KafkaClientFactory(CONFIG);
+    Admin admin = clients.admin();
+    admin.close(Duration.ZERO); // The lookup of the record limit then fails at once.
+    try (SystemThreads threads = new SystemThreads("test", (_, _) -> {});
+        FenceMonitor monitor = new FenceMonitor(clients, threads);
+        AcknowledgingProducer producer = new AcknowledgingProducer()) {
+      Loop completions = threads.loop("completions", 1024);
+      SizeLimits limits = new SizeLimits(CONFIG);
+      KafkaLog.Deps deps =
+          new KafkaLog.Deps(
+              consumers, producer, admin, monitor, completions, threads, CONFIG, limits);
+      KafkaLog log = new KafkaLog(deps, CHANNEL, EPOCHS, /* first= */ -1, /* last= */ -1);
+      monitor.add(log);
+
+      assertThat(log.append(List.of(ByteBuffer.allocate(1))))
+          .failsWithin(Duration.ofSeconds(15))
+          .withThrowableOfType(ExecutionException.class)
+          .havingCause()
+          .isInstanceOfSatisfying(
+              DbException.class,
+              failure -> assertThat(failure.code()).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE));
+      assertThat(log.drained()).succeedsWithin(Duration.ofSeconds(10));
     }
   }
 
