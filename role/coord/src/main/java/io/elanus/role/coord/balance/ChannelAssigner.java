@@ -489,6 +489,7 @@ public final class ChannelAssigner implements AutoCloseable {
                 return;
               }
               if (failure == null) {
+                nodes.recordResponse(channel.owner());
                 transition(channel, State.UNAVAILABLE);
                 requestReconcile();
               } else {

@@ -129,6 +129,14 @@ final class StreamingNodes {
     }
   }
 
+  /// Ends a node's silence. A node without channels is not polled, so no poll would end it.
+  void recordResponse(NodeId id) {
+    Node node = live.get(id);
+    if (node != null) {
+      node.evictAt = null;
+    }
+  }
+
   /// Asks a node what it serves, unless the previous poll is still in flight. `onResponse` runs on
   /// the loop, and only if the node responds.
   void poll(NodeId id, Consumer<OpenChannels> onResponse) {
