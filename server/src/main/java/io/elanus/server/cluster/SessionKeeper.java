@@ -134,7 +134,7 @@ public final class SessionKeeper {
   }
 
   private synchronized void onOpened(Session opened) {
-    if (left) {
+    if (!rejoins) {
       opened.close();
       return;
     }
@@ -186,10 +186,26 @@ public final class SessionKeeper {
   /// @return completes when the announcement is stored, and fails without a session
   public CompletableFuture<?> markStopping() {
     rejoins = false;
-    Session current = session;
-    return current == null
-        ? CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_UNAVAILABLE))
-        : current.markStopping();
+    return announceStopping(/* attempt= */ 0);
+  }
+
+  /// Retries while the session lasts, because no work moves away without the announcement.
+  private CompletableFuture<Void> announceStopping(int attempt) {
+    Session current;
+    synchronized (this) {
+      current = left ? null : session;
+    }
+    if (current == null) {
+      return CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_UNAVAILABLE));
+    }
+    return current
+        .markStopping()
+        .thenRun(() -> {})
+        .exceptionallyCompose(_ -> {
+          CompletableFuture<Void> due = new CompletableFuture<>();
+          threads.timers().after(BACKOFF.delay(attempt), executor, () -> due.complete(null));
+          return due.thenCompose(_ -> announceStopping(attempt + 1));
+        });
   }
 
   /// Revokes the session for good. The listener is not called afterwards. Idempotent.

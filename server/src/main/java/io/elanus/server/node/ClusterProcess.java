@@ -6,6 +6,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.common.inference.InferenceRuntime;
@@ -86,6 +87,11 @@ public final class ClusterProcess implements AutoCloseable {
 
   /// The time that a coordinator handover waits for running DDL, during which new DDL is held up.
   private static final Duration MAX_DDL_WAIT = Duration.ofSeconds(5);
+
+  /// The delay before rejoining after the second and later failed recoveries in a row. It must
+  /// outgrow the three seconds by which each attempt advances the TSO, or rows would expire early.
+  private static final ExponentialBackoff RECOVERY_BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(10));
 
   /// The process-wide services that are injected into the roles.
   public record Host(
@@ -353,6 +359,8 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private final class Rejoiner implements SessionKeeper.Listener {
+    private int failedRecoveries;
+
     @Override
     public void onJoined(Session joined) {
       members.setLocalSession(joined);
@@ -379,14 +387,23 @@ public final class ClusterProcess implements AutoCloseable {
         return channelsClosed;
       }
       deposed.resign();
-      return channelsClosed.thenRunAsync(
-          () -> {
-            deposed.close();
-            if (!isStopping()) {
-              candidate = newCandidate();
-            }
-          },
-          waits);
+      CompletableFuture<Void> replaced =
+          channelsClosed.thenRunAsync(
+              () -> {
+                deposed.close();
+                if (!isStopping()) {
+                  candidate = newCandidate();
+                }
+              },
+              waits);
+      failedRecoveries = deposed.hasFailedRecovery() ? failedRecoveries + 1 : 0;
+      if (failedRecoveries < 2) {
+        return replaced;
+      }
+      CompletableFuture<Void> due = new CompletableFuture<>();
+      Duration delay = RECOVERY_BACKOFF.delay(failedRecoveries - 2);
+      host.threads().timers().after(delay, waits, () -> due.complete(null));
+      return CompletableFuture.allOf(replaced, due);
     }
   }
 

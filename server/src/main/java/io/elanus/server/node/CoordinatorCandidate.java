@@ -30,6 +30,7 @@ import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +74,7 @@ final class CoordinatorCandidate implements AutoCloseable {
   private final AtomicInteger runningDdl = new AtomicInteger();
   private volatile @Nullable LeaderElection election;
   private volatile boolean recovered;
+  private volatile boolean recoveryFailed;
   private volatile boolean acceptsDdl = true;
   private volatile boolean resigned;
 
@@ -110,8 +112,50 @@ final class CoordinatorCandidate implements AutoCloseable {
 
   /// A coordinator that wakes from a pause must not give orders that contradict its successor's.
   private <S> ServiceRegistry<S> nodes(Role role, Class<S> service) {
-    return members.registry(
-        role, service, client -> SessionGuard.guard(service, client, this::isElected));
+    return new LeaderRegistry<>(
+        members.registry(
+            role, service, client -> SessionGuard.guard(service, client, this::isElected)));
+  }
+
+  /// Evicts only while elected: after a pause, every node that was being called seems silent.
+  private final class LeaderRegistry<S> implements ServiceRegistry<S> {
+    private final ServiceRegistry<S> registry;
+
+    LeaderRegistry(ServiceRegistry<S> registry) {
+      this.registry = registry;
+    }
+
+    @Override
+    public void evict(NodeId id) {
+      if (isElected()) {
+        registry.evict(id);
+      }
+    }
+
+    @Override
+    public List<NodeId> nodes() {
+      return registry.nodes();
+    }
+
+    @Override
+    public boolean isStopping(NodeId id) {
+      return registry.isStopping(id);
+    }
+
+    @Override
+    public void onChange(Runnable listener) {
+      registry.onChange(listener);
+    }
+
+    @Override
+    public CompletableFuture<Void> refresh() {
+      return registry.refresh();
+    }
+
+    @Override
+    public S node(NodeId id) {
+      return registry.node(id);
+    }
   }
 
   /// Joins the election as `self`, and starts the coordinator after winning it.
@@ -130,6 +174,7 @@ final class CoordinatorCandidate implements AutoCloseable {
           if (failure == null) {
             recovered = true;
           } else {
+            recoveryFailed = isElected();
             fail(failure);
           }
         });
@@ -144,6 +189,11 @@ final class CoordinatorCandidate implements AutoCloseable {
 
   Coordinator coordinator() {
     return coordinator;
+  }
+
+  /// Returns whether the coordinator failed to start although it held the leadership.
+  boolean hasFailedRecovery() {
+    return recoveryFailed;
   }
 
   private boolean isElected() {

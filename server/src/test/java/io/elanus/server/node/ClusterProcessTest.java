@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.memory.MemoryWal;
@@ -35,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /// Tests how a [ClusterProcess] rejoins after losing its session or leadership, and how it stops.
@@ -197,6 +200,83 @@ final class ClusterProcessTest {
 
     assertThat(drained).isCompleted();
     assertThat(threads.await(meta.get("coord/leader"))).isEmpty();
+  }
+
+  @Test
+  void repeatsTheAnnouncementThatItIsStopping() {
+    FaultyMetaStore store = new FaultyMetaStore(meta);
+    ClusterProcess process = process(store, Role.QUERY_NODE);
+    threads.await(process.start("here"));
+    store.failNext(3, DbException.of(ErrorCode.IO_FAILED));
+
+    process.markStopping();
+    threads.advance(TTL);
+
+    assertThat(process.isAlive()).isTrue();
+    assertThat(process.members().hasActive(Role.QUERY_NODE)).isFalse();
+  }
+
+  @Test
+  void processThatStopsWhileItJoinsGetsNoWork() {
+    FaultyMetaStore store = new FaultyMetaStore(meta);
+    ClusterProcess process = process(store, Role.QUERY_NODE);
+    store.hold();
+    process.start("here");
+    threads.pump();
+
+    store.release();
+    process.markStopping();
+    threads.advance(TTL);
+
+    assertThat(process.members().hasActive(Role.QUERY_NODE)).isFalse();
+  }
+
+  /// Every attempt moves the TSO three seconds ahead, and rows expire by its timestamps.
+  @Test
+  void coordinatorThatCannotRecoverDoesNotRunAheadOfTheClock() {
+    AtomicBoolean isBroken = new AtomicBoolean(true);
+    AtomicInteger attempts = new AtomicInteger();
+    MetaStore store =
+        (MetaStore)
+            Proxy.newProxyInstance(
+                MetaStore.class.getClassLoader(),
+                new Class<?>[] {MetaStore.class},
+                (_, method, arguments) -> {
+                  boolean fails =
+                      method.getName().equals("get")
+                          && arguments[0].equals("tso/id")
+                          && isBroken.get()
+                          && attempts.incrementAndGet() < 100;
+                  return fails
+                      ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DATA_INTEGRITY))
+                      : method.invoke(meta, arguments);
+                });
+    ClusterProcess process = process(store, Role.COORDINATOR);
+    threads.await(process.start("here"));
+
+    threads.advance(Duration.ofMinutes(1));
+    assertThat(attempts.get()).isBetween(2, 20);
+    isBroken.set(false);
+    threads.advance(Duration.ofSeconds(11));
+
+    TsoService tso = (TsoService) requireNonNull(process.services().get(TsoService.class));
+    var range = threads.await(tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, null)));
+    assertThat(range.first().physicalMs()).isLessThan(threads.clock().wallMs() + 4_000);
+  }
+
+  @Test
+  void coordinatorThatWakesFromAPauseEvictsNobody() {
+    Member member = new Member(threads.await(Session.newNodeId(meta)), List.of(Role.PROXY), "away");
+    threads.await(
+        Session.open(meta, threads, threads.loop("proxy", 64), member, Duration.ofMinutes(1)));
+    ClusterProcess process = process(meta, Role.COORDINATOR);
+    threads.await(process.start("here"));
+    threads.advance(Duration.ofMillis(50));
+
+    threads.clock().advance(Duration.ofSeconds(15));
+    threads.advance(Duration.ofSeconds(1));
+
+    assertThat(threads.await(meta.get("session/node/" + member.node() + "/dismissed"))).isEmpty();
   }
 
   private record NotifyingWatch(Watch watch, Runnable onClose) implements Watch {
