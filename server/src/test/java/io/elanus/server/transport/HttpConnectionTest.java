@@ -189,7 +189,7 @@ class HttpConnectionTest {
     EmbeddedChannel closed = port.connect();
     sendHeaders(closed, 900_000);
     sendBody(closed, 800_000);
-    closed.close();
+    disconnect(closed);
     assertThat(port.budget.reservedBytes()).isZero();
 
     EmbeddedChannel endless = port.connect();
@@ -210,7 +210,7 @@ class HttpConnectionTest {
     EmbeddedChannel connection = port.connect();
     sendHeaders(connection, 900_000);
     sendBody(connection, 900_000);
-    connection.close();
+    disconnect(connection);
     assertThat(port.calls.getLast().context().cancellation().isCancelled()).isTrue();
     assertThat(port.budget.reservedBytes()).isEqualTo(900_000);
 
@@ -269,5 +269,11 @@ class HttpConnectionTest {
     assertThat(
             responseTo("GET / HTTP/1.1\r\nConnection: close\r\n" + "a:b\r\n".repeat(200) + "\r\n"))
         .contains(" 400 ", "headers");
+  }
+
+  /// Closes the socket as the peer would. `Channel.close()` is the port's request to shut down.
+  private static void disconnect(EmbeddedChannel channel) {
+    channel.pipeline().firstContext().close();
+    channel.runPendingTasks();
   }
 }

@@ -42,7 +42,7 @@ public final class RecentTimestamp {
     long ageNanos = clock.nanoTime() - allocation.requestedNanos;
     HybridTs then = allocation.timestamp;
     return ageNanos < lifetimeNanos
-        ? HybridTs.of(then.physicalMs() + Math.ceilDiv(ageNanos, 1_000_000), then.logical())
+        ? then.plus(Math.ceilDiv(ageNanos, 1_000_000) << HybridTs.LOGICAL_BITS)
         : null;
   }
 }
