@@ -4,12 +4,14 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Timers;
 import io.elanus.role.proxy.cache.ReplicaSelector;
 import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One read of a shard that has several replicas. It moves on to the next replica after a routing
 /// error, and also sends the request there if a response is overdue. The first response wins, and
-/// the other calls are cancelled. Each replica is tried at most once.
+/// the other calls are cancelled. Each replica is tried at most once. Only an input error ends the
+/// read while another call may still succeed, so hedging cannot make a slow read fail.
 ///
 /// Thread-safe.
 final class HedgedRead {
@@ -114,14 +117,15 @@ final class HedgedRead {
   private void onFailure(int replica, Throwable failure) {
     int next = -1;
     boolean isLast = true;
-    if (RequestRetrier.isRoutingError(failure)) {
+    boolean isRoutingError = RequestRetrier.isRoutingError(failure);
+    if (isRoutingError || WireStatus.classify(failure).type() != ErrorType.INPUT) {
       synchronized (this) {
         if (decided) {
           return;
         }
         pending.remove(Integer.valueOf(replica));
-        selector.onNoResponse(replica, /* avoid= */ true);
-        next = acquire();
+        selector.onNoResponse(replica, /* avoid= */ isRoutingError);
+        next = isRoutingError ? acquire() : -1;
         isLast = pending.isEmpty();
       }
     }

@@ -140,6 +140,40 @@ class HedgedReadTest {
   }
 
   @Test
+  void slowReadSurvivesAHedgeThatIsRejectedAsOverload() {
+    CompletableFuture<ReadResponse> slow = new CompletableFuture<>();
+    replicas.set(0, failing(ErrorCode.TOO_MANY_REQUESTS));
+    replicas.set(1, () -> slow);
+
+    CompletableFuture<ReadResponse> read = read();
+    threads.advance(Duration.ofSeconds(5));
+
+    assertThat(sentTo).containsExactly(1, 0);
+    assertThat(contexts.getFirst().cancellation().isCancelled()).isFalse();
+    slow.complete(responding(1000, 0).get().join());
+    assertThat(read).isCompleted();
+  }
+
+  @Test
+  void overloadIsNotRepeated() {
+    replicas.replaceAll(_ -> failing(ErrorCode.TOO_MANY_REQUESTS));
+
+    assertThat(read()).isCompletedExceptionally();
+    assertThat(sentTo).hasSize(1);
+  }
+
+  @Test
+  void invalidRequestDoesNotWaitForAFrozenReplica() {
+    replicas.set(0, failing(ErrorCode.PARAMETER_INVALID));
+    replicas.set(1, CompletableFuture::new);
+
+    CompletableFuture<ReadResponse> read = read();
+    threads.advance(Duration.ofMillis(200));
+
+    assertThat(read).isCompletedExceptionally();
+  }
+
+  @Test
   void failsOnceEachReplicaHasFailed() {
     replicas.replaceAll(_ -> failing(ErrorCode.CHANNEL_NOT_AVAILABLE));
 
