@@ -8,6 +8,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadResponse;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -190,7 +191,10 @@ public final class RpcConnection implements AutoCloseable {
           }
           try {
             R result = body.decode(endpoint.response());
-            memory.shrink(peakBytes - body.retainedBytes());
+            // A proxy that discards a response, as it does on every retry, releases exactly this.
+            memory.force(
+                result instanceof ReadResponse read ? read.heapBytes() : body.retainedBytes());
+            memory.shrink(peakBytes);
             decoded.complete(result);
           } catch (RuntimeException e) {
             memory.shrink(peakBytes);

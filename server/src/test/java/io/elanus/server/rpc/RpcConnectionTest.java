@@ -3,10 +3,14 @@ package io.elanus.server.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.ErrorType;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Deadline;
@@ -19,7 +23,10 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.status.WireStatus;
@@ -29,6 +36,7 @@ import java.net.ConnectException;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -340,6 +348,35 @@ class RpcConnectionTest {
 
     assertThat(failure(response).code()).isEqualTo(ErrorCode.CANCELED);
     assertThat(stopped.orTimeout(30, TimeUnit.SECONDS).join().code()).isEqualTo(ErrorCode.CANCELED);
+  }
+
+  @Test
+  void callerHoldsOnlyWhatItReleasesForADiscardedResponse() {
+    VChannel shard = new VChannel("by-dev-rootcoord-dml_0_7v0");
+    ReadResponse.Wait wait = new ReadResponse.Wait(shard, HybridTs.ZERO, /* us= */ 0);
+    ReadResponse rows =
+        new ReadResponse.Rows(
+            PrimaryKeys.of(new long[1000]),
+            new ColumnBatch(1000, Map.of()),
+            new ReadResponse.Cost(HybridTs.ZERO, /* serviceUs= */ 1, wait, /* queued= */ 0));
+    Object delegator =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {DelegatorService.class},
+            (_, _, _) -> CompletableFuture.completedFuture(rows));
+    int port = serving.listen(serving.services().serve(DelegatorService.class, delegator)).port();
+    CallContext context = CONTEXT.withMemory(calling.memory.pool(MemoryUse.REQUESTS).open("read"));
+    ReadRequest request =
+        new ReadRequest.Count(
+            new ReadRequest.Scope(
+                shard, new CollectionId(7), List.of(), /* ignoreGrowing= */ false),
+            new ReadRequest.Guarantee(HybridTs.ZERO, /* readTs= */ null),
+            "");
+
+    ReadResponse response =
+        calling.connect(port).client(DelegatorService.class).read(context, request).join();
+
+    assertThat(context.memory().bytes()).isPositive().isEqualTo(response.heapBytes());
   }
 
   /// Reserving the whole pool can succeed only after the call has released its memory.
