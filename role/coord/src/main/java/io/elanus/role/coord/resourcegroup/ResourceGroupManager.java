@@ -225,7 +225,11 @@ public final class ResourceGroupManager implements ReplicaNodes {
   private ReplicaSplit split(String group, int replicas) {
     Membership current = membership.get();
     if (replicas > 1 && current.splits.stream().noneMatch(split -> split.isFor(group, replicas))) {
-      current = membership.updateAndGet(before -> before.withSplit(group, replicas, this::isUsed));
+      // Callers also poll for released loads, whose splits must not evict each other forever.
+      boolean evicts = isUsed(current.split(group, replicas));
+      current =
+          membership.updateAndGet(
+              before -> before.withSplit(group, replicas, split -> !evicts || isUsed(split)));
       persist();
     }
     return current.split(group, replicas);

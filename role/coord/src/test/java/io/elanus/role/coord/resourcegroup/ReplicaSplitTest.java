@@ -42,14 +42,7 @@ class ReplicaSplitTest {
     store.acquireTerm().join();
     FakeServiceRegistry<String> registry = new FakeServiceRegistry<>();
     nodes(1, 2).forEach(node -> registry.add(node, ""));
-    LoadMeta load =
-        new LoadMeta(
-            new CollectionId(1),
-            /* wholeCollection= */ true,
-            List.of(),
-            List.of(),
-            /* replicas= */ 2,
-            HybridTs.ZERO);
+    LoadMeta load = load(2);
     ResourceGroupManager first = new ResourceGroupManager(catalog, registry, store);
     assertThat(first.of(load)).extracting(set -> set.nodes()).containsExactly(nodes(1), nodes(2));
     registry.stop(new NodeId(1));
@@ -59,5 +52,34 @@ class ReplicaSplitTest {
     next.load().join();
 
     assertThat(next.of(load)).extracting(set -> set.nodes()).containsExactly(nodes(3), nodes(2));
+  }
+
+  @Test
+  void pollingForReleasedLoadsWritesNothing() {
+    Catalog catalog = (Catalog) new CoordinatorFixture().start().coordinator.catalogView();
+    TestThreads threads = new TestThreads();
+    FencedStore store = new FencedStore(new MemoryMetaStore(threads.clock(), threads.timers()));
+    store.acquireTerm().join();
+    FakeServiceRegistry<String> registry = new FakeServiceRegistry<>();
+    nodes(1, 2, 3).forEach(node -> registry.add(node, ""));
+    ResourceGroupManager groups = new ResourceGroupManager(catalog, registry, store);
+    List<LoadMeta> released = List.of(load(2), load(3));
+    released.forEach(groups::of);
+    long revision = store.get(ResourceGroupManager.NODES_KEY).join().orElseThrow().modRevision();
+
+    released.forEach(groups::of);
+
+    assertThat(store.get(ResourceGroupManager.NODES_KEY).join().orElseThrow().modRevision())
+        .isEqualTo(revision);
+  }
+
+  private static LoadMeta load(int replicas) {
+    return new LoadMeta(
+        new CollectionId(1),
+        /* wholeCollection= */ true,
+        List.of(),
+        List.of(),
+        replicas,
+        HybridTs.ZERO);
   }
 }
