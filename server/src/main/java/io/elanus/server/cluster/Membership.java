@@ -9,8 +9,12 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.wire.service.ServiceRegistry;
+import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -28,10 +32,34 @@ public final class Membership implements AutoCloseable {
   private final MetaStore meta;
   private final Connector connector;
   private final PrefixWatcher watcher;
-  private volatile Map<NodeId, Member> alive = Map.of();
-  private volatile Set<NodeId> stopping = Set.of();
+  private volatile Snapshot current = Snapshot.of(Map.of(), Set.of());
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable Session localSession;
+
+  /// The member of each session entry that was last seen, so that an entry is parsed only once.
+  /// Confined to the watcher's loop.
+  private Map<KeyValue, Optional<Member>> parsed = Map.of();
+
+  /// The members, ordered by node id, with indexes that spare readers a scan.
+  private record Snapshot(
+      Map<NodeId, Member> alive, Set<NodeId> stopping, Map<Role, RoleMembers> byRole) {
+    static Snapshot of(Map<NodeId, Member> alive, Set<NodeId> stopping) {
+      Map<Role, RoleMembers> byRole = new EnumMap<>(Role.class);
+      for (Role role : Role.values()) {
+        List<Member> members =
+            alive.values().stream().filter(member -> member.roles().contains(role)).toList();
+        List<NodeId> nodes = members.stream().map(Member::node).toList();
+        byRole.put(role, new RoleMembers(members, nodes, !stopping.containsAll(nodes)));
+      }
+      return new Snapshot(alive, stopping, byRole);
+    }
+
+    RoleMembers withRole(Role role) {
+      return Objects.requireNonNull(byRole.get(role));
+    }
+  }
+
+  private record RoleMembers(List<Member> members, List<NodeId> nodes, boolean hasActive) {}
 
   public Membership(MetaStore meta, Threads threads, Loop loop, Connector connector) {
     this.meta = meta;
@@ -56,35 +84,43 @@ public final class Membership implements AutoCloseable {
       session.checkEviction(entries);
     }
     TreeMap<NodeId, Member> updated = new TreeMap<>();
+    Map<KeyValue, Optional<Member>> seen = HashMap.newHashMap(entries.size());
     for (KeyValue entry : entries.values()) {
-      Session.memberOf(entry).ifPresent(member -> updated.put(member.node(), member));
+      Optional<Member> member =
+          Objects.requireNonNullElseGet(parsed.get(entry), () -> Session.memberOf(entry));
+      seen.put(entry, member);
+      member.ifPresent(live -> updated.put(live.node(), live));
     }
-    Map<NodeId, Member> before = alive;
-    Set<NodeId> stoppingBefore = stopping;
-    stopping =
+    boolean isUnchanged = seen.equals(parsed);
+    parsed = seen;
+    if (isUnchanged) {
+      return;
+    }
+    Set<NodeId> stopping =
         updated.keySet().stream()
             .filter(node -> entries.containsKey(Session.PREFIX + node + Session.STOPPING_SUFFIX))
             .collect(Collectors.toSet());
-    alive = updated;
-    before.forEach((node, member) -> {
+    Snapshot before = current;
+    if (updated.equals(before.alive) && stopping.equals(before.stopping)) {
+      return;
+    }
+    current = Snapshot.of(updated, stopping);
+    before.alive.forEach((node, member) -> {
       if (!updated.containsKey(node)) {
         connector.disconnect(member);
       }
     });
-    if (!updated.equals(before) || !stopping.equals(stoppingBefore)) {
-      listeners.forEach(Runnable::run);
-    }
+    listeners.forEach(Runnable::run);
   }
 
   /// Returns all live members, ordered by node id.
   public List<Member> all() {
-    return List.copyOf(alive.values());
+    return List.copyOf(current.alive.values());
   }
 
   /// Returns whether a live member has `role` and is not draining.
   public boolean hasActive(Role role) {
-    return alive.values().stream()
-        .anyMatch(member -> member.roles().contains(role) && !stopping.contains(member.node()));
+    return current.withRole(role).hasActive;
   }
 
   /// Returns a client for a service of `member`.
@@ -94,7 +130,7 @@ public final class Membership implements AutoCloseable {
 
   /// Returns the live members with `role`, ordered by node id.
   public List<Member> withRole(Role role) {
-    return alive.values().stream().filter(member -> member.roles().contains(role)).toList();
+    return current.withRole(role).members;
   }
 
   /// Returns a live view of the members with `role`, with a `service` client for each.
@@ -115,19 +151,25 @@ public final class Membership implements AutoCloseable {
 
     RemoteServiceRegistry(Role role, Class<S> service, UnaryOperator<S> decorator) {
       this.decorator = decorator;
-      listeners.add(() -> clients.keySet().retainAll(alive.keySet()));
+      listeners.add(() -> clients.keySet().retainAll(current.alive.keySet()));
       this.role = role;
       this.service = service;
     }
 
     @Override
     public List<NodeId> nodes() {
-      return withRole(role).stream().map(Member::node).toList();
+      return current.withRole(role).nodes;
+    }
+
+    @Override
+    public boolean contains(NodeId id) {
+      Member member = current.alive.get(id);
+      return member != null && member.roles().contains(role);
     }
 
     @Override
     public boolean isStopping(NodeId id) {
-      return stopping.contains(id);
+      return current.stopping.contains(id);
     }
 
     @Override
@@ -147,7 +189,7 @@ public final class Membership implements AutoCloseable {
 
     @Override
     public S node(NodeId id) {
-      Member member = alive.get(id);
+      Member member = current.alive.get(id);
       if (member == null || !member.roles().contains(role)) {
         throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
       }

@@ -266,6 +266,31 @@ final class MembershipAndElectionTest {
     assertThat(proxy.isAlive()).isFalse();
   }
 
+  /// Identical objects show that nothing was parsed or collected again.
+  @Test
+  void membershipReusesWhatHasNotChanged() {
+    Membership members = new Membership(meta, threads, loop, connector);
+    threads.await(members.start());
+    register(7, Role.PROXY);
+    threads.pump();
+    ServiceRegistry<ProxyCacheService> proxies =
+        members.registry(Role.PROXY, ProxyCacheService.class);
+    Member proxy = members.withRole(Role.PROXY).getFirst();
+    List<NodeId> nodes = proxies.nodes();
+
+    threads.await(Session.newNodeId(meta)); // Advances the store's revision.
+    threads.await(proxies.refresh());
+    assertThat(proxies.nodes()).isSameAs(nodes);
+    assertThat(members.hasActive(Role.QUERY_NODE)).isFalse();
+
+    register(8, Role.QUERY_NODE);
+    threads.pump();
+    assertThat(members.withRole(Role.PROXY).getFirst()).isSameAs(proxy);
+    assertThat(members.hasActive(Role.QUERY_NODE)).isTrue();
+    assertThat(proxies.contains(new NodeId(7))).isTrue();
+    assertThat(proxies.contains(new NodeId(8))).isFalse();
+  }
+
   @Test
   void refreshFindsMembersAheadOfTheWatch() {
     TestThreads observerThreads = new TestThreads();

@@ -116,7 +116,9 @@ final class ClusterProcessTest {
 
   private CompletableFuture<?> listSegments(ClusterProcess process) {
     Object service = requireNonNull(process.services().get(QueryNodeService.class));
-    return ((QueryNodeService) service).segments(CONTEXT, new QueryNodeService.ListHeldSegments());
+    return ((QueryNodeService) service)
+        .segments(
+            CONTEXT, new QueryNodeService.ListHeldSegments(/* epoch= */ 0, /* withState= */ false));
   }
 
   @Test

@@ -4,11 +4,12 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,7 +23,16 @@ final class FakeQueryNode implements QueryNodeService {
   @Override
   public CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request) {
     SegmentMeta segment = request.segment();
-    held.put(segment.id(), new HeldSegment(segment.id(), segment.location()));
+    SegmentState state =
+        new SegmentState(
+            segment.indexes().stream()
+                .map(SegmentIndexMeta::path)
+                .filter(path -> !path.isEmpty())
+                .toList(),
+            request.deltas().stream().map(DeltaLogMeta::id).toList(),
+            segment.stats().rows(),
+            segment.stats().sizeBytes());
+    held.put(segment.id(), new HeldSegment(segment.id(), segment.location(), state));
     return CompletableFuture.completedFuture(
         new SegmentLoaded(segment.id(), segment.stats().rows(), segment.stats().sizeBytes()));
   }
@@ -35,7 +45,14 @@ final class FakeQueryNode implements QueryNodeService {
 
   @Override
   public CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request) {
-    return CompletableFuture.completedFuture(new HeldSegments(List.copyOf(held.values())));
+    return CompletableFuture.completedFuture(
+        new HeldSegments(
+            held.values().stream()
+                .map(copy ->
+                    request.withState()
+                        ? copy
+                        : new HeldSegment(copy.id(), copy.location(), /* state= */ null))
+                .toList()));
   }
 
   @Override

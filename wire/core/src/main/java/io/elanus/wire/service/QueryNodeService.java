@@ -30,7 +30,8 @@ public interface QueryNodeService {
   ///   unmapped data does not fit.
   CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request);
 
-  /// Unloads segments. Idempotent.
+  /// Unloads segments. Idempotent. Fails with `SERVICE_UNAVAILABLE` if a coordinator with a higher
+  /// epoch has listed the node's [#segments], because that one may rely on them.
   CompletableFuture<Done> release(CallContext context, ReleaseSegments request);
 
   /// Lists all segments on this node, including those loaded by a previous coordinator.
@@ -79,13 +80,36 @@ public interface QueryNodeService {
   record SegmentLoaded(SegmentId segment, long rows, long memoryBytes) {}
 
   /// Requests that `segments` be unloaded; unknown ids are ignored.
-  record ReleaseSegments(List<SegmentId> segments) {}
+  ///
+  /// @param epoch orders coordinators by their start. Earlier builds send 0, which is not checked.
+  record ReleaseSegments(List<SegmentId> segments, long epoch) {
+    public ReleaseSegments(List<SegmentId> segments) {
+      this(segments, /* epoch= */ 0);
+    }
+  }
 
   /// Requests the node's inventory of segments.
-  record ListHeldSegments() {}
+  ///
+  /// @param epoch as in [ReleaseSegments]
+  /// @param withState whether to report each [HeldSegment#state]
+  record ListHeldSegments(long epoch, boolean withState) {}
 
   /// The `id` of a loaded segment and the `location` of its rows.
-  record HeldSegment(SegmentId id, @JsonProperty("place") SegmentMeta.Location location) {}
+  ///
+  /// @param state null if it was not requested, is about to change, or exceeds the response's limit
+  record HeldSegment(
+      SegmentId id,
+      @JsonProperty("place") SegmentMeta.Location location,
+      @Nullable SegmentState state) {}
+
+  /// What loads have made of a segment. A [#load] with the same indexes and no other delta logs
+  /// would change nothing.
+  ///
+  /// @param indexPaths the object keys of the attached indexes
+  /// @param deltas the ids of the applied delta logs
+  /// @param rows as in [SegmentLoaded]
+  /// @param memoryBytes as in [SegmentLoaded]
+  record SegmentState(List<String> indexPaths, List<Long> deltas, long rows, long memoryBytes) {}
 
   /// All `segments` that are loaded on a node.
   record HeldSegments(List<HeldSegment> segments) {}

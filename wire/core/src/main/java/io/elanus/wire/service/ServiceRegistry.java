@@ -15,6 +15,11 @@ public interface ServiceRegistry<S> {
   /// [#refresh] completes.
   List<NodeId> nodes();
 
+  /// Returns whether `id` is one of the [#nodes].
+  default boolean contains(NodeId id) {
+    return nodes().contains(id);
+  }
+
   /// Returns whether a live node is draining before it stops. It still serves what it holds, but
   /// its work should move to other nodes and it should get no new work while another node can take
   /// it. A node never leaves this state.

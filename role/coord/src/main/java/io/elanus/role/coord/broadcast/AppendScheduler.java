@@ -37,6 +37,11 @@ final class AppendScheduler {
 
   private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
 
+  /// The number of recovered broadcasts that the WAL is told to forget per [#FORGET_INTERVAL].
+  private static final int FORGET_BATCH = 64;
+
+  private static final Duration FORGET_INTERVAL = Duration.ofSeconds(1);
+
   private final BroadcasterDeps deps;
   private final StreamingService wal;
   private final Loop loop;
@@ -78,6 +83,28 @@ final class AppendScheduler {
                 .log("failed to drop the WAL deduplication entries of a broadcast");
           }
         });
+  }
+
+  /// Repeats [#forget] for recovered `tombstones`, given oldest first. Nearly all of these calls
+  /// are redundant, so they are paced to stay out of the way of recovery. The newest go first,
+  /// because the previous coordinator is most likely to have missed those.
+  void forgetGradually(List<BroadcastTaskCodec.Tombstone> tombstones) {
+    if (stopped) {
+      return;
+    }
+    int older = Math.max(0, tombstones.size() - FORGET_BATCH);
+    for (BroadcastTaskCodec.Tombstone tombstone : tombstones.subList(older, tombstones.size())) {
+      forget(
+          tombstone.id(), tombstone.copies().stream().map(AckedBroadcast.Copy::vchannel).toList());
+    }
+    if (older > 0) {
+      deps.threads()
+          .timers()
+          .after(
+              FORGET_INTERVAL,
+              LoopTimeouts.unlessClosed(loop),
+              () -> forgetGradually(tombstones.subList(0, older)));
+    }
   }
 
   void stop() {

@@ -373,10 +373,7 @@ public final class Broadcaster implements AutoCloseable {
 
   /// Continues each recovered task in the phase that its stored state calls for.
   private void resume(BroadcastRecovery.Backlog backlog) {
-    for (BroadcastTaskCodec.Tombstone tombstone : backlog.recentTombstones()) {
-      appends.forget(
-          tombstone.id(), tombstone.copies().stream().map(AckedBroadcast.Copy::vchannel).toList());
-    }
+    appends.forgetGradually(backlog.recentTombstones());
     recovered = true;
     for (BroadcastTask task : backlog.unfinished()) {
       if (task.isReplicated()) {

@@ -338,7 +338,7 @@ final class DelegatorSession {
   /// @param channelOwner the node to assume if this session has never sent a watch
   @Nullable NodeId nodeToUnwatch(@Nullable NodeId channelOwner) {
     NodeId target = node == null ? channelOwner : node;
-    return state != State.UNWATCHED && target != null && delegators.nodes().contains(target)
+    return state != State.UNWATCHED && target != null && delegators.contains(target)
         ? target
         : null;
   }

@@ -39,6 +39,9 @@ final class LoadContext {
   /// The loads that have taken a step since a node check last found them settled.
   final TreeSet<CollectionId> unsettled = new TreeSet<>();
 
+  /// Exceeds the epoch of every previous coordinator, whose late releases QueryNodes then reject.
+  long epoch;
+
   private long lastVersion;
 
   LoadContext(

@@ -132,6 +132,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         .thenCompose(range ->
             loop.submit(() -> {
               startedTs = range.first();
+              loadContext.epoch = range.first().value();
               loadContext.advanceVersionTo(range.first().value());
               begin();
               return CompletableFuture.completedFuture(loads.size());
@@ -192,7 +193,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     followTopology();
     for (CollectionId id : List.copyOf(loadContext.unsettled)) {
       CollectionLoad load = loads.get(id);
-      if (load == null || check(load, /* changed= */ false)) {
+      if (load == null || (!isAwaitingDelegators(load) && check(load, /* changed= */ false))) {
         loadContext.unsettled.remove(id);
       }
     }
@@ -203,6 +204,13 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
     topology.stoppingNodes().forEach(this::findStrays);
     scheduleCheck();
+  }
+
+  /// Returns whether every delegator has a call in flight, whose outcome will cause a step anyway.
+  private static boolean isAwaitingDelegators(CollectionLoad load) {
+    return load.shards().stream()
+        .flatMap(shard -> shard.replicas().stream())
+        .allMatch(replica -> replica.session.isCallInFlight());
   }
 
   /// Steps the shards of `load` that need it, and returns whether the load is settled.
@@ -281,7 +289,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
           "release segments " + segmentIds,
           config.segmentTimeout(),
           context ->
-              loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segmentIds)),
+              loadContext
+                  .queryNodes
+                  .node(node)
+                  .release(context, new ReleaseSegments(segmentIds, loadContext.epoch)),
           (CallOutcome<Done> _) -> {}); // The next inventory retries a failure.
     }
   }

@@ -6,20 +6,26 @@ import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.service.QueryNodeService.HeldSegment;
 import io.elanus.wire.service.QueryNodeService.HeldSegments;
 import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
+import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Asks the QueryNodes which segments they hold.
 ///
 /// Every node is *surveyed* when this coordinator first sees it, because it may have copies from a
 /// previous coordinator or from before it rejoined. Placement waits for the survey and prefers
-/// these copies. They are only hints: a copy is not read before a load has brought it up to date.
+/// these copies. The survey also reports their indexes and delta logs, so that only an outdated
+/// copy needs a load. Such a state stays true until this coordinator changes the copy, because the
+/// survey makes the node reject the releases of previous coordinators.
 ///
 /// Confined to the coordinator's data loop.
 final class SegmentInventory {
@@ -35,6 +41,12 @@ final class SegmentInventory {
     final long seenNanos;
     List<SegmentId> segments = List.of();
     boolean isListing;
+
+    /// The states from the survey, of the copies that have not been loaded or released since.
+    final Map<SegmentId, SegmentState> states = new HashMap<>();
+
+    /// Whether a load or release may have overtaken the response to the survey.
+    boolean isSurveyStale;
 
     Node(long seenNanos) {
       this.seenNanos = seenNanos;
@@ -79,8 +91,35 @@ final class SegmentInventory {
     list(
         id,
         Duration.ofNanos(remainingNanos),
-        _ -> onSurveyed(id),
+        /* withState= */ true,
+        held -> {
+          recordStates(id, held);
+          onSurveyed(id);
+        },
         () -> context.loop.schedule(SURVEY_RETRY_DELAY, () -> survey(id, untilNanos)));
+  }
+
+  private void recordStates(NodeId id, List<HeldSegment> held) {
+    Node node = nodes.get(id);
+    if (node == null || node.isSurveyStale || !surveying.contains(id)) {
+      return;
+    }
+    for (HeldSegment segment : held) {
+      if (segment.state() != null) {
+        node.states.put(segment.id(), segment.state());
+      }
+    }
+  }
+
+  /// Returns and forgets the surveyed state of a copy, or returns null if there is none. Must be
+  /// called before the copy is loaded.
+  @Nullable SegmentState takeState(SegmentId segment, NodeId id) {
+    Node node = nodes.get(id);
+    if (node == null) {
+      return null;
+    }
+    node.isSurveyStale |= surveying.contains(id);
+    return node.states.remove(segment);
   }
 
   private void onSurveyed(NodeId id) {
@@ -105,7 +144,13 @@ final class SegmentInventory {
     return holders.getOrDefault(segment, List.of());
   }
 
+  /// Forgets a copy that is about to be released.
   void forget(SegmentId segment, NodeId node) {
+    takeState(segment, node);
+    removeHolder(segment, node);
+  }
+
+  private void removeHolder(SegmentId segment, NodeId node) {
     holders.computeIfPresent(
         segment,
         (_, holding) -> {
@@ -128,7 +173,9 @@ final class SegmentInventory {
     list(
         id,
         timeout,
+        /* withState= */ false,
         held -> {
+          node.states.clear(); // Copies that are still unclaimed may be released as strays.
           node.isListing = false;
           onListed.accept(held);
         },
@@ -136,11 +183,19 @@ final class SegmentInventory {
   }
 
   private void list(
-      NodeId id, Duration timeout, Consumer<List<HeldSegment>> onListed, Runnable onFailure) {
+      NodeId id,
+      Duration timeout,
+      boolean withState,
+      Consumer<List<HeldSegment>> onListed,
+      Runnable onFailure) {
     context.loop.call(
         "segments of node " + id,
         timeout,
-        call -> context.queryNodes.node(id).segments(call, new ListHeldSegments()),
+        call ->
+            context
+                .queryNodes
+                .node(id)
+                .segments(call, new ListHeldSegments(context.epoch, withState)),
         (CallOutcome<HeldSegments> outcome) -> {
           if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)) {
             record(id, held.segments().stream().map(HeldSegment::id).toList());
@@ -154,7 +209,7 @@ final class SegmentInventory {
   private void record(NodeId id, List<SegmentId> segments) {
     Node node = nodes.get(id);
     if (node != null) {
-      node.segments.forEach(segment -> forget(segment, id));
+      node.segments.forEach(segment -> removeHolder(segment, id));
       node.segments = segments;
       segments.forEach(
           segment -> holders.computeIfAbsent(segment, _ -> new ArrayList<>(1)).add(id));

@@ -22,6 +22,7 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
+import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -75,12 +76,32 @@ final class SegmentLoadScheduler {
     for (TargetCopy target : targets) {
       CopyId copy = new CopyId(target.record.id(), target.node);
       targetCopies.add(copy);
-      if (!distribution.isBusy(copy.segment(), copy.node()) && !isComplete(target, copy)) {
+      if (!distribution.isBusy(copy.segment(), copy.node())
+          && !isComplete(target, copy)
+          && !tryAdopt(target.record, copy)) {
         enqueueIfDue(copy, now);
       }
     }
     distribution.failures.keySet().retainAll(targetCopies);
     startQueuedLoads();
+  }
+
+  /// Records a copy as loaded if its node's survey shows that a load would change nothing. Like the
+  /// response to a load, this vouches only for the delta logs; delegators replay later deletes.
+  private boolean tryAdopt(SegmentRecord record, CopyId copy) {
+    SegmentState state = loadContext.inventory.takeState(copy.segment(), copy.node());
+    if (state == null) {
+      return false;
+    }
+    LoadedFiles files =
+        new LoadedFiles(new TreeSet<>(state.indexPaths()), new TreeSet<>(state.deltas()));
+    if (!files.indexPaths().equals(pathsOf(loadContext.dataCoord.withFinishedIndexes(record)))
+        || !hasAllDeltas(record, files)) {
+      return false;
+    }
+    distribution.onLoadFinished(
+        copy.segment(), copy.node(), new LoadedCopy(files, state.rows(), state.memoryBytes()));
+    return true;
   }
 
   private void enqueueIfDue(CopyId copy, long now) {
@@ -132,12 +153,13 @@ final class SegmentLoadScheduler {
   /// Returns whether the copy was loaded with every delta log that may affect it.
   private boolean hasAllDeltas(SegmentRecord record, NodeId node) {
     LoadedCopy loaded = distribution.copyOn(node, record.id());
-    if (loaded == null) {
-      return false;
-    }
+    return loaded != null && hasAllDeltas(record, loaded.files());
+  }
+
+  private boolean hasAllDeltas(SegmentRecord record, LoadedFiles files) {
     for (DeltaLogMeta delta :
         loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta())) {
-      if (!loaded.files().deltas().contains(delta.id())) {
+      if (!files.deltas().contains(delta.id())) {
         return false;
       }
     }
@@ -186,7 +208,7 @@ final class SegmentLoadScheduler {
               onLoadFailed(request, copy, error);
             }
           }
-          shard.step();
+          shard.postStep();
           loadContext.slots.release(node);
         });
   }
@@ -337,7 +359,10 @@ final class SegmentLoadScheduler {
         "release segments " + segments,
         loadContext.config.segmentTimeout(),
         context ->
-            loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segments)),
+            loadContext
+                .queryNodes
+                .node(node)
+                .release(context, new ReleaseSegments(segments, loadContext.epoch)),
         (CallOutcome<Done> outcome) -> {
           switch (outcome) {
             case CallOutcome.Success<Done> _ -> onReleased(node, segments, callback);

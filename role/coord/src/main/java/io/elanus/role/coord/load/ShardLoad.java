@@ -44,6 +44,7 @@ final class ShardLoad {
 
   private Timers.@Nullable Cancellable stepTimer;
   private long stepAtNanos;
+  private boolean isStepPosted;
   private boolean closed;
 
   /// Creates the reconciler, which has no replicas and is idle until the first [#step].
@@ -239,6 +240,17 @@ final class ShardLoad {
   /// to call at any time. With many segments, several calls share one later step.
   void step() {
     context.steps.request(this);
+  }
+
+  /// Runs a [#step] after the events that are queued on the loop, so that they share it.
+  void postStep() {
+    if (!isStepPosted) {
+      isStepPosted = true;
+      context.loop.post(() -> {
+        isStepPosted = false;
+        step();
+      });
+    }
   }
 
   /// Returns the number of segments that a step visits.

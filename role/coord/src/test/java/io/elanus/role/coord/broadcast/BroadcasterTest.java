@@ -84,6 +84,22 @@ class BroadcasterTest {
   }
 
   @Test
+  void recoveryPacesTheCallsThatForgetFinishedBroadcasts() {
+    BroadcastFixture.Instance first = start();
+    for (int i = 0; i < 150; i++) {
+      first.threads.await(first.send("a", String.valueOf(i)));
+    }
+    var finished = List.copyOf(fixture.wal.forgotten());
+    fixture.wal.forgotten().clear();
+
+    BroadcastFixture.Instance second = start();
+    assertThat(fixture.wal.forgotten()).isEqualTo(finished.subList(150 - 64, 150));
+
+    second.threads.advance(Duration.ofSeconds(3));
+    assertThat(fixture.wal.forgotten()).containsExactlyInAnyOrderElementsOf(finished);
+  }
+
+  @Test
   void propagatesTraceContextAcrossRestart() {
     BroadcastFixture.Instance first = start();
     fixture.wal.failBefore(_ -> true);

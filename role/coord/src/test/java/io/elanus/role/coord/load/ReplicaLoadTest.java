@@ -284,9 +284,11 @@ class ReplicaLoadTest {
   void takeoverKeepsRoutesAndPlacement() {
     load(3, List.of(List.of(B)));
     fixture.assignReplicas(List.of(List.of(A, B)));
+    fixture.flushDeltaLog(5, SHARD_0, /* entries= */ 3, /* minTs= */ 50, /* maxTs= */ 60);
     b.autoComplete = false;
 
     fixture.restart();
+    assertThat(b.pendingLoads).hasSize(3);
     assertThat(state()).isEqualTo(LoadState.LOADED);
     assertThat(fixture.shards().loadedPartitions()).containsExactly(PARTITION_1, PARTITION_2);
     assertThat(unserved()).isEmpty();

@@ -1,6 +1,5 @@
 package io.elanus.role.query.delegator;
 
-import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.WorkPool;
@@ -15,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -106,8 +104,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// joined would be mistaken for dead and would miss deletes. Any node still unknown afterwards
   /// has left permanently.
   private CompletableFuture<Void> discoverNodes(QueryView view) {
-    Set<NodeId> liveNodes = new TreeSet<>(deps.nodes().nodes());
-    return view.segments().stream().allMatch(copy -> liveNodes.contains(copy.node()))
+    return view.segments().stream().allMatch(copy -> deps.nodes().contains(copy.node()))
         ? CompletableFuture.completedFuture(null)
         : deps.nodes().refresh();
   }

@@ -6,6 +6,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -57,6 +58,12 @@ public final class LoadedSegment {
 
   public SealedSegment segment() {
     return segment;
+  }
+
+  /// Returns a snapshot. Any thread may call this while no load or release is pending.
+  SegmentState state() {
+    return new SegmentState(
+        List.copyOf(indexes.keySet()), List.copyOf(deltas), segment.rows(), segment.memoryBytes());
   }
 
   SegmentMeta.Location location() {

@@ -77,22 +77,12 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> release(CallContext context, ReleaseSegments request) {
-    List<CompletableFuture<Done>> parts = new ArrayList<>();
-    for (SegmentId id : request.segments()) {
-      parts.add(segments.release(id));
-    }
-    return CompletableFuture.allOf(parts.toArray(new CompletableFuture<?>[0]))
-        .thenApply(all -> Done.INSTANCE);
+    return segments.release(request);
   }
 
   @Override
   public CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request) {
-    return CompletableFuture.completedFuture(
-        new HeldSegments(
-            segments.stream()
-                .map(segment -> new HeldSegment(segment.id(), segment.location()))
-                .sorted(Comparator.comparing(HeldSegment::id))
-                .toList()));
+    return CompletableFuture.completedFuture(new HeldSegments(segments.list(request)));
   }
 
   /// Releases the segments that cannot match the filter and returns the rest.

@@ -11,14 +11,19 @@ import io.elanus.base.time.Clock;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService.HeldSegment;
+import io.elanus.wire.service.QueryNodeService.ListHeldSegments;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
+import io.elanus.wire.service.QueryNodeService.SegmentState;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -37,12 +42,21 @@ final class SealedSegmentManager implements AutoCloseable {
   private static final int LOADERS = 4;
   private static final int LOADER_MAILBOX = 16_384;
 
+  /// Bounds the delta log ids in one listing, because each segment may have thousands.
+  private static final int MAX_LISTED_DELTAS = 100_000;
+
   private final SegmentLoader loader;
   private final QueryMetrics metrics;
   private final Clock clock;
   private final List<Loop> loops = new ArrayList<>();
   private final WorkPool warmups;
   private final Map<SegmentId, LoadedSegment> segments = new ConcurrentHashMap<>();
+
+  /// The number of queued or running loads and releases of each segment. Guarded by `this`.
+  private final Map<SegmentId, Integer> pending = new HashMap<>();
+
+  /// The highest epoch of a coordinator that has listed the segments. Guarded by `this`.
+  private long listedEpoch;
 
   SealedSegmentManager(SegmentLoader loader, Threads threads, QueryMetrics metrics) {
     this.loader = loader;
@@ -56,12 +70,42 @@ final class SealedSegmentManager implements AutoCloseable {
 
   /// Loads a segment, or refreshes its indexes and deletes if it is already loaded.
   CompletableFuture<SegmentLoaded> load(LoadSegment request) {
-    return submit(loopOf(request.segment().id()), () -> loadNow(request));
+    addPending(request.segment().id());
+    return runPending(request.segment().id(), () -> loadNow(request));
   }
 
-  /// Unloads a segment. Idempotent.
-  CompletableFuture<Done> release(SegmentId id) {
-    return submit(loopOf(id), () -> releaseNow(id));
+  /// Unloads segments, unless a later coordinator has listed them. Idempotent.
+  CompletableFuture<Done> release(ReleaseSegments request) {
+    synchronized (this) {
+      if (request.epoch() != 0 && request.epoch() < listedEpoch) {
+        return CompletableFuture.failedFuture(
+            DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE, "a later coordinator has taken over this node"));
+      }
+      request.segments().forEach(this::addPending);
+    }
+    return CompletableFuture.allOf(
+            request.segments().stream()
+                .map(id -> runPending(id, () -> releaseNow(id)))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> Done.INSTANCE);
+  }
+
+  /// Lists the segments in order of id. One that is listed with its state stays loaded until this
+  /// coordinator or a later one releases it.
+  synchronized List<HeldSegment> list(ListHeldSegments request) {
+    listedEpoch = Math.max(listedEpoch, request.epoch());
+    List<HeldSegment> held = new ArrayList<>();
+    long deltas = 0;
+    for (LoadedSegment segment : new TreeMap<>(segments).values()) {
+      SegmentState state = null;
+      if (request.withState() && deltas < MAX_LISTED_DELTAS && !pending.containsKey(segment.id())) {
+        state = segment.state();
+        deltas += state.deltas().size();
+      }
+      held.add(new HeldSegment(segment.id(), segment.location(), state));
+    }
+    return held;
   }
 
   /// Returns the loaded segments in no particular order, without acquiring them.
@@ -107,20 +151,39 @@ final class SealedSegmentManager implements AutoCloseable {
     return loops.get((int) Long.remainderUnsigned(id.value(), LOADERS));
   }
 
-  private static <T> CompletableFuture<T> submit(Executor executor, Supplier<T> work) {
+  private synchronized void addPending(SegmentId id) {
+    pending.merge(id, 1, Integer::sum);
+  }
+
+  private synchronized void removePending(SegmentId id) {
+    pending.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1);
+  }
+
+  /// Runs `work`, for which [#addPending] was called, on the segment's loop.
+  private <T> CompletableFuture<T> runPending(SegmentId id, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
-      executor.execute(() -> {
-        try {
-          result.complete(work.get());
-        } catch (RuntimeException e) {
-          result.completeExceptionally(e);
-        }
-      });
+      loopOf(id)
+          .execute(() -> {
+            try {
+              result.complete(runThenRemovePending(id, work));
+            } catch (RuntimeException e) {
+              result.completeExceptionally(e);
+            }
+          });
     } catch (RejectedExecutionException e) {
+      removePending(id);
       result.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
     return result;
+  }
+
+  private <T> T runThenRemovePending(SegmentId id, Supplier<T> work) {
+    try {
+      return work.get();
+    } finally {
+      removePending(id);
+    }
   }
 
   private SegmentLoaded loadNow(LoadSegment request) {
