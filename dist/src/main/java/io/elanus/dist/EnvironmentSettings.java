@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /// The variable of a key is `ELANUS_` followed by the key in upper case, with underscores for dots
 /// and without a leading `elanus.`. As in Milvus, underscores are not significant, so words can be
 /// separated by them. Under a wildcard key they do stand for dots, and two of them for one
-/// underscore.
+/// underscore. An empty variable counts as unset, so that `NAME=$UNSET` cannot clear a password.
 ///
 /// Immutable.
 ///
@@ -55,7 +55,8 @@ record EnvironmentSettings(Map<String, String> values, Set<String> unknown) {
     Set<String> unknown = new TreeSet<>();
     new TreeMap<>(environment)
         .forEach((name, value) -> {
-          if (NOT_A_SETTING.matcher(name).matches()
+          if (value.isEmpty()
+              || NOT_A_SETTING.matcher(name).matches()
               || SERVICE_LINK.matcher(name + "=" + value).lookingAt()) {
             return;
           }

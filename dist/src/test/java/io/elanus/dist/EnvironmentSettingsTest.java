@@ -32,6 +32,11 @@ class EnvironmentSettingsTest {
     }
   }
 
+  @Test
+  void ignoresEmptyVariable() {
+    assertThat(read(Map.of("ELANUS_COMMON_SECURITY_DEFAULTROOTPASSWORD", "")).values()).isEmpty();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "ELANUS_CLUSTER_SECRET, elanus.cluster.secret",
