@@ -33,23 +33,23 @@ enum Mutation {
   /// The WAL occasionally drops an acknowledged batch.
   WAL_LOSES_A_BATCH("W-10", 1),
   /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
-  WAL_WRITES_TWICE("W-04", 5),
+  WAL_WRITES_TWICE("W-04", 8),
   /// The WAL occasionally reorders batches.
   WAL_SWAPS_BATCHES("W-04", 2),
   /// A previous owner of a channel can still append to it.
-  OLD_OWNERS_ARE_NOT_FENCED("W-01", 10),
+  OLD_OWNERS_ARE_NOT_FENCED("W-01", 1),
   /// A channel treats a retried write as a new one.
-  WRITES_ARE_NOT_DEDUPLICATED("W-12", 17),
+  WRITES_ARE_NOT_DEDUPLICATED("W-12", 25),
   /// A channel applies a partial update without checking its precondition.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
   /// A broadcast is appended without first persisting its task.
-  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 118),
+  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 84),
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
   /// The metadata store accepts writes from a deposed coordinator.
-  TERM_IS_NOT_COMPARED("B-33", 41),
+  TERM_IS_NOT_COMPARED("B-33", 1),
   /// Dead processes remain cluster members, so no failover happens.
   LEASES_NEVER_EXPIRE("R-20", 1),
   /// A keepalive for an expired lease succeeds, so the process neither fences itself nor rejoins.

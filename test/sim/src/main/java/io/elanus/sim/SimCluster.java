@@ -327,6 +327,19 @@ final class SimCluster implements Deployment {
     scheduler.after(duration.toNanos(), network::heal);
   }
 
+  /// Deposes the active coordinator `rounds` times, each time during a broadcast, by delaying its
+  /// metadata writes until its successor has started.
+  void deposeCoordinators(int rounds) {
+    if (rounds == 0) {
+      return;
+    }
+    Duration delay = TTL.multipliedBy(2);
+    network.onNextBroadcast(leader -> {
+      network.delayStoreRequests(leader.name(), delay);
+      scheduler.after(delay.toNanos(), () -> deposeCoordinators(rounds - 1));
+    });
+  }
+
   private void partitionFromMetaStore(Rng faults) {
     SimMachine machine = randomMachine(faults);
     if (machine != null) {

@@ -10,6 +10,7 @@ import io.elanus.server.cluster.Session.Member;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.status.WireStatus;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,8 @@ final class SimNetwork {
 
   private final List<Call> inFlight = new ArrayList<>();
   private final TreeSet<String> stalled = new TreeSet<>();
+  private final Map<String, Long> delayedUntilNanos = new TreeMap<>();
+  private @Nullable Consumer<SimMachine> broadcastAction;
   private boolean slow;
   private boolean storesAreReliable;
   private boolean unreliable;
@@ -103,7 +107,18 @@ final class SimNetwork {
     stalled.add(machine);
   }
 
+  /// Holds back the store requests that a process sends during the next `duration` until its end.
+  void delayStoreRequests(String machine, Duration duration) {
+    delayedUntilNanos.put(machine, scheduler.nowNanos() + duration.toNanos());
+  }
+
+  /// Passes the sender of the next broadcast append to `action`, once that call is on its way.
+  void onNextBroadcast(Consumer<SimMachine> action) {
+    broadcastAction = action;
+  }
+
   void heal() {
+    broadcastAction = null;
     partitions.clear();
     stalled.clear();
     slow = false;
@@ -143,7 +158,8 @@ final class SimNetwork {
   long storeLatencyNanos(String machine) {
     boolean stuck = !storesAreReliable && rng.nextInt(700) == 0;
     long stallNanos = stuck || stalled.contains(machine) ? rng.nextInt(1_000_000_000) * 5L : 0;
-    return latencyNanos() + stallNanos;
+    long delayNanos = delayedUntilNanos.getOrDefault(machine, 0L) - scheduler.nowNanos();
+    return latencyNanos() + stallNanos + Math.max(0, delayNanos);
   }
 
   Connector connectorOf(SimMachine from) {
@@ -214,6 +230,13 @@ final class SimNetwork {
 
     void send() {
       inFlight.add(this);
+      Consumer<SimMachine> action = broadcastAction;
+      if (action != null
+          && arguments[1] instanceof AppendRequest append
+          && append.messages().getFirst().header().broadcast() != null) {
+        broadcastAction = null;
+        scheduler.after(0, () -> action.accept(from));
+      }
       if (isPartitioned(from.name(), to)) {
         scheduler.after(TIMEOUT.toNanos(), this::failConnection);
       } else {

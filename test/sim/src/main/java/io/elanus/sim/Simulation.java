@@ -106,6 +106,7 @@ public final class Simulation {
       case OLD_OWNERS_ARE_NOT_FENCED -> Scenario.DEPOSED_OWNER;
       case STOPPING_IS_NOT_ANNOUNCED -> Scenario.ROLLING_RESTART;
       case EXPIRED_LEASES_ARE_RENEWED -> Scenario.METADATA_OUTAGE;
+      case TERM_IS_NOT_COMPARED -> Scenario.DEPOSED_COORDINATOR;
       default -> Scenario.RANDOM_FAULTS;
     };
   }
@@ -114,6 +115,8 @@ public final class Simulation {
   enum Scenario {
     RANDOM_FAULTS,
     DEPOSED_OWNER,
+    /// The metadata writes of a broadcast arrive after their coordinator has been deposed.
+    DEPOSED_COORDINATOR,
     /// Every lease expires, and every process must rejoin.
     METADATA_OUTAGE,
     /// Each process is stopped gracefully in turn. No operation may fail or be held up for long.
@@ -175,6 +178,8 @@ public final class Simulation {
       faults.start();
     } else if (scenario == Scenario.DEPOSED_OWNER) {
       cluster.deposeOwnerWithAppendsInFlight();
+    } else if (scenario == Scenario.DEPOSED_COORDINATOR) {
+      scheduler.after(Duration.ofSeconds(1).toNanos(), () -> cluster.deposeCoordinators(3));
     } else {
       scheduler.after(
           Duration.ofSeconds(3).toNanos(),

@@ -40,6 +40,17 @@ class SimulationTest {
         .isEmpty();
   }
 
+  /// Also the control for [Mutation#TERM_IS_NOT_COMPARED], which runs this scenario.
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  @Tag("full")
+  void lateWritesOfADeposedCoordinatorAreFenced(long seed) {
+    Simulation.Outcome outcome =
+        Simulation.run(seed, Mutation.NONE, Simulation.Scenario.DEPOSED_COORDINATOR);
+
+    assertThat(outcome.violations()).isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 4})
   @Tag("full")
