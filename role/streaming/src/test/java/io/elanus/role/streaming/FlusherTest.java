@@ -26,6 +26,7 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectWriter;
+import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
@@ -47,6 +48,8 @@ import java.util.TreeSet;
 import org.assertj.core.groups.Tuple;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests sealing, flushing and checkpoints through a whole node, including crashes and storage
 /// failures.
@@ -677,6 +680,32 @@ final class FlusherTest {
       assertThat(harness.faults).hasSize(1);
       assertThat(harness.faults.removeFirst()).hasRootCauseInstanceOf(NullPointerException.class);
       assertThat(harness.coord.checkpoint(vchannel(1)).tick()).isLessThan(delete.timeTick());
+    }
+  }
+
+  /// The next owner may truncate the log before the previous one has noticed that it is deposed.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void truncatedLogIsAFaultOnlyForTheOwner(boolean deposed) {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 1));
+      harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofSeconds(1));
+      harness.appendOne(insert(1, 2, 1));
+      harness.coord.failNext(1); // Delays the next flusher's first read.
+      harness.crash();
+      harness.threads.pump();
+
+      if (deposed) {
+        harness.threads.await(
+            new RecoveryStore(harness.meta, StreamingFixtures.PCHANNEL, harness.term + 1).claim());
+      }
+      harness.log.failNextRead(DbException.of(ErrorCode.IO_KEY_NOT_FOUND));
+      harness.threads.advance(Duration.ofSeconds(1));
+
+      assertThat(harness.faults).hasSize(deposed ? 0 : 1);
+      harness.faults.clear();
     }
   }
 

@@ -175,6 +175,14 @@ final class FlushCheckpointer {
         .thenCompose(accepted -> persist(accepted, obsolete));
   }
 
+  /// Fails with CHANNEL_NOT_AVAILABLE if another term owns the channel.
+  CompletableFuture<Void> checkOwnership() {
+    return retry.call(
+        "checking the channel's owner",
+        e -> e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE,
+        store::checkOwnership);
+  }
+
   /// Returns `point` once the coordinator has accepted it, or empty if its collection is dropped or
   /// not yet in the catalog.
   private CompletableFuture<Optional<FlushPoint>> report(

@@ -269,7 +269,8 @@ public final class Flusher {
     @Override
     public void onClosed(Throwable reason) {
       if (!stopped && !tail.isClosed()) {
-        faults.onFault(name, reason); // Unflushed data is unreadable.
+        // Unflushed data is unreadable, unless a later owner has flushed it and truncated the log.
+        continueAfter(checkpointer.checkOwnership(), () -> faults.onFault(name, reason));
       }
     }
   }

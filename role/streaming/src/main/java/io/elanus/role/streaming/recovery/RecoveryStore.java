@@ -114,6 +114,11 @@ public final class RecoveryStore {
     return new Checkpoint(state, points);
   }
 
+  /// Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
+  public CompletableFuture<Void> checkOwnership() {
+    return write(Txn.builder());
+  }
+
   /// Persists the sequencer's state. Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> saveState(ChannelState.Snapshot state) {
     return write(Txn.builder().put(prefix + "state", compress(WireJson.write(state))));
