@@ -3,6 +3,7 @@ package io.elanus.dist;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.node.ClusterNode;
 import java.util.List;
 import java.util.Optional;
 
@@ -45,7 +46,10 @@ final class CheckCommand {
     List<Class<? extends Record>> additional =
         kind == ServerKind.STANDALONE ? List.of() : ClusterStorage.CONFIG_TYPES;
     UserSettings settings = UserSettings.merge(options, additional);
-    NodeSettings.bind(settings.settings());
+    NodeSettings node = NodeSettings.bind(settings.settings());
+    if (ServerKind.singleRoles().contains(kind)) {
+      ClusterNode.checkSettings(node);
+    }
     for (Class<? extends Record> type : UserSettings.configTypes(additional)) {
       ConfigBinder.bind(type, settings.settings());
     }

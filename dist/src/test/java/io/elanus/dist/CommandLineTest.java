@@ -221,6 +221,7 @@ class CommandLineTest {
     assertThat(output("check", "proxy", "--set", "etcd.endpoints=a:1")).contains("valid");
     assertOneLine(run("check", "proxy", "--set", "minio.port=0"), "minio.port");
     assertOneLine(run("check", "proxy", "--config", config.toString()), "etcd.endpionts");
+    assertOneLine(run("check", "proxy", "--set", "elanus.cluster.bind=0.0.0.0"), "secret");
     assertOneLine(run("check"), "server command");
   }
 

@@ -15,7 +15,6 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
-import io.elanus.server.rpc.InternalAuthConfig;
 import io.elanus.server.rpc.InternalServer;
 import io.elanus.server.rpc.TargetNode;
 import io.elanus.server.transport.PortConfig;
@@ -94,7 +93,8 @@ public final class ClusterNode implements AutoCloseable {
 
   private void start(String stores, StorageOpener opener) throws StartupException {
     ClusterConfig cluster = settings.frontend().cluster();
-    InternalAuth auth = internalAuth(cluster);
+    checkSettings(settings);
+    InternalAuth auth = internalAuth();
     checkAddresses(cluster);
     SystemThreads threads = runtime.threads();
     StorageBackends storage = runtime.register(opener.open(threads));
@@ -167,6 +167,23 @@ public final class ClusterNode implements AutoCloseable {
   private void checkAddresses(ClusterConfig cluster) throws StartupException {
     runtime.checkAddresses(roles.contains(Role.PROXY));
     internalListenAddress(cluster).checkBindable();
+  }
+
+  /// Checks that the internal port has an address to advertise, and that it is authenticated unless
+  /// it is on loopback. Opens no port and no file.
+  ///
+  /// @throws StartupException if a node with these settings could not start
+  public static void checkSettings(NodeSettings settings) throws StartupException {
+    ClusterConfig cluster = settings.frontend().cluster();
+    if (!settings.frontend().security().internal().isEnabled()
+        && !internalListenAddress(cluster).isLoopback()) {
+      throw new StartupException(
+          "elanus.cluster.bind is "
+              + cluster.bind()
+              + ", but internal RPC is not authenticated: set the same elanus.cluster.secret in"
+              + " all processes, or enable mutual TLS with common.security.internaltlsEnabled",
+          null);
+    }
     String host = cluster.advertisedHost();
     if (host.equals("0.0.0.0") || host.equals("::")) {
       throw new StartupException(
@@ -178,19 +195,9 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /// Loads the credentials for internal RPC. Only a loopback port may go without authentication.
-  private InternalAuth internalAuth(ClusterConfig cluster) throws StartupException {
-    InternalAuthConfig config = settings.frontend().security().internal();
-    if (!config.isEnabled() && !internalListenAddress(cluster).isLoopback()) {
-      throw new StartupException(
-          "elanus.cluster.bind is "
-              + cluster.bind()
-              + ", but internal RPC is not authenticated: set the same elanus.cluster.secret in"
-              + " all processes, or enable mutual TLS with common.security.internaltlsEnabled",
-          null);
-    }
+  private InternalAuth internalAuth() throws StartupException {
     try {
-      return InternalAuth.load(config);
+      return InternalAuth.load(settings.frontend().security().internal());
     } catch (IOException e) {
       throw new StartupException(String.valueOf(e.getMessage()), e);
     }
