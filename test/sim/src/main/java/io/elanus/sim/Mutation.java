@@ -1,5 +1,8 @@
 package io.elanus.sim;
 
+import static io.elanus.sim.BroadcastCompletion.PENDING;
+import static io.elanus.sim.BroadcastCompletion.TOMBSTONE;
+
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
@@ -33,7 +36,7 @@ enum Mutation {
   /// The WAL occasionally drops an acknowledged batch.
   WAL_LOSES_A_BATCH("W-10", 1),
   /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
-  WAL_WRITES_TWICE("W-04", 8),
+  WAL_WRITES_TWICE("W-04", 11),
   /// The WAL occasionally reorders batches.
   WAL_SWAPS_BATCHES("W-04", 2),
   /// A previous owner of a channel can still append to it.
@@ -45,7 +48,7 @@ enum Mutation {
   /// The upper bounds of allocated timestamps and IDs are not persisted.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
   /// A broadcast is appended without first persisting its task.
-  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 84),
+  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 1),
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
   /// The metadata store accepts writes from a deposed coordinator.
@@ -63,7 +66,7 @@ enum Mutation {
   /// Proxy caches remain stale after a DDL operation.
   CACHES_ARE_NOT_INVALIDATED("R-11", 1),
   /// A proxy keeps serving after its session has expired.
-  EXPIRED_PROXIES_KEEP_SERVING("R-11", 7),
+  EXPIRED_PROXIES_KEEP_SERVING("R-11", 5),
   /// The second replica's delegator does not pass deletes on to its sealed segments.
   SECOND_REPLICA_MISSES_DELETES("R-15", 2),
   /// Reads do not wait for their guarantee timestamp.
@@ -79,14 +82,9 @@ enum Mutation {
   /// Growing data is released before its sealed copy is served.
   GROWING_IS_RELEASED_EARLY("C-06", 1),
   /// A channel checkpoint advances beyond the flushed data.
-  CHECKPOINTS_RUN_AHEAD("W-10", 4),
+  CHECKPOINTS_RUN_AHEAD("W-10", 2),
   /// The object store loses objects that hold acknowledged rows.
   OBJECTS_ARE_LOST("P-01", 1);
-
-  /// A broadcast task state, as encoded in the second byte of the persisted task.
-  private static final int PENDING = 1;
-
-  private static final int TOMBSTONE = 3;
 
   private final String rule;
   private final int firstSeed;
@@ -220,7 +218,7 @@ enum Mutation {
   }
 
   private static boolean isTask(String key, byte[] value, int state) {
-    return key.startsWith("broadcast/task/") && value[1] == state;
+    return key.startsWith(BroadcastCompletion.TASK_PREFIX) && value[1] == state;
   }
 
   /// Returns the range result to deliver in place of `result`.

@@ -240,6 +240,11 @@ final class SimCluster implements Deployment {
     scheduler.after(RESTART_DELAY.toNanos() + rng.nextInt(3_000) * 1_000_000L, () -> start(slot));
   }
 
+  /// Returns a future that fails if a broadcast was started but has not completed.
+  CompletableFuture<?> checkBroadcasts() {
+    return BroadcastCompletion.check(meta, network.sentBroadcasts());
+  }
+
   ChannelOwnership channels() {
     return channels;
   }

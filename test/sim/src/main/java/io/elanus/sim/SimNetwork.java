@@ -7,6 +7,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +49,7 @@ final class SimNetwork {
   private final List<Call> inFlight = new ArrayList<>();
   private final TreeSet<String> stalled = new TreeSet<>();
   private final Map<String, Long> delayedUntilNanos = new TreeMap<>();
+  private final Set<Long> sentBroadcasts = new TreeSet<>();
   private @Nullable Consumer<SimMachine> broadcastAction;
   private boolean slow;
   private boolean storesAreReliable;
@@ -115,6 +118,20 @@ final class SimNetwork {
   /// Passes the sender of the next broadcast append to `action`, once that call is on its way.
   void onNextBroadcast(Consumer<SimMachine> action) {
     broadcastAction = action;
+  }
+
+  private void onBroadcastSent(SimMachine from, BroadcastHeader header) {
+    sentBroadcasts.add(header.id().value());
+    Consumer<SimMachine> action = broadcastAction;
+    if (action != null) {
+      broadcastAction = null;
+      scheduler.after(0, () -> action.accept(from));
+    }
+  }
+
+  /// Returns the ids of the broadcasts for which an append has been sent.
+  Set<Long> sentBroadcasts() {
+    return sentBroadcasts;
   }
 
   void heal() {
@@ -230,12 +247,9 @@ final class SimNetwork {
 
     void send() {
       inFlight.add(this);
-      Consumer<SimMachine> action = broadcastAction;
-      if (action != null
-          && arguments[1] instanceof AppendRequest append
-          && append.messages().getFirst().header().broadcast() != null) {
-        broadcastAction = null;
-        scheduler.after(0, () -> action.accept(from));
+      if (arguments[1] instanceof AppendRequest append
+          && append.messages().getFirst().header().broadcast() instanceof BroadcastHeader header) {
+        onBroadcastSent(from, header);
       }
       if (isPartitioned(from.name(), to)) {
         scheduler.after(TIMEOUT.toNanos(), this::failConnection);

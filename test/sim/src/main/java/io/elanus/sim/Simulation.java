@@ -106,7 +106,7 @@ public final class Simulation {
       case OLD_OWNERS_ARE_NOT_FENCED -> Scenario.DEPOSED_OWNER;
       case STOPPING_IS_NOT_ANNOUNCED -> Scenario.ROLLING_RESTART;
       case EXPIRED_LEASES_ARE_RENEWED -> Scenario.METADATA_OUTAGE;
-      case TERM_IS_NOT_COMPARED -> Scenario.DEPOSED_COORDINATOR;
+      case BROADCASTS_ARE_NOT_STORED_FIRST, TERM_IS_NOT_COMPARED -> Scenario.DEPOSED_COORDINATOR;
       default -> Scenario.RANDOM_FAULTS;
     };
   }
@@ -170,6 +170,8 @@ public final class Simulation {
     if (deployment instanceof SimCluster cluster) {
       retryUntilSuccess(
           "channel balancing", RECOVERY_TIMEOUT, (_, _) -> cluster.channels().checkBalance());
+      retryUntilSuccess(
+          "broadcast completion", RECOVERY_TIMEOUT, (_, _) -> cluster.checkBroadcasts());
     }
   }
 

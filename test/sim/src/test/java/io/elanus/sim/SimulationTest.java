@@ -40,7 +40,7 @@ class SimulationTest {
         .isEmpty();
   }
 
-  /// Also the control for [Mutation#TERM_IS_NOT_COMPARED], which runs this scenario.
+  /// Also the control for the mutations that run this scenario.
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
   @Tag("full")
