@@ -16,7 +16,8 @@ final class CheckCommand {
       """
       Usage: elanus check COMMAND [OPTIONS]
       Validates the options, the configuration file and the environment of a server command, such as
-      'proxy', without starting it. Fails if a setting is invalid or would be ignored.\
+      'proxy', without starting it. Fails if a setting is invalid or would be ignored.
+      Files that the settings name, such as certificates, are not read.\
       """;
 
   private CheckCommand() {}
@@ -34,7 +35,12 @@ final class CheckCommand {
     ServerOptions options =
         ServerOptions.parse(kind.get(), args.subList(1, args.size())).orElseThrow();
     Logging.toConsole();
-    if (!validate(kind.get(), options).ignored().isEmpty()) {
+    UserSettings settings = validate(kind.get(), options);
+    settings.warnIfExposed("elanus.management.bind");
+    if (kind.get().hasClients()) {
+      settings.warnIfExposed("proxy.bind");
+    }
+    if (!settings.ignored().isEmpty()) {
       return 1;
     }
     System.out.println("the settings are valid");

@@ -89,6 +89,8 @@ record ServerOptions(
     if (kind.hasClients()) {
       options.addOption(
           option("port", "N", "Client port, gRPC and REST (default: 19530; 0: a free one)."));
+      options.addOption(
+          option("bind", "ADDRESS", "Address of the client port (default: 127.0.0.1)."));
     }
     return options
         .addOption(
@@ -96,7 +98,6 @@ record ServerOptions(
                 "management-port",
                 "N",
                 "Health, metrics and status page (default: 9091; 0: a free one; -1: none)."))
-        .addOption(option("bind", "ADDRESS", "Address of the client port (default: 127.0.0.1)."))
         .addOption(
             option(
                 "management-bind",

@@ -8,6 +8,7 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.service.NodeService.NodeReport;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// | `/`, `/webui/` | status page |
 /// | `/explain` | execution steps of a read |
 /// | `/api/v1/_cluster/info` | [NodeState] as JSON |
+/// | `/api/v1/_cluster/nodes` | every process, with its problems (rule R-24) |
 /// | `/api/v1/_cluster/{broadcasts,locks,channels}` | DDL diagnostics (rule B-42) |
 ///
 /// The diagnostic paths do not depend on collection state, so they respond even when a DDL
@@ -59,6 +61,9 @@ public final class ManagementHandler implements HttpHandler {
     /// Collects the full node state. May block, so it is called off the event loop.
     CompletableFuture<NodeState> status();
 
+    /// Asks every process of the deployment for its report, without blocking.
+    CompletableFuture<List<NodeReport>> nodes();
+
     /// Returns the cluster-wide state, or null unless this process is the active coordinator.
     @Nullable Cluster cluster();
   }
@@ -77,6 +82,9 @@ public final class ManagementHandler implements HttpHandler {
 
   /// Broadcasts in progress, and DDL requests that are still acquiring their resource locks.
   public record Broadcasts(List<Broadcast> broadcasts, List<Waiting> waiting) {}
+
+  private static final String NOT_LEADER =
+      "available only on the active coordinator, which is the leader in /api/v1/_cluster/nodes";
 
   private final Sources sources;
   private final PrometheusMeterRegistry metrics;
@@ -117,6 +125,8 @@ public final class ManagementHandler implements HttpHandler {
               : explain.handle(call);
       case "/api/v1/_cluster/info" ->
           status().thenApply(state -> HttpReply.json(200, WireJson.write(state)));
+      case "/api/v1/_cluster/nodes" ->
+          sources.nodes().thenApply(nodes -> HttpReply.json(200, WireJson.write(nodes)));
       case "/api/v1/_cluster/broadcasts" -> cluster(Cluster::broadcasts);
       case "/api/v1/_cluster/locks" -> cluster(Cluster::locks);
       case "/api/v1/_cluster/channels" -> cluster(Cluster::channels);
@@ -129,7 +139,7 @@ public final class ManagementHandler implements HttpHandler {
   private <T> CompletableFuture<HttpReply> cluster(Function<Cluster, CompletableFuture<T>> query) {
     Cluster cluster = sources.cluster();
     return cluster == null
-        ? completed(() -> HttpReply.text(503, "available only on the active coordinator"))
+        ? completed(() -> HttpReply.text(503, NOT_LEADER))
         : query.apply(cluster).thenApply(value -> HttpReply.json(200, WireJson.write(value)));
   }
 

@@ -29,7 +29,8 @@ final class StatusPage {
   private static final String LINKS =
       """
       <p><a href="/healthz">health</a> · <a href="/metrics">metrics</a> ·
-      <a href="/api/v1/_cluster/info">this page as JSON</a> · <a href="/explain">explain a read</a></p>
+      <a href="/api/v1/_cluster/info">this page as JSON</a> · <a href="/api/v1/_cluster/nodes">nodes</a> ·
+      <a href="/explain">explain a read</a></p>
       """;
 
   private static final int REFRESH_SECONDS = 5;
@@ -39,6 +40,11 @@ final class StatusPage {
   static HttpReply render(NodeState state) {
     StringBuilder html = Html.begin("Elanus", REFRESH_SECONDS).append(LINKS);
     appendServer(html, state.server());
+    if (state.server().coordinatorTerm() == 0) {
+      // Empty tables would look like an empty cluster.
+      html.append("<p>Collections and channels are shown by the active coordinator.</p>\n");
+      return HttpReply.html(Html.end(html));
+    }
     appendCollections(html, state.collections());
     appendBroadcasts(html, state.broadcasts());
     appendLockWaits(html, state.waiting());

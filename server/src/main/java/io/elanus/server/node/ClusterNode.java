@@ -138,13 +138,16 @@ public final class ClusterNode implements AutoCloseable {
       threads.timers().after(WARMUP_DELAY, threads.blocking("standby"), this::warmUpIfStandby);
     }
     ProxyNode proxy = process.proxyNode();
+    MemberSurvey survey = new MemberSurvey(process.members(), threads.clock());
     if (proxy != null) {
-      MemberSurvey survey = new MemberSurvey(process.members(), threads.clock());
       runtime.openClientPort(process.clientApi(), "DISTRIBUTED", status, survey::run);
     }
     runtime.openManagementPort(
         new NodeStateCollector(
-            new NodeStateCollector.NodeDescriptor(runtime, roles, stores), status, threads.clock()),
+            new NodeStateCollector.NodeDescriptor(runtime, roles, stores),
+            status,
+            survey::run,
+            threads.clock()),
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
   }
 

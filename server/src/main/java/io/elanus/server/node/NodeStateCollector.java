@@ -21,6 +21,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
+import io.elanus.wire.service.NodeService.NodeReport;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.LoadStatus;
 import io.elanus.wire.status.WireStatus;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private final NodeDescriptor node;
   private final Clock clock;
   private final NodeStatus status;
+  private final Supplier<CompletableFuture<List<NodeReport>>> reports;
   private final long startedNanos;
 
   /// Identifies the process.
@@ -56,7 +59,12 @@ final class NodeStateCollector implements ManagementHandler.Sources {
     }
   }
 
-  NodeStateCollector(NodeDescriptor node, NodeStatus status, Clock clock) {
+  NodeStateCollector(
+      NodeDescriptor node,
+      NodeStatus status,
+      Supplier<CompletableFuture<List<NodeReport>>> reports,
+      Clock clock) {
+    this.reports = reports;
     this.node = node;
     this.status = status;
     this.clock = clock;
@@ -122,6 +130,11 @@ final class NodeStateCollector implements ManagementHandler.Sources {
             .toList();
     return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
         .thenApply(_ -> futures.stream().flatMap(future -> future.join().stream()).toList());
+  }
+
+  @Override
+  public CompletableFuture<List<NodeReport>> nodes() {
+    return reports.get();
   }
 
   @Override

@@ -16,9 +16,11 @@ import io.elanus.wire.service.NodeService.NodeReport;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A complete server in one process: the storage backends, all roles and the ports.
@@ -123,18 +125,17 @@ public final class StandaloneNode implements AutoCloseable {
             List.of(Role.values()),
             () -> address() + ":" + port(),
             threads.blocking("server/report"));
-    runtime.openClientPort(
-        roles.proxy().clientApi(),
-        "STANDALONE",
-        status,
+    Supplier<CompletableFuture<List<NodeReport>>> reports =
         () ->
             reporter
                 .describe(CallContext.background("report"), new DescribeNode())
-                .thenApply(this::withAdditionalQueryNodes));
+                .thenApply(this::withAdditionalQueryNodes);
+    runtime.openClientPort(roles.proxy().clientApi(), "STANDALONE", status, reports);
     runtime.openManagementPort(
         new NodeStateCollector(
             new NodeStateCollector.NodeDescriptor(runtime, List.of(Role.values()), data),
             status,
+            reports,
             threads.clock()),
         roles.proxy().authenticator());
   }

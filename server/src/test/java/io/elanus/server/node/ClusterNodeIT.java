@@ -530,6 +530,12 @@ class ClusterNodeIT {
     Objects.requireNonNull(standby).close();
     activeCoordinator().close();
     await(() -> probe(proxy, "/healthz").body().contains("no coordinator is active"));
+    assertThat(probe(proxy, "/api/v1/_cluster/nodes").body())
+        .contains("querynode", proxy.internalAddress())
+        .doesNotContain("\"leader\":true");
+    assertThat(probe(proxy, "/").body())
+        .contains("shown by the active coordinator")
+        .doesNotContain("Collections (0)");
 
     JsonNode rows =
         ok(
