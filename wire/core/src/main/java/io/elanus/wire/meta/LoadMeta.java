@@ -28,6 +28,9 @@ public record LoadMeta(
     int replicas,
     @Nullable List<String> groups,
     HybridTs createdTs) {
+  /// A sanity limit above any realistic node count.
+  public static final int MAX_REPLICAS = 1024;
+
   public LoadMeta {
     partitions = List.copyOf(partitions);
     fields = List.copyOf(fields);

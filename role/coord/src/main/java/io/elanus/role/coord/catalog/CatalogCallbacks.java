@@ -25,12 +25,14 @@ public final class CatalogCallbacks {
     CatalogNotifier notifier = new CatalogNotifier(catalog, proxies, listeners);
     RbacCallbacks rbac = new RbacCallbacks(catalog, notifier);
     IndexCallbacks indexes = new IndexCallbacks(catalog, notifier);
+    LoadCallbacks loads = new LoadCallbacks(catalog, notifier);
     rbac.register(registry);
     indexes.register(registry);
-    new DatabaseCallbacks(catalog, notifier, rbac).register(registry);
-    new CollectionCallbacks(catalog, notifier, placer, restores, rbac, indexes).register(registry);
+    new DatabaseCallbacks(catalog, notifier, rbac, loads).register(registry);
+    new CollectionCallbacks(catalog, notifier, placer, restores, rbac, indexes, loads)
+        .register(registry);
     new PartitionCallbacks(catalog, notifier).register(registry);
-    new LoadCallbacks(catalog, notifier).register(registry);
+    loads.register(registry);
     new SnapshotCallbacks(catalog, notifier).register(registry);
     new ClusterCallbacks(catalog).register(registry);
   }

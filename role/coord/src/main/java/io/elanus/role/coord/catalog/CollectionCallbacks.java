@@ -31,6 +31,7 @@ final class CollectionCallbacks {
   private final ChannelPlacer placer;
   private final RestoreJobs restores;
   private final RbacCallbacks rbac;
+  private final LoadCallbacks loads;
   private final IndexCallbacks indexCallbacks;
 
   CollectionCallbacks(
@@ -39,12 +40,14 @@ final class CollectionCallbacks {
       ChannelPlacer placer,
       RestoreJobs restores,
       RbacCallbacks rbac,
-      IndexCallbacks indexCallbacks) {
+      IndexCallbacks indexCallbacks,
+      LoadCallbacks loads) {
     this.catalog = catalog;
     this.notifier = notifier;
     this.placer = placer;
     this.restores = restores;
     this.rbac = rbac;
+    this.loads = loads;
     this.indexCallbacks = indexCallbacks;
   }
 
@@ -151,6 +154,7 @@ final class CollectionCallbacks {
     Runnable removeIndexes =
         indexCallbacks.stageIndexRemoval(
             index -> after.schema().field(index.fieldId()) == null, after.id(), txn);
+    Runnable changeLoad = loads.stageReplicaChanges(ReplicaProperties.changes(catalog, after), txn);
     Message.AlterAccess grants = catalog.rbac().moveGrants(before, after);
     return new Effect(
         rbac.writesOf(grants),
@@ -159,6 +163,7 @@ final class CollectionCallbacks {
           catalog.putCollection(after);
           removeIndexes.run();
           notifier.notifyListeners(listener -> listener.collectionAltered(after));
+          changeLoad.run();
           if (added != null) {
             catalog.putIndex(added);
             notifier.notifyListeners(listener -> listener.indexCreated(added));

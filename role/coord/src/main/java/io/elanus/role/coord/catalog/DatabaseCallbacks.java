@@ -22,11 +22,14 @@ final class DatabaseCallbacks {
   private final Catalog catalog;
   private final CatalogNotifier notifier;
   private final RbacCallbacks rbac;
+  private final LoadCallbacks loads;
 
-  DatabaseCallbacks(Catalog catalog, CatalogNotifier notifier, RbacCallbacks rbac) {
+  DatabaseCallbacks(
+      Catalog catalog, CatalogNotifier notifier, RbacCallbacks rbac, LoadCallbacks loads) {
     this.catalog = catalog;
     this.notifier = notifier;
     this.rbac = rbac;
+    this.loads = loads;
   }
 
   void register(AckCallbacks registry) {
@@ -42,10 +45,15 @@ final class DatabaseCallbacks {
     DatabaseMeta meta =
         new DatabaseMeta(
             draft.id(), draft.name(), draft.properties(), acked.orControlTick(draft.createdTs()));
+    Txn.Builder loadWrites = Txn.builder();
+    Runnable changeLoads =
+        loads.stageReplicaChanges(ReplicaProperties.changes(catalog, meta), loadWrites);
     return new Effect(
+        loadWrites,
         Txn.builder().put(CatalogKeys.database(meta.id()), WireJson.write(meta)),
         () -> {
           catalog.putDatabase(meta);
+          changeLoads.run();
           return notifier.invalidateDatabase(meta.name());
         });
   }

@@ -8,6 +8,7 @@ import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.LoadMeta;
+import java.util.List;
 
 /// Applies changes of load configurations to the catalog.
 ///
@@ -42,6 +43,19 @@ final class LoadCallbacks {
           notifier.notifyListeners(listener -> listener.loadChanged(load));
           return notifier.invalidate(load.collectionId());
         });
+  }
+
+  /// Adds the loads that altered replica properties request to `txn`. Returns the action to run
+  /// once it is durable; the caller then invalidates the proxies.
+  Runnable stageReplicaChanges(List<ReplicaProperties.Change> changes, Txn.Builder txn) {
+    List<LoadMeta> loads = ReplicaProperties.apply(catalog, changes);
+    loads.forEach(load -> txn.put(CatalogKeys.load(load.collectionId()), WireJson.write(load)));
+    return () -> {
+      for (LoadMeta load : loads) {
+        catalog.putLoad(load);
+        notifier.notifyListeners(listener -> listener.loadChanged(load));
+      }
+    };
   }
 
   private Effect dropLoad(CollectionId id) {

@@ -11,6 +11,7 @@ import io.elanus.base.schema.StructSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
@@ -53,11 +54,13 @@ final class AlterCollectionDdl {
 
   private final Catalog catalog;
   private final FileResourceDdl files;
+  private final LoadDdl loads;
   private final DdlRunner runner;
 
-  AlterCollectionDdl(Catalog catalog, FileResourceDdl files, DdlRunner runner) {
+  AlterCollectionDdl(Catalog catalog, FileResourceDdl files, LoadDdl loads, DdlRunner runner) {
     this.catalog = catalog;
     this.files = files;
+    this.loads = loads;
     this.runner = runner;
   }
 
@@ -127,6 +130,7 @@ final class AlterCollectionDdl {
     DdlPropertyRules.checkIndexModes(meta, properties, catalog.indexes(meta.id()));
     CollectionMeta after =
         meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
+    loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
     return after.equals(meta) ? DdlPlan.NO_OP : planAlter(meta, after, /* schemaChanged= */ false);
   }
 

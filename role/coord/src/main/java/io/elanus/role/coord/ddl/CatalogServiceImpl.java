@@ -68,19 +68,19 @@ final class CatalogServiceImpl implements CatalogService {
     this.serving = serving;
     this.groups = deps.groups();
     this.importCoord = deps.importCoord();
-    this.databases = new DatabaseDdl(catalog, runner, config);
+    this.loads = new LoadDdl(catalog, groups.manager(), runner);
+    this.databases = new DatabaseDdl(catalog, loads, runner, config);
     SnapshotDdl.Services services = deps.snapshotServices();
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
     this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), config);
-    this.alterations = new AlterCollectionDdl(catalog, files, runner);
+    this.alterations = new AlterCollectionDdl(catalog, files, loads, runner);
     this.fieldDrops = new DropFieldDdl(catalog, runner);
     this.functions = new FunctionDdl(catalog, runner);
     this.partitions = new PartitionDdl(catalog, runner, config);
     this.aliases = new AliasDdl(catalog, runner);
     this.indexes = new IndexDdl(catalog, runner);
-    this.loads = new LoadDdl(catalog, groups.manager(), runner);
     this.resourceGroups =
         new ResourceGroupDdl(
             catalog, groups.manager(), runner, config.limits().maxResourceGroups());

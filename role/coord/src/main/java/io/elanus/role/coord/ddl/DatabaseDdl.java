@@ -6,6 +6,7 @@ import io.elanus.base.id.DatabaseId;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
@@ -29,14 +30,16 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class DatabaseDdl {
   private final Catalog catalog;
+  private final LoadDdl loads;
   private final DdlRunner runner;
   private final CoordConfig config;
 
   /// In-flight creations, which count against the database limit.
   private int reservedDatabases;
 
-  DatabaseDdl(Catalog catalog, DdlRunner runner, CoordConfig config) {
+  DatabaseDdl(Catalog catalog, LoadDdl loads, DdlRunner runner, CoordConfig config) {
     this.catalog = catalog;
+    this.loads = loads;
     this.runner = runner;
     this.config = config;
   }
@@ -99,6 +102,7 @@ final class DatabaseDdl {
     }
     DatabaseMeta after =
         new DatabaseMeta(before.id(), before.name(), properties, before.createdTs());
+    loads.checkReplicaChanges(ReplicaProperties.changes(catalog, after));
     return DdlPlan.change(runner.route(new Message.AlterDatabase(after)));
   }
 

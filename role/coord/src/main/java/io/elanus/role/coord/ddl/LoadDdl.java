@@ -7,11 +7,11 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.catalog.ReplicaProperties;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -36,11 +36,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class LoadDdl {
-  private static final String COLLECTION_REPLICAS = "collection.replica.number";
-  private static final String DATABASE_REPLICAS = "database.replica.number";
-  private static final String COLLECTION_GROUPS = "collection.resource_groups";
-  private static final String DATABASE_GROUPS = "database.resource_groups";
-
   private final Catalog catalog;
   private final ResourceGroupManager groups;
   private final DdlRunner runner;
@@ -171,9 +166,10 @@ final class LoadDdl {
       if (current != null) {
         return current.replicaGroups();
       }
-      replicas = defaultReplicas(meta);
-      String value = property(meta, COLLECTION_GROUPS, DATABASE_GROUPS);
-      requested = value == null ? List.of() : List.of(value.strip().split("\\s*,\\s*"));
+      ReplicaProperties properties =
+          ReplicaProperties.of(meta, catalog.database(meta.owner().databaseName()));
+      replicas = properties.replicas();
+      requested = properties.groups();
     }
     try {
       return groups.placeReplicas(
@@ -185,20 +181,11 @@ final class LoadDdl {
     }
   }
 
-  private int defaultReplicas(CollectionMeta meta) {
-    String value = property(meta, COLLECTION_REPLICAS, DATABASE_REPLICAS);
-    try {
-      return value == null ? 1 : Integer.parseInt(value);
-    } catch (NumberFormatException e) {
-      return 1; // A malformed property is stored but has no effect.
+  /// Rejects altered replica properties that a load request with the same values would fail on.
+  void checkReplicaChanges(List<ReplicaProperties.Change> changes) {
+    for (ReplicaProperties.Change change : changes) {
+      groups.placeReplicas(change.replicas(), change.groups(), change.load().replicaGroups());
     }
-  }
-
-  /// Returns the collection's property, falling back to the database's.
-  private @Nullable String property(CollectionMeta meta, String collectionKey, String databaseKey) {
-    String value = meta.options().properties().get(collectionKey);
-    DatabaseMeta database = catalog.database(meta.owner().databaseName());
-    return value != null || database == null ? value : database.properties().get(databaseKey);
   }
 
   CompletableFuture<DdlResponse> release(CallContext context, Release request) {

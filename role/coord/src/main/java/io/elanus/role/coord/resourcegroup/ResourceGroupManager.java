@@ -34,9 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class ResourceGroupManager implements ReplicaNodes {
   static final String NODES_KEY = "coord/group-nodes";
 
-  /// A sanity limit above any realistic node count.
-  private static final int MAX_REPLICAS = 1024;
-
   private final Catalog catalog;
   private final ServiceRegistry<?> queryNodes;
   private final FencedStore store;
@@ -171,8 +168,8 @@ public final class ResourceGroupManager implements ReplicaNodes {
   ///   RESOURCE_INSUFFICIENT for more replicas than the cluster has nodes, RESOURCE_GROUP_NOT_FOUND
   ///   for an unknown group, or RESOURCE_GROUP_NODE_NOT_ENOUGH for more than a group has
   public List<String> placeReplicas(int replicas, List<String> groupNames, List<String> current) {
-    if (replicas > MAX_REPLICAS) {
-      throw DbException.invalid("replica number", "at most " + MAX_REPLICAS, replicas);
+    if (replicas > LoadMeta.MAX_REPLICAS) {
+      throw DbException.invalid("replica number", "at most " + LoadMeta.MAX_REPLICAS, replicas);
     }
     if (groupNames.size() > 1 && groupNames.size() != replicas) {
       throw DbException.invalid(

@@ -197,6 +197,59 @@ class ResourceGroupDdlTest {
   }
 
   @Test
+  void alteredReplicaPropertiesChangeTheCurrentLoad() {
+    fixture.queryNodes = List.of(NODE_1, NODE_2);
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    instance.ddl(index("c", "vec", ""));
+    instance.ddl(CoordinatorFixture.load("c"));
+
+    instance.ddl(alterCollection("collection.replica.number", "2"));
+    assertThat(group(instance, DEFAULT).replicas()).isEqualTo(Map.of("c", 2));
+
+    instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 2, /* limits= */ 2)));
+    Map<String, String> shared =
+        Map.of("database.replica.number", "1", "database.resource_groups", "a");
+    instance.ddl(new DdlRequest.AlterDatabase(DB, shared, List.of()));
+    assertThat(group(instance, "a").replicas()).as("its own count").isEqualTo(Map.of("c", 2));
+
+    instance.ddl(
+        new DdlRequest.AlterCollection(DB, "c", Map.of(), List.of("collection.replica.number")));
+    for (Instance current : new Instance[] {instance, fixture.start()}) {
+      assertThat(group(current, "a").replicas()).isEqualTo(Map.of("c", 1));
+      assertThat(group(current, DEFAULT).replicas()).isEmpty();
+    }
+  }
+
+  @Test
+  void rejectsReplicaPropertiesThatTheCurrentLoadCannotSatisfy() {
+    fixture.queryNodes = List.of(NODE_1, NODE_2);
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    instance.ddl(index("c", "vec", ""));
+    instance.ddl(load(2));
+
+    assertThat(instance.expectFailure(alterCollection("collection.replica.number", "3")))
+        .hasMessageContaining("when load 3 replica count");
+    assertThat(instance.expectFailure(alterCollection("collection.resource_groups", "absent")))
+        .hasMessageContaining("absent");
+    assertThat(
+            instance.expectFailure(
+                new DdlRequest.AlterDatabase(
+                    DB, Map.of("database.replica.number", "9999"), List.of())))
+        .hasMessageContaining("at most 1024");
+    assertThat(instance.collection("c").options().properties())
+        .doesNotContainKeys("collection.replica.number", "collection.resource_groups");
+
+    instance.ddl(alterCollection("unrelated", "1"));
+    assertThat(group(instance, DEFAULT).replicas()).isEqualTo(Map.of("c", 2));
+  }
+
+  private static DdlRequest alterCollection(String key, String value) {
+    return new DdlRequest.AlterCollection(DB, "c", Map.of(key, value), List.of());
+  }
+
+  @Test
   void rejectsInvalidResourceGroupRequests() {
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(/* requests= */ 0, /* limits= */ 0)));

@@ -254,7 +254,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
                 + " is older than a compaction or truncation at "
                 + current.readableFrom()
                 + "; an iterator's snapshot expires after elanus.iterator.idleTimeout"
-                + " without a page, start a new iterator");
+                + " without a page and can be lost when the coordinator changes, start a new iterator");
       }
     }
   }
