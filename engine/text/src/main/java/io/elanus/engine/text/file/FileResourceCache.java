@@ -6,6 +6,7 @@ import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.work.WorkScope;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,9 @@ public final class FileResourceCache {
   /// A dictionary and the lines it is built from take about this many times the size of the file.
   private static final long DICTIONARY_EXPANSION = 32;
 
-  private static final List<Source> SOURCES = new CopyOnWriteArrayList<>();
+  /// Weak, so that a server that is abandoned without being closed can be collected.
+  private static final List<WeakReference<Source>> SOURCES = new CopyOnWriteArrayList<>();
+
   private static final Cache<CacheKey, CacheEntry> CACHE =
       Caffeine.newBuilder()
           .softValues()
@@ -58,10 +61,11 @@ public final class FileResourceCache {
 
   private FileResourceCache() {}
 
-  /// Makes `source` available to analyzers until the returned handle is closed.
+  /// Makes `source` available to analyzers until the returned handle is closed or unreachable.
   public static Registration register(Source source) {
-    SOURCES.add(source);
-    return () -> SOURCES.remove(source);
+    SOURCES.removeIf(entry -> entry.refersTo(null));
+    SOURCES.add(new WeakReference<>(source));
+    return () -> SOURCES.removeIf(entry -> entry.refersTo(source));
   }
 
   /// Returns the component built from a file, loading it if necessary.
@@ -85,7 +89,11 @@ public final class FileResourceCache {
 
   private static byte[] read(String path) {
     @Nullable DbException failure = null;
-    for (Source source : SOURCES) {
+    for (WeakReference<Source> entry : SOURCES) {
+      Source source = entry.get();
+      if (source == null) {
+        continue;
+      }
       try {
         byte[] content = source.read(path);
         if (path.endsWith("/" + Sha256.hex(content))) {
