@@ -149,6 +149,8 @@ final class LocalKafka {
     transaction.state.log.replication.factor=1
     transaction.state.log.min.isr=1
     transaction.state.log.num.partitions=4
+    socket.receive.buffer.bytes=-1
+    socket.send.buffer.bytes=-1
     socket.request.max.bytes=209715200
     log.cleaner.dedupe.buffer.size=8388608
     """

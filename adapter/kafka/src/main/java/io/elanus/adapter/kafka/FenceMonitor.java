@@ -54,6 +54,10 @@ final class FenceMonitor implements AutoCloseable {
     /// after that has become true.
     boolean isWaiting();
 
+    /// Returns the first offset from `offset` on that is not known to hold one of the writer's own
+    /// records. Those need not be fetched, because they are not markers.
+    long skipOwnRecords(long offset);
+
     /// Reports the marker of `epoch` at `offset`, before [#onRead] passes that offset.
     void onMarker(long epoch, long offset);
 
@@ -152,23 +156,46 @@ final class FenceMonitor implements AutoCloseable {
       Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
       assign(snapshot);
       if (!snapshot.isEmpty()) {
+        snapshot.forEach((partition, each) -> skipOwnRecords(partition, each, position(partition)));
         deliver(consumer.poll(POLL_TIMEOUT));
       }
       return true;
     } catch (OffsetOutOfRangeException e) {
-      log.atWarn().log("closing logs whose tail is gone: {}", e.getMessage());
-      Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
-      for (TopicPartition partition : e.partitions()) {
-        snapshot.getOrDefault(partition, List.of()).forEach(Listener::onLost);
-      }
-      Set<TopicPartition> intact = new HashSet<>(consumer.assignment());
-      intact.removeAll(e.partitions());
-      consumer.assign(intact);
+      onOutOfRange(e);
       return true;
     } catch (KafkaException e) {
       log.atWarn().setCause(e).log("failed to poll the log tails, retrying");
       return false;
     }
+  }
+
+  /// Seeks past the writers' own records at `position`, and returns whether there were any.
+  private boolean skipOwnRecords(
+      TopicPartition partition, List<Listener> partitionListeners, long position) {
+    for (Listener listener : partitionListeners) {
+      long next = listener.skipOwnRecords(position);
+      if (next > position) {
+        consumer.seek(partition, next);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// Gives up the logs whose tail is gone, unless their writer has truncated only its own records.
+  private void onOutOfRange(OffsetOutOfRangeException e) {
+    Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
+    Set<TopicPartition> intact = new HashSet<>(consumer.assignment());
+    e.offsetOutOfRangePartitions()
+        .forEach((partition, position) -> {
+          List<Listener> partitionListeners = snapshot.getOrDefault(partition, List.of());
+          if (!skipOwnRecords(partition, partitionListeners, position)) {
+            log.atWarn().log("closing a log whose tail is gone: {}", e.getMessage());
+            partitionListeners.forEach(Listener::onLost);
+            intact.remove(partition);
+          }
+        });
+    consumer.assign(intact);
   }
 
   /// Assigns the consumer to the monitored partitions, keeping the positions of those that it
@@ -214,12 +241,18 @@ final class FenceMonitor implements AutoCloseable {
   }
 
   private void report(TopicPartition partition, List<Listener> partitionListeners) {
+    long position = position(partition);
+    partitionListeners.forEach(listener -> listener.onRead(position));
+  }
+
+  /// Returns the offset of the next record to fetch, or -1 while it is being validated.
+  private long position(TopicPartition partition) {
     try {
-      long position = consumer.position(partition, Duration.ZERO);
-      partitionListeners.forEach(listener -> listener.onRead(position));
+      return consumer.position(partition, Duration.ZERO);
     } catch (TimeoutException e) {
       // Its leader has changed and is unreachable, which must not hold up the other logs.
       log.atTrace().addKeyValue("partition", partition).log("position is being validated");
+      return -1;
     }
   }
 

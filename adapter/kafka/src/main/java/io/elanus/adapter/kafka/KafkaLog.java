@@ -35,8 +35,9 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 
 /// A writer's handle to a log in Kafka. Appends are idempotent, non-transactional sends tagged with
-/// the [WriterEpoch]. They are acknowledged once the [FenceMonitor] has read past them without
-/// encountering the marker of a later epoch. Records that land after such a marker are invalid.
+/// the [WriterEpoch]. They are acknowledged once it is known that the marker of a later epoch does
+/// not precede them, because records that land after such a marker are invalid. Consecutive offsets
+/// leave no room for a marker, so the [FenceMonitor] has to read only across gaps.
 ///
 /// A send with an unknown outcome closes the log and leaves the decision to the next epoch.
 /// Subsequent sends may have succeeded, so records carry sequence numbers: the next epoch truncates
@@ -83,9 +84,16 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   @GuardedBy("lock")
   private long bytesInFlight;
 
-  /// The offset before which the [FenceMonitor] has read every record.
+  /// The offset before which every record has been read by the [FenceMonitor] or sent by this log.
   @GuardedBy("lock")
   private long read;
+
+  /// The latest *run*: the offsets from `runStart` to just before `runEnd` are this log's records.
+  @GuardedBy("lock")
+  private long runStart = NONE;
+
+  @GuardedBy("lock")
+  private long runEnd = NONE;
 
   /// The offset of the first marker of a later epoch, or `Long.MAX_VALUE` if there is none.
   @GuardedBy("lock")
@@ -216,7 +224,6 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       inFlight.add(batch);
       bytesInFlight += bytes;
     }
-    deps.monitor.resume();
     return batch.result;
   }
 
@@ -260,19 +267,48 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
   }
 
+  /// The producer reports the successful sends to one partition in order.
   private void onSendCompleted(Batch batch, int index, long offset, @Nullable Exception reason) {
+    boolean needsMonitor;
     synchronized (lock) {
       batch.pendingSends--;
       batch.offsets[index] = offset;
-      if (reason != null) {
-        batch.failure = reason;
-        failure = reason;
+      Exception error = reason == null ? extendRun(offset) : reason;
+      if (error != null) {
+        batch.failure = error;
+        failure = error;
       }
       if (batch.pendingSends > 0) {
         return;
       }
+      needsMonitor = batch.last() >= read;
+    }
+    if (needsMonitor) {
+      deps.monitor.resume();
     }
     scheduleCompletion();
+  }
+
+  /// Records a successful send. Returns an error if its offset shows that the brokers have lost
+  /// earlier records.
+  @GuardedBy("lock")
+  private @Nullable Exception extendRun(long offset) {
+    long lowest = Math.max(runEnd, startOffset());
+    if (offset < lowest) {
+      return new KafkaException(
+          "the record got offset " + offset + ", expected at least " + lowest);
+    }
+    runStart = offset == runEnd ? runStart : offset;
+    runEnd = offset + 1;
+    read = skipOwnRecords(read);
+    return null;
+  }
+
+  @Override
+  public long skipOwnRecords(long offset) {
+    synchronized (lock) {
+      return offset >= runStart && offset < runEnd ? runEnd : offset;
+    }
   }
 
   private void scheduleCompletion() {
@@ -372,7 +408,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     synchronized (lock) {
       long reached = read;
       return waiting.stream().anyMatch(waiter -> waiter.offset > reached)
-          || inFlight.stream().anyMatch(batch -> batch.pendingSends > 0 || batch.last() >= reached);
+          || inFlight.stream()
+              .anyMatch(batch -> batch.pendingSends == 0 && batch.last() >= reached);
     }
   }
 
@@ -390,7 +427,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     boolean advanced;
     synchronized (lock) {
       advanced = offset > read;
-      read = Math.max(read, offset);
+      read = skipOwnRecords(Math.max(read, offset));
       if (fencedAt < read && closeReason == null) {
         closeReason = WalErrors.fenced(pchannel, term);
       }
@@ -467,7 +504,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
             .offset());
   }
 
-  /// Returns a future that completes when the monitor has read all records before `offset`.
+  /// Returns a future that completes when all records before `offset` have been read or sent.
   CompletableFuture<Void> whenReadUpTo(long offset) {
     OffsetWaiter reached = new OffsetWaiter(offset, new CompletableFuture<>());
     synchronized (lock) {

@@ -168,6 +168,26 @@ class KafkaWalTest extends PersistentWalBackendContract {
     other.close();
   }
 
+  /// Consecutive records are acknowledged unread, so the monitor's position may get truncated.
+  @Test
+  void staysOpenWhileTruncatingUnreadRecordsAndIsStillFenced() {
+    WalLog old = log(1);
+    for (int i = 0; i < 50; i++) {
+      await(append(old, "a", "b"));
+      await(old.truncate(await(append(old, "c")).getFirst()));
+    }
+
+    WalBackend other = open();
+    WalLog successor = await(other.open(channel(0), 2, WalOpenOptions.DEFAULT));
+    CompletableFuture<List<MessageId>> late = append(old, "late", "later");
+    CompletableFuture<List<MessageId>> consecutive = append(old, "latest");
+
+    assertFails(late, ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertFails(consecutive, ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertThat(readAll(successor, MessageId.NONE)).containsExactly("c");
+    other.close();
+  }
+
   @Test
   void acknowledgedRecordsSurviveBrokerKill() throws Exception {
     WalLog log = log(1);

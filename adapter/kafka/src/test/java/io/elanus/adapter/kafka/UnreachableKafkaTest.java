@@ -12,6 +12,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.SystemThreads;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that reads and appends fail when no broker is reachable.
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
@@ -71,30 +74,36 @@ class UnreachableKafkaTest {
 
   /// Acknowledges every send, like a broker just before it becomes unreachable.
   private static final class AcknowledgingProducer extends KafkaProducer<byte[], byte[]> {
-    AcknowledgingProducer() {
+    private final Iterator<Long> offsets;
+
+    AcknowledgingProducer(List<Long> offsets) {
       super(
           Map.of("bootstrap.servers", CONFIG.brokers()),
           new ByteArraySerializer(),
           new ByteArraySerializer());
+      this.offsets = offsets.iterator();
     }
 
     @Override
     public CompletableFuture<RecordMetadata> send(
         ProducerRecord<byte[], byte[]> record, Callback callback) {
-      var metadata = new RecordMetadata(KafkaTopics.logPartition(CHANNEL), 1, 0, 0, 0, 0);
+      var metadata =
+          new RecordMetadata(KafkaTopics.logPartition(CHANNEL), offsets.next(), 0, 0, 0, 0);
       callback.onCompletion(metadata, null);
       return CompletableFuture.completedFuture(metadata);
     }
   }
 
-  @Test
-  void closesALogWhoseAppendCannotBeConfirmed() {
+  /// Consecutive offsets need no read. A gap may hide a marker, and a repeat means lost records.
+  @ParameterizedTest
+  @ValueSource(longs = {4, 2})
+  void closesALogWhoseAppendCannotBeConfirmed(long thirdOffset) {
     KafkaClientFactory clients = new KafkaClientFactory(CONFIG);
     Admin admin = clients.admin();
     admin.close(Duration.ZERO); // The lookup of the record limit then fails at once.
     try (SystemThreads threads = new SystemThreads("test", (_, _) -> {});
         FenceMonitor monitor = new FenceMonitor(clients, threads);
-        AcknowledgingProducer producer = new AcknowledgingProducer()) {
+        AcknowledgingProducer producer = new AcknowledgingProducer(List.of(1L, 2L, thirdOffset))) {
       Loop completions = threads.loop("completions", 1024);
       SizeLimits limits = new SizeLimits(CONFIG);
       KafkaLog.Deps deps =
@@ -103,6 +112,8 @@ class UnreachableKafkaTest {
       KafkaLog log = new KafkaLog(deps, CHANNEL, EPOCHS, /* first= */ -1, /* last= */ -1);
       monitor.add(log);
 
+      assertThat(log.append(List.of(ByteBuffer.allocate(1), ByteBuffer.allocate(1))))
+          .succeedsWithin(Duration.ofSeconds(15));
       assertThat(log.append(List.of(ByteBuffer.allocate(1))))
           .failsWithin(Duration.ofSeconds(15))
           .withThrowableOfType(ExecutionException.class)
