@@ -99,7 +99,18 @@ record Attachment<T>(
                       - (message.body() instanceof Message.Insert i ? i.rows().sizeBytes() : 0),
               message -> message.body() instanceof Message.Insert));
 
-  /// Returns the attachment of a primitive array: its elements in little-endian order.
+  /// Returns the attachment of a primitive array: its elements in little-endian order. Returns the
+  /// entry of [#ALL] for exactly `type`.
+  @SuppressWarnings("unchecked")
+  static <T> Attachment<T> of(Class<T> type) {
+    for (Attachment<?> attachment : ALL) {
+      if (attachment.type == type) {
+        return (Attachment<T>) attachment;
+      }
+    }
+    throw new IllegalArgumentException(type + " is not an attachment");
+  }
+
   private static <T> Attachment<T> array(Class<T> type, ValueLayout element) {
     ValueLayout layout = element.withOrder(ByteOrder.LITTLE_ENDIAN);
     int width = (int) layout.byteSize();

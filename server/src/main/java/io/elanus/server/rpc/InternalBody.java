@@ -18,11 +18,12 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
 /// The encoded record at the end of a frame. Its structure is JSON, in which each value of an
-/// [Attachment] type is replaced by the zero-based index of its binary form.
+/// [Attachment] type is replaced by the zero-based index of its binary form. The records of a
+/// search use [SearchCodec] instead of JSON.
 ///
 /// ```text
 /// body:       varint  heap bytes that decoding the attachments allocates
-///             blob    JSON
+///             blob    structure
 ///             attachments, in the order of their indexes
 /// attachment: i32     length
 ///             padding to a multiple of 8, counted from the start of the frame
@@ -36,8 +37,8 @@ import tools.jackson.databind.module.SimpleModule;
 final class InternalBody {
   private static final int ALIGNMENT = 8;
 
-  /// Estimated heap per byte of JSON, for the records, lists and strings that it decodes to.
-  private static final int JSON_HEAP_FACTOR = 4;
+  /// Estimated heap per byte of structure, for the records, lists and strings that it decodes to.
+  private static final int STRUCTURE_HEAP_FACTOR = 4;
 
   /// No attachment decodes to more heap per encoded byte; an empty string key comes closest.
   private static final int MAX_HEAP_FACTOR = 64;
@@ -47,8 +48,8 @@ final class InternalBody {
   private final ByteReader in;
   private final int frameBytes;
   private final long attachmentHeapBytes;
-  private final int jsonBytes;
-  private final int jsonOffset;
+  private final int structureBytes;
+  private final int structureOffset;
   private long decodedHeapBytes;
   private int nextIndex;
   private boolean hasViews;
@@ -60,8 +61,8 @@ final class InternalBody {
     this.in = in;
     this.frameBytes = in.position() + in.remaining();
     this.attachmentHeapBytes = in.varint();
-    this.jsonBytes = in.count();
-    this.jsonOffset = in.skip(jsonBytes);
+    this.structureBytes = in.count();
+    this.structureOffset = in.skip(structureBytes);
     if (attachmentHeapBytes < 0 || attachmentHeapBytes > (long) MAX_HEAP_FACTOR * in.remaining()) {
       throw corrupt("the frame declares " + attachmentHeapBytes + " bytes of heap");
     }
@@ -69,7 +70,7 @@ final class InternalBody {
 
   /// Returns the heap that [#decode] allocates, in addition to the frame.
   long heapBytes() {
-    return attachmentHeapBytes + (long) JSON_HEAP_FACTOR * jsonBytes;
+    return attachmentHeapBytes + (long) STRUCTURE_HEAP_FACTOR * structureBytes;
   }
 
   /// Returns the heap that the decoded record keeps reachable, which includes the frame if the
@@ -85,10 +86,12 @@ final class InternalBody {
     T value;
     try {
       value =
-          MAPPER
-              .readerFor(type)
-              .withAttribute(InternalBody.class, this)
-              .readValue(in.array(), jsonOffset, jsonBytes);
+          structureBytes > 0 && SearchCodec.isBinary(in.array()[structureOffset])
+              ? type.cast(decodeBinary())
+              : MAPPER
+                  .readerFor(type)
+                  .withAttribute(InternalBody.class, this)
+                  .readValue(in.array(), structureOffset, structureBytes);
     } catch (RuntimeException e) {
       String problem = e instanceof JacksonException j ? j.getOriginalMessage() : e.toString();
       throw corrupt(type.getSimpleName() + " can't be read: " + problem).causedBy(e);
@@ -97,6 +100,16 @@ final class InternalBody {
       throw corrupt(type.getSimpleName() + " is null");
     }
     return value;
+  }
+
+  private Object decodeBinary() {
+    return SearchCodec.decode(
+        new ByteReader(in.array(), structureOffset, structureOffset + structureBytes),
+        this::nextAttachment);
+  }
+
+  private <T> T nextAttachment(Class<T> type) {
+    return readAttachment(Attachment.of(type), nextIndex);
   }
 
   private <T> T readAttachment(Attachment<T> attachment, int index) {
@@ -128,12 +141,18 @@ final class InternalBody {
   /// attachment is copied once.
   static ByteBuffer encode(ByteWriter header, Object value, Class<?> declared) {
     Attached attached = new Attached();
-    byte[] json =
-        MAPPER.writerFor(declared).withAttribute(Attached.class, attached).writeValueAsBytes(value);
+    byte[] structure = SearchCodec.encode(value, attached);
+    if (structure == null) {
+      structure =
+          MAPPER
+              .writerFor(declared)
+              .withAttribute(Attached.class, attached)
+              .writeValueAsBytes(value);
+    }
     // The two varints take at most 15 bytes, and the writer wants room for the longest one.
-    long capacity = header.size() + 32L + json.length + attached.maxEncodedBytes;
+    long capacity = header.size() + 32L + structure.length + attached.maxEncodedBytes;
     ByteWriter out = new ByteWriter(Math.toIntExact(capacity));
-    out.raw(header.buffer(), 0, header.size()).varint(attached.heapBytes).blob(json);
+    out.raw(header.buffer(), 0, header.size()).varint(attached.heapBytes).blob(structure);
     for (Value<?> each : attached.values) {
       int lengthOffset = out.skip(Integer.BYTES);
       int from = out.align(ALIGNMENT).size();
@@ -149,11 +168,16 @@ final class InternalBody {
     }
   }
 
-  /// Collects the attachments of a record while its JSON is written.
-  private static final class Attached {
+  /// Collects the attachments of a record while its structure is written.
+  private static final class Attached implements SearchCodec.AttachmentWriter {
     final List<Value<?>> values = new ArrayList<>();
     long maxEncodedBytes;
     long heapBytes;
+
+    @Override
+    public <T> void attach(Class<T> type, T value) {
+      add(Attachment.of(type), value);
+    }
 
     /// Adds a value and returns its index.
     <T> int add(Attachment<T> attachment, T value) {

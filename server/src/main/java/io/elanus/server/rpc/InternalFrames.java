@@ -24,7 +24,7 @@ import java.util.Map;
 /// so that the caller can reserve memory first. They throw `DATA_INTEGRITY` for a corrupt frame.
 ///
 /// ```text
-/// request: u8      version (5)
+/// request: u8      version (6)
 ///          string  request id
 ///          string  idempotency key
 ///          string  W3C traceparent, empty if not traced
@@ -40,7 +40,7 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 final class InternalFrames {
-  private static final int VERSION = 5;
+  private static final int VERSION = 6;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;

@@ -7,6 +7,7 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.server.transport.EventLoops;
+import io.elanus.server.transport.InternalBuffers;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadResponse;
 import io.grpc.Attributes;
@@ -19,6 +20,7 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
@@ -78,6 +80,7 @@ public final class RpcConnection implements AutoCloseable {
             .directExecutor()
             .eventLoopGroup(loops.group())
             .channelType(NioSocketChannel.class)
+            .withOption(ChannelOption.ALLOCATOR, InternalBuffers.ALLOCATOR)
             .maxInboundMessageSize(maxReceiveBytes)
             .flowControlWindow(WINDOW_BYTES)
             // The callers retry, so gRPC need not buffer requests.

@@ -58,6 +58,8 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
   static void install(GrpcHttp2ConnectionHandler handler) {
     GrpcConnection listener = new GrpcConnection(handler);
     handler.decoder().frameListener(listener);
+    // By default the read buffer is compacted every 16 reads, and grows to a megabyte in between.
+    handler.setDiscardAfterReads(1);
     handler
         .connection()
         .addListener(

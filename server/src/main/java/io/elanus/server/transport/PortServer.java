@@ -6,6 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
@@ -72,7 +73,9 @@ public final class PortServer implements AutoCloseable {
                     callTimeout == null ? _ -> {} : GrpcConnection::install,
                     pipeline -> installHttp(pipeline, http),
                     tls));
-    if (callTimeout != null) {
+    if (callTimeout == null) {
+      builder.withChildOption(ChannelOption.ALLOCATOR, InternalBuffers.ALLOCATOR);
+    } else {
       builder
           .flowControlWindow(GrpcConnection.STREAM_WINDOW_BYTES)
           .maxConcurrentCallsPerConnection(GrpcConnection.MAX_STREAMS)
