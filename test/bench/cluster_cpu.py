@@ -220,7 +220,7 @@ def scale(cluster, args):
     cluster.create(NAME)
     for partition in (f"p{i}" for i in range(8)):  # Compaction does not merge the segments of different partitions.
         cluster.client.create_partition(NAME, partition)
-        cluster.insert(insert_request(NAME, partition) for _ in range(4))
+        cluster.insert([insert_request(NAME, partition)] * (args.rows // 8 // ROWS_PER_CALL))
     cluster.index("FLAT")
     try:
         for pid, core in zip(nodes, cores):
@@ -246,7 +246,8 @@ def main():
     mode.add_argument("--rounds", type=int, default=9)
     mode = modes.add_parser("scale")
     mode.set_defaults(run=scale)
-    mode.add_argument("--warmup", type=float, default=45, help="seconds of searches before each measurement")
+    mode.add_argument("--rows", type=int, default=128_000, help="enough for the scans to outweigh the other processes")
+    mode.add_argument("--warmup", type=float, default=20, help="seconds of searches before each measurement")
     mode.add_argument("--seconds", type=float, default=15, help="duration of each measurement")
     mode.add_argument("--replicas", type=int, choices=(1, 2), default=1, help="replicas on the two QueryNodes")
     args = parser.parse_args()

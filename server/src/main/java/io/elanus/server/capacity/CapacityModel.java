@@ -8,12 +8,12 @@ package io.elanus.server.capacity;
 /// @param recoverySeconds the duration of a takeover as a function of the number of segments and
 ///   shards; see [#recoveryItems]
 public record CapacityModel(CpuCosts cpu, RecordSizes records, Line recoverySeconds) {
-  /// The constants that `CapacityBench calibrate` measured on two cores.
+  /// The constants that `CapacityBench calibrate` measured on two cores, combined from two runs.
   public static final CapacityModel MEASURED =
       new CapacityModel(
-          new CpuCosts(0.058, 0.000363, 0.012, 0.00375),
+          new CpuCosts(0.061, 0.000377, 0.0177, 0.0046),
           new RecordSizes(585, 80, 138, 967, 1181, 257, 637, 107),
-          new Line(1.69, 0.0001395));
+          new Line(0.29, 0.000108));
 
   /// The default of `proxy.timeTickInterval`.
   private static final double TICK_INTERVAL_SECONDS = 0.2;

@@ -88,8 +88,9 @@ public final class CapacityBench {
   }
 
   private static CapacityModel calibrate() throws Exception {
-    ClusterSize smallSize = percentOfFullSize(10);
-    ClusterSize largeSize = percentOfFullSize(30);
+    // Recovery at smaller sizes is mostly JVM warm-up, which hides its slope.
+    ClusterSize smallSize = percentOfFullSize(20);
+    ClusterSize largeSize = percentOfFullSize(50);
     Sample small = sample(smallSize);
     Sample large = sample(largeSize);
     // A full garbage collection in the short idle phase would multiply its small cost.
