@@ -247,9 +247,11 @@ final class SimNetwork {
 
     void send() {
       inFlight.add(this);
-      if (arguments[1] instanceof AppendRequest append
-          && append.messages().getFirst().header().broadcast() instanceof BroadcastHeader header) {
-        onBroadcastSent(from, header);
+      if (arguments[1] instanceof AppendRequest append) {
+        BroadcastHeader header = append.messages().getFirst().header().broadcast();
+        if (header != null) {
+          onBroadcastSent(from, header);
+        }
       }
       if (isPartitioned(from.name(), to)) {
         scheduler.after(TIMEOUT.toNanos(), this::failConnection);
