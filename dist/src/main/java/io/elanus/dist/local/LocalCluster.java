@@ -16,7 +16,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -26,7 +25,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// A cluster of child processes with its own etcd, Kafka and S3 server, under one data directory.
 ///
-/// [#close] is thread-safe, and makes [#start] and [#supervise] throw [CancellationException].
+/// [#close] is thread-safe, and makes [#start] and [#supervise] throw `CancellationException`.
 /// Those two must be called by one thread, whose end kills the processes.
 public final class LocalCluster implements AutoCloseable {
   private static final String LOCK_FILE = "cluster.lock";
