@@ -138,6 +138,11 @@ final class CoordinatorCandidate implements AutoCloseable {
     }
 
     @Override
+    public boolean contains(NodeId id) {
+      return registry.contains(id);
+    }
+
+    @Override
     public boolean isStopping(NodeId id) {
       return registry.isStopping(id);
     }
