@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// What the user asks of a local cluster.
+/// The configuration of a local cluster.
 ///
 /// Immutable.
 ///

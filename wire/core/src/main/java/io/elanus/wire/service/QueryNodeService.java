@@ -102,8 +102,8 @@ public interface QueryNodeService {
       @JsonProperty("place") SegmentMeta.Location location,
       @Nullable SegmentState state) {}
 
-  /// What loads have made of a segment. A [#load] with the same indexes and no other delta logs
-  /// would change nothing.
+  /// The state of a loaded segment. A [#load] with the same indexes and no other delta logs would
+  /// change nothing.
   ///
   /// @param indexPaths the object keys of the attached indexes
   /// @param deltas the ids of the applied delta logs
