@@ -77,7 +77,7 @@ public final class StreamingFixtures {
   }
 
   /// Returns an insert of `count` rows with consecutive keys into the default partition.
-  static WalMessage insert(long collection, long firstKey, int count) {
+  public static WalMessage insert(long collection, long firstKey, int count) {
     return insert(collection, PARTITION, 1, firstKey, count);
   }
 

@@ -142,7 +142,8 @@ public final class Flusher {
       from = min(from, start);
       recoveredShards.add(shard.vchannel());
       if (point != null) {
-        shards.put(shard.vchannel(), ShardFlushState.recovered(point, memory));
+        shards.put(
+            shard.vchannel(), ShardFlushState.recovered(point, recovered.position(), memory));
       }
     }
     for (MessageId copy : recovered.unacknowledgedCopies()) {

@@ -30,8 +30,11 @@ final class ShardFlushState {
   private final TreeMap<SegmentId, SegmentBuffer> buffers = new TreeMap<>();
 
   /// The flushed segments and the positions of their first rows. An entry with an unknown position
-  /// (`NONE`) is kept until the shard is fully flushed.
+  /// (`NONE`) is kept until the shard is fully flushed and the replay has passed `replayEnd`.
   private final TreeMap<SegmentId, MessageId> flushedSegments = new TreeMap<>();
+
+  /// The end of the log at recovery. Rows of segments that an earlier owner flushed precede it.
+  private MessageId replayEnd = MessageId.NONE;
 
   private DeltaBuffer deltas = new DeltaBuffer();
 
@@ -76,7 +79,8 @@ final class ShardFlushState {
         vchannel, id, collection, FlushPoint.Ahead.NOTHING, HybridTs.ZERO, memory);
   }
 
-  static ShardFlushState recovered(FlushPoint point, WalMemory memory) {
+  /// Returns the state at `point`, from which the log is replayed up to `replayEnd`.
+  static ShardFlushState recovered(FlushPoint point, MessageId replayEnd, WalMemory memory) {
     ShardFlushState shard =
         new ShardFlushState(
             point.vchannel(),
@@ -85,6 +89,7 @@ final class ShardFlushState {
             point.ahead(),
             point.tick(),
             memory);
+    shard.replayEnd = replayEnd;
     shard.reported = true;
     return shard;
   }
@@ -213,7 +218,9 @@ final class ShardFlushState {
         ahead.add(entry.getKey());
       }
     }
-    if (fullyFlushed) {
+    // Amid the skipped rows of a flushed segment, nothing is buffered either. Forgetting it there
+    // would overwrite its files with the remaining rows.
+    if (fullyFlushed && next.isAfter(replayEnd)) {
       ahead.clear();
     }
     return new FlushPoint(
