@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the Python and shell examples of the README and the guides: run_examples.py [PAGE...]
 
-Requires pymilvus 3, markdown-it-py, curl, openssl and the ports 19530 and 9091.
+Requires pymilvus 3, markdown-it-py, curl, openssl and the ports 19530, 19531, 9091 and 9092.
 DocumentationIT runs the Java examples.
 
 Each page runs from top to bottom in an empty directory, against a new server with default settings.
@@ -9,8 +9,8 @@ Each page runs from top to bottom in an empty directory, against a new server wi
 - Python blocks share their variables. A shell block fails if a command fails or prints a REST error.
 - A `text` block that directly follows an example is its expected output.
 - A shell block that starts with `bin/elanus standalone` restarts the server with that command.
-- A comment before a block can be `<!-- example: stop the server -->`, `<!-- example: save as FILE -->`
-  or `<!-- example: skip, REASON -->`. Python and curl examples cannot be skipped.
+- A comment `<!-- example: DIRECTIVE -->` before a block can say `stop the server`, `kill the server`,
+  `second server`, `exits with 1`, `save as FILE` or `skip, REASON`. Python and curl examples cannot be skipped.
 """
 import contextlib
 import io
@@ -31,13 +31,16 @@ NOT_EXECUTED_HERE = {"java", "json", "mermaid", "text", "xml", "yaml"}
 
 
 class Server:
-    """The standalone server of the current page."""
+    """A standalone server of the current page."""
 
     process = None
 
+    def __init__(self, name):
+        self.name = name
+
     def start(self, command):
         self.stop()
-        log = Path("server.log")
+        log = Path(f"{self.name}.log")
         with log.open("w") as output:
             self.process = subprocess.Popen(["bash", "-c", "exec " + command], stdout=output, stderr=output)
         deadline = time.monotonic() + TIMEOUT_SECONDS
@@ -50,6 +53,10 @@ class Server:
             self.process.terminate()
             self.process.wait(TIMEOUT_SECONDS)
 
+    def kill(self):
+        self.process.kill()
+        self.process.wait(TIMEOUT_SECONDS)
+
 
 def code_blocks(page):
     """Yields each fenced block with its directive and its expected output, or None."""
@@ -61,7 +68,7 @@ def code_blocks(page):
             yield block, directive[1] if directive else "", after.content if has_output else None
 
 
-def execute(block, variables):
+def execute(block, variables, status):
     """Runs a Python or shell block and returns its standard output."""
     if block.info == "python":
         with contextlib.redirect_stdout(io.StringIO()) as output:
@@ -70,11 +77,11 @@ def execute(block, variables):
     assert block.info == "sh", f"unknown language '{block.info}'"
     result = subprocess.run(["bash", "-euo", "pipefail", "-c", block.content],
                             capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
-    assert result.returncode == 0, result.stdout + result.stderr
+    assert result.returncode == status, result.stdout + result.stderr
     return result.stdout
 
 
-def run_block(block, directive, expected, server, variables):
+def run_block(block, directive, expected, server, second, variables):
     """Returns whether the block was executed."""
     if directive.startswith("skip, "):
         assert block.info == "sh" and "curl " not in block.content, "this example cannot be skipped"
@@ -85,14 +92,16 @@ def run_block(block, directive, expected, server, variables):
     if block.info in NOT_EXECUTED_HERE:
         return False
     if block.content.startswith(START):
-        server.start(block.content)
+        (second if directive == "second server" else server).start(block.content)
         return True
-    if directive:
-        assert directive == "stop the server", f"unknown directive '{directive}'"
+    assert directive in ("", "stop the server", "kill the server", "exits with 1"), f"unknown directive '{directive}'"
+    if directive == "stop the server":
         server.stop()
+    elif directive == "kill the server":
+        server.kill()
     elif server.process is None:
         server.start(START)
-    output = execute(block, variables)
+    output = execute(block, variables, status=1 if directive == "exits with 1" else 0)
     if expected is None:
         assert not re.search(r'"code":\s*[1-9]', output), output
     else:
@@ -101,7 +110,7 @@ def run_block(block, directive, expected, server, variables):
 
 
 def run_page(page):
-    server, variables, executed = Server(), {}, 0
+    server, second, variables, executed = Server("server"), Server("second"), {}, 0
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
         Path("bin").mkdir()
@@ -109,11 +118,12 @@ def run_page(page):
         try:
             for block, directive, expected in code_blocks(page):
                 try:
-                    executed += run_block(block, directive, expected, server, variables)
+                    executed += run_block(block, directive, expected, server, second, variables)
                 except Exception as error:
                     sys.exit(f"{page.relative_to(ROOT)}:{block.map[0] + 1}: {type(error).__name__}: {error}")
         finally:
             server.stop()
+            second.stop()
     print(f"{page.relative_to(ROOT)}: {executed} examples passed")
 
 

@@ -64,6 +64,7 @@
                   </filterchain>
                 </copy>
                 <copy file="newer.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
+                <copy file="replication.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
               </target>
             </configuration>
           </execution>

@@ -49,6 +49,9 @@ public final class Main {
       case "check" -> {
         return CheckCommand.run(rest);
       }
+      case "replication" -> {
+        return ReplicationCommand.run(rest);
+      }
       case "train" -> TrainCommand.run();
       case "backup", "restore" -> BackupCommand.run(command, rest);
       case "capacity" -> print(List.of(), CapacityCommand.run(rest));

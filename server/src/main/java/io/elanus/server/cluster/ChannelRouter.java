@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /// Routes each WAL call to the StreamingNode that owns its PChannel. While a channel is being
 /// reassigned, calls fail with a retriable error.
@@ -131,8 +132,28 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    return onOwner(request.vchannel().pchannel(), owner -> owner.unlockKeys(context, request));
+  }
+
+  @Override
+  public CompletableFuture<LogState> pollLog(CallContext context, PollLog request) {
+    return onOwner(request.pchannel(), owner -> owner.pollLog(context, request));
+  }
+
+  @Override
+  public CompletableFuture<LogBatch> readLog(CallContext context, ReadLog request) {
+    return onOwner(request.pchannel(), owner -> owner.readLog(context, request));
+  }
+
+  @Override
+  public CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request) {
+    return onOwner(request.pchannel(), owner -> owner.replicate(context, request));
+  }
+
+  private <T> CompletableFuture<T> onOwner(
+      PChannel pchannel, Function<StreamingService, CompletableFuture<T>> call) {
     try {
-      return owner(request.vchannel().pchannel()).unlockKeys(context, request);
+      return call.apply(owner(pchannel));
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }

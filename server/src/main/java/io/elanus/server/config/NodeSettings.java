@@ -11,6 +11,7 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.PrivilegeGroupConfig;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.load.LoadConfig;
+import io.elanus.role.coord.replication.ReplicationConfig;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.data.DataConfig;
 import io.elanus.role.proxy.access.AccessConfig;
@@ -23,6 +24,7 @@ import io.elanus.role.query.load.LoadedDataMemory;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.streaming.StreamingConfig;
 import io.elanus.server.rpc.InternalAuthConfig;
+import io.elanus.server.rpc.ReplicationTlsConfig;
 import io.elanus.server.transport.BrowserConfig;
 import io.elanus.server.transport.PortConfig;
 import io.elanus.server.transport.TlsConfig;
@@ -44,15 +46,20 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
       Security security,
       ProxyConfig proxy) {}
 
-  /// Settings that restrict browser access and internal RPC.
-  public record Security(BrowserConfig browsers, InternalAuthConfig internal) {}
+  /// Settings that secure browser access, internal RPC and replication.
+  public record Security(
+      BrowserConfig browsers, InternalAuthConfig internal, ReplicationTlsConfig replication) {}
 
   /// Settings of the coordinator.
   public record Coord(
-      CoordConfig coord, DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
+      CoordConfig coord,
+      DataCoordConfig segments,
+      LoadConfig loads,
+      ImportConfig imports,
+      ReplicationConfig replication) {
     /// Returns the settings of the coordinator's DataCoord, QueryCoord and ImportCoord.
     public Coordinator.Options options() {
-      return new Coordinator.Options(segments, loads, imports);
+      return new Coordinator.Options(segments, loads, imports, replication, Long.MAX_VALUE);
     }
   }
 
@@ -97,6 +104,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(DataCoordConfig.GarbageCollection.class);
     records.add(LoadConfig.class);
     records.add(ImportConfig.class);
+    records.add(ReplicationConfig.class);
+    records.add(ReplicationTlsConfig.class);
     records.addAll(StreamingConfig.CONFIG_TYPES);
     records.add(QueryConfig.class);
     records.addAll(LoadDefaults.CONFIG_TYPES);
@@ -119,7 +128,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
             ConfigBinder.bind(ClusterConfig.class, settings),
             new Security(
                 ConfigBinder.bind(BrowserConfig.class, settings),
-                ConfigBinder.bind(InternalAuthConfig.class, settings)),
+                ConfigBinder.bind(InternalAuthConfig.class, settings),
+                ConfigBinder.bind(ReplicationTlsConfig.class, settings)),
             new ProxyConfig(
                 ConfigBinder.bind(ProxyConfig.Schema.class, settings),
                 ConfigBinder.bind(ProxyConfig.Requests.class, settings),
@@ -135,7 +145,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
                 ConfigBinder.bind(DataCoordConfig.Compaction.class, settings),
                 ConfigBinder.bind(DataCoordConfig.GarbageCollection.class, settings)),
             ConfigBinder.bind(LoadConfig.class, settings),
-            ConfigBinder.bind(ImportConfig.class, settings)),
+            ConfigBinder.bind(ImportConfig.class, settings),
+            ConfigBinder.bind(ReplicationConfig.class, settings)),
         new Workers(
             StreamingConfig.bind(settings),
             ConfigBinder.bind(QueryConfig.class, settings),

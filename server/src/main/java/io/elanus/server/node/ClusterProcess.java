@@ -47,8 +47,11 @@ import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
+import io.elanus.wire.service.ReplicationConnector;
+import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +103,19 @@ public final class ClusterProcess implements AutoCloseable {
       FaultHandler faults,
       MeterRegistry metrics,
       Tracer tracer,
-      MemoryBudget memory) {
+      MemoryBudget memory,
+      ReplicationConnector peers) {
+    /// Creates the services of a process that cannot reach other clusters.
+    public Host(
+        Threads threads,
+        Rng rng,
+        FaultHandler faults,
+        MeterRegistry metrics,
+        Tracer tracer,
+        MemoryBudget memory) {
+      this(threads, rng, faults, metrics, tracer, memory, ReplicationConnector.NONE);
+    }
+
     /// Creates a host without tracing or a memory limit.
     public Host(Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics) {
       this(threads, rng, faults, metrics, Tracer.NONE, MemoryBudget.unlimited());
@@ -242,7 +257,8 @@ public final class ClusterProcess implements AutoCloseable {
                     new StreamingDeps.Coordinator(
                         leader.client(TsoService.class),
                         leader.client(DataCoordService.class),
-                        leader.client(BroadcastService.class)),
+                        leader.client(BroadcastService.class),
+                        leader.client(WalRetention.class)),
                     new StreamingDeps.Process(
                         threads, host.rng(), host.faults(), host.metrics(), growingRows),
                     settings.workers().streaming())));
@@ -274,7 +290,8 @@ public final class ClusterProcess implements AutoCloseable {
                     leader.client(DataCoordService.class),
                     leader.client(QueryCoordService.class),
                     router,
-                    members.registry(Role.STREAMING_NODE, DelegatorService.class)),
+                    members.registry(Role.STREAMING_NODE, DelegatorService.class),
+                    leader.client(ReplicationService.class)),
                 new ProxyNode.Environment(
                     host.threads(),
                     host.rng(),

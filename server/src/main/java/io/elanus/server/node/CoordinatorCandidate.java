@@ -24,9 +24,11 @@ import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
+import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -57,6 +59,8 @@ final class CoordinatorCandidate implements AutoCloseable {
     SERVICES.put(BroadcastService.class, Coordinator::acks);
     SERVICES.put(QueryCoordService.class, Coordinator::queryCoord);
     SERVICES.put(QuotaService.class, Coordinator::quotas);
+    SERVICES.put(ReplicationService.class, Coordinator::replication);
+    SERVICES.put(WalRetention.class, Coordinator::retention);
   }
 
   private final ClusterProcess.Host host;
@@ -106,7 +110,8 @@ final class CoordinatorCandidate implements AutoCloseable {
                     nodes(Role.PROXY, ProxyCacheService.class)),
                 SessionGuard.guard(StreamingService.class, router, this::isElected),
                 this::isElected,
-                settings.coord().coord()),
+                settings.coord().coord(),
+                host.peers()),
             settings.coord().options().withMemoryBudget(host.memory()));
   }
 

@@ -58,4 +58,19 @@ final class LateBoundStreamingService implements StreamingService {
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     return target().forgetBroadcast(context, request);
   }
+
+  @Override
+  public CompletableFuture<LogState> pollLog(CallContext context, PollLog request) {
+    return target().pollLog(context, request);
+  }
+
+  @Override
+  public CompletableFuture<LogBatch> readLog(CallContext context, ReadLog request) {
+    return target().readLog(context, request);
+  }
+
+  @Override
+  public CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request) {
+    return target().replicate(context, request);
+  }
 }

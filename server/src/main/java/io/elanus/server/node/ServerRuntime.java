@@ -15,6 +15,7 @@ import io.elanus.frontend.grpc.interceptor.AuthenticationInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
 import io.elanus.frontend.grpc.service.MilvusServiceHandler;
+import io.elanus.frontend.grpc.service.ReplicationHandler;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -22,6 +23,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.ManagementAuthentication;
 import io.elanus.server.management.ManagementHandler;
+import io.elanus.server.rpc.GrpcReplicationConnector;
 import io.elanus.server.transport.Admission;
 import io.elanus.server.transport.BrowserGuard;
 import io.elanus.server.transport.EventLoops;
@@ -31,7 +33,9 @@ import io.elanus.server.transport.PortServer;
 import io.elanus.server.transport.TlsIdentity;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.service.NodeService.NodeReport;
+import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.status.WireStatus;
+import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -179,6 +183,12 @@ final class ServerRuntime implements AutoCloseable {
     return memory;
   }
 
+  /// Returns the connector to other clusters.
+  ReplicationConnector peers() {
+    return new GrpcReplicationConnector(
+        loops(), threads().clock(), settings.frontend().security().replication());
+  }
+
   Admission admission(Executor largeRequestExecutor) {
     return new Admission(threads().clock(), rng, memory, largeRequestExecutor);
   }
@@ -240,17 +250,11 @@ final class ServerRuntime implements AutoCloseable {
             status::problems,
             reports);
     AccessLog accessLog = accessLog();
-    ServerServiceDefinition milvus =
-        ServerInterceptors.interceptForward(
-            new MilvusServiceHandler(proxy, info),
-            new CallContextInterceptor(
-                threads().clock(),
-                rng,
-                tracer,
-                settings.frontend().proxy().timing().defaultTimeout()),
-            new AccessLogInterceptor(accessLog, threads().clock()),
-            new AuthenticationInterceptor(proxy.authenticator()),
-            new CallerInterceptor(proxy));
+    List<ServerServiceDefinition> services =
+        List.of(
+            intercept(new MilvusServiceHandler(proxy, info, threads().clock()), proxy, accessLog),
+            intercept(new ReplicationHandler(proxy), proxy, accessLog),
+            grpcHealth.getHealthService().bindService());
     RestHandler restHandler =
         new RestHandler(
             proxy,
@@ -275,7 +279,7 @@ final class ServerRuntime implements AutoCloseable {
                   config,
                   identity,
                   network,
-                  List.of(milvus, grpcHealth.getHealthService().bindService()),
+                  services,
                   withBrowserGuard(clients, restHandler),
                   admission(largeRequestExecutor),
                   settings.frontend().proxy().timing().defaultTimeout()));
@@ -284,6 +288,17 @@ final class ServerRuntime implements AutoCloseable {
     } catch (IOException e) {
       throw clients.bindFailure(e);
     }
+  }
+
+  private ServerServiceDefinition intercept(
+      BindableService service, ProxyApi proxy, AccessLog accessLog) {
+    return ServerInterceptors.interceptForward(
+        service,
+        new CallContextInterceptor(
+            threads().clock(), rng, tracer, settings.frontend().proxy().timing().defaultTimeout()),
+        new AccessLogInterceptor(accessLog, threads().clock()),
+        new AuthenticationInterceptor(proxy.authenticator()),
+        new CallerInterceptor(proxy));
   }
 
   /// Moves clients away and finishes their requests.

@@ -114,7 +114,8 @@ public final class StandaloneNode implements AutoCloseable {
                     runtime::onFault,
                     runtime.metrics(),
                     runtime.tracer(),
-                    runtime.memory()),
+                    runtime.memory(),
+                    runtime.peers()),
                 storage,
                 settings));
     await(roles);

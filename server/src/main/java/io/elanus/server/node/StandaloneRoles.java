@@ -13,6 +13,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.Leadership;
 import io.elanus.role.data.DataNode;
 import io.elanus.role.proxy.context.ProxyServices;
 import io.elanus.role.proxy.node.ProxyNode;
@@ -29,6 +30,7 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.service.StreamingService;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
@@ -51,7 +53,19 @@ public final class StandaloneRoles implements AutoCloseable {
       FaultHandler faults,
       MeterRegistry metrics,
       Tracer tracer,
-      MemoryBudget memory) {
+      MemoryBudget memory,
+      ReplicationConnector peers) {
+    /// Creates the services of a process that cannot reach other clusters.
+    public Host(
+        Threads threads,
+        Rng rng,
+        FaultHandler faults,
+        MeterRegistry metrics,
+        Tracer tracer,
+        MemoryBudget memory) {
+      this(threads, rng, faults, metrics, tracer, memory, ReplicationConnector.NONE);
+    }
+
     private CoordinatorDeps.Environment coordinatorEnvironment() {
       return new CoordinatorDeps.Environment(threads, threads.clock(), rng, metrics, tracer);
     }
@@ -90,7 +104,9 @@ public final class StandaloneRoles implements AutoCloseable {
                     dataRegistry,
                     proxyRegistry),
                 wal,
-                settings.coord().coord()),
+                Leadership.SOLE,
+                settings.coord().coord(),
+                host.peers()),
             settings.coord().options().withMemoryBudget(host.memory()));
     // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
@@ -139,7 +155,8 @@ public final class StandaloneRoles implements AutoCloseable {
             coordinator.dataCoord(),
             coordinator.queryCoord(),
             streaming,
-            delegatorRegistry),
+            delegatorRegistry,
+            coordinator.replication()),
         new ProxyNode.Environment(
             host.threads(), host.rng(), host.metrics(), models, host.memory()),
         settings.frontend().proxy());
@@ -156,7 +173,10 @@ public final class StandaloneRoles implements AutoCloseable {
         new StreamingDeps(
             new StreamingDeps.Storage(storage.wal(), storage.meta(), storage.objects()),
             new StreamingDeps.Coordinator(
-                coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
+                coordinator.tso(),
+                coordinator.dataCoord(),
+                coordinator.acks(),
+                coordinator.retention()),
             new StreamingDeps.Process(
                 threads, host.rng(), host.faults(), host.metrics(), growingRows),
             settings.workers().streaming()));

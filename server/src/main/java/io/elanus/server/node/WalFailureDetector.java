@@ -67,4 +67,19 @@ final class WalFailureDetector implements StreamingService {
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     return node.forgetBroadcast(context, request);
   }
+
+  @Override
+  public CompletableFuture<LogState> pollLog(CallContext context, PollLog request) {
+    return node.pollLog(context, request);
+  }
+
+  @Override
+  public CompletableFuture<LogBatch> readLog(CallContext context, ReadLog request) {
+    return node.readLog(context, request);
+  }
+
+  @Override
+  public CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request) {
+    return node.replicate(context, request);
+  }
 }

@@ -18,8 +18,12 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationResponse;
+import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.WalRetention;
 import java.util.List;
 import java.util.Map;
 
@@ -193,7 +197,38 @@ final class Endpoints {
               "StreamingService/forgetBroadcast",
               StreamingService.ForgetBroadcast.class,
               Done.class,
-              StreamingService::forgetBroadcast));
+              StreamingService::forgetBroadcast),
+          new Endpoint<>(
+              "StreamingService/pollLog",
+              StreamingService.PollLog.class,
+              StreamingService.LogState.class,
+              StreamingService::pollLog),
+          new Endpoint<>(
+              "StreamingService/readLog",
+              StreamingService.ReadLog.class,
+              StreamingService.LogBatch.class,
+              StreamingService::readLog),
+          new Endpoint<>(
+              "StreamingService/replicate",
+              StreamingService.ReplicateEntries.class,
+              Done.class,
+              StreamingService::replicate));
+
+  private static final List<Endpoint<ReplicationService, ?, ?>> REPLICATION =
+      List.of(
+          new Endpoint<>(
+              "ReplicationService/call",
+              ReplicationRequest.class,
+              ReplicationResponse.class,
+              ReplicationService::call));
+
+  private static final List<Endpoint<WalRetention, ?, ?>> RETENTION =
+      List.of(
+          new Endpoint<>(
+              "WalRetention/retained",
+              WalRetention.FindRetained.class,
+              WalRetention.Retained.class,
+              WalRetention::retained));
 
   private static final List<Endpoint<DelegatorService, ?, ?>> DELEGATOR =
       List.of(
@@ -230,6 +265,11 @@ final class Endpoints {
               DataNodeService.BuildIndex.class,
               DataNodeService.IndexBuilt.class,
               DataNodeService::buildIndex),
+          new Endpoint<>(
+              "DataNodeService/checksumSegment",
+              DataNodeService.RestoreSegment.Origin.class,
+              DataNodeService.RowChecksum.class,
+              DataNodeService::checksumSegment),
           new Endpoint<>(
               "DataNodeService/compact",
               DataNodeService.Compact.class,
@@ -395,6 +435,8 @@ final class Endpoints {
           Map.entry(CatalogService.class, CATALOG),
           Map.entry(BroadcastService.class, BROADCAST),
           Map.entry(QuotaService.class, QUOTA),
+          Map.entry(ReplicationService.class, REPLICATION),
+          Map.entry(WalRetention.class, RETENTION),
           Map.entry(QueryCoordService.class, QUERYCOORD),
           Map.entry(StreamingService.class, STREAMING),
           Map.entry(DelegatorService.class, DELEGATOR),

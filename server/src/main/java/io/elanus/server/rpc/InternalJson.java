@@ -5,6 +5,8 @@ import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationResponse;
 import java.util.List;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
@@ -21,7 +23,13 @@ final class InternalJson {
 
   static JsonMapper.Builder builder() {
     JsonMapper.Builder builder = WireJson.builder();
-    for (Class<?> sealedType : List.of(DdlRequest.class, ReadRequest.class, ReadResponse.class)) {
+    for (Class<?> sealedType :
+        List.of(
+            DdlRequest.class,
+            ReadRequest.class,
+            ReadResponse.class,
+            ReplicationRequest.class,
+            ReplicationResponse.class)) {
       builder.addMixIn(sealedType, TypeTagMixin.class);
       register(builder, sealedType);
     }

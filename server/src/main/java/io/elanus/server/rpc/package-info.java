@@ -2,7 +2,7 @@
 ///
 /// [InternalServer] serves them, [GrpcConnector] creates clients, and [InternalAuth] authenticates
 /// peers. [Endpoints] lists the methods and [InternalFrames] and [InternalBody] define the
-/// encoding.
+/// encoding. [GrpcReplicationConnector] connects to other clusters instead.
 ///
 /// Invariants:
 ///

@@ -83,11 +83,12 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
       @Override
       public <Q, R> ServerCall.Listener<Q> interceptCall(
           ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (!call.getMethodDescriptor().getType().clientSendsOneMessage()) {
-          return next.startCall(call, headers);
-        }
+
         GrpcStream stream =
             requireNonNull(OPENING_STREAM.get(), "the server needs a direct executor");
+        if (!call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+          return new GrpcStreamingExchange<>(call, stream, admission).start(headers, next);
+        }
         return new GrpcExchange<>(call, stream, admission, defaultTimeout, maxMessageBytes)
             .start(headers, next);
       }

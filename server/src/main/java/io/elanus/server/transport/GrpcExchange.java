@@ -120,6 +120,13 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
       public void onComplete() {
         afterDispatch(service::onComplete);
       }
+
+      @Override
+      public void onReady() {
+        if (!getMethodDescriptor().getType().serverSendsOneMessage()) {
+          afterDispatch(service::onReady);
+        }
+      }
     };
   }
 

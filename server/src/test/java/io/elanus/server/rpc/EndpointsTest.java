@@ -18,8 +18,10 @@ import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QuotaService;
+import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.WalRetention;
 import io.grpc.ServerServiceDefinition;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -106,7 +108,9 @@ class EndpointsTest {
             DataNodeService.class,
             ProxyCacheService.class,
             DataCoordService.class,
-            QueryNodeService.class);
+            QueryNodeService.class,
+            ReplicationService.class,
+            WalRetention.class);
   }
 
   @Test
@@ -129,27 +133,27 @@ class EndpointsTest {
     Object client = CONNECTION.client(service);
     for (int seed = 0; seed < SEEDS; seed++) {
       RandomRecords samples = new RandomRecords(seed);
-      for (Object request : samples.generateEachSubtype(endpoint.request())) {
-        for (Object response : samples.generateEachSubtype(endpoint.response())) {
-          SERVICE.response = response;
-          CallContext context = CallContext.background("request " + seed);
+      List<Object> requests = samples.generateEachSubtype(endpoint.request());
+      List<Object> responses = samples.generateEachSubtype(endpoint.response());
+      for (int i = 0; i < Math.max(requests.size(), responses.size()); i++) {
+        Object request = requests.get(i % requests.size());
+        Object response = responses.get(i % responses.size());
+        SERVICE.response = response;
+        CallContext context = CallContext.background("request " + seed);
 
-          Object received = join(method.invoke(client, context, request));
+        Object received = join(method.invoke(client, context, request));
 
-          assertThat(SERVICE.method).isEqualTo(name);
-          assertThat(
-                  SERVICE
-                      .context
-                      .withCancellation(Cancellation.NONE)
-                      .withMemory(Reservation.UNTRACKED))
-              .isEqualTo(context);
-          assertThat(SERVICE.request)
-              .as("seed %d", seed)
-              .isEqualTo(RandomRecords.describe(request));
-          assertThat(RandomRecords.describe(received))
-              .as("seed %d", seed)
-              .isEqualTo(RandomRecords.describe(response));
-        }
+        assertThat(SERVICE.method).isEqualTo(name);
+        assertThat(
+                SERVICE
+                    .context
+                    .withCancellation(Cancellation.NONE)
+                    .withMemory(Reservation.UNTRACKED))
+            .isEqualTo(context);
+        assertThat(SERVICE.request).as("seed %d", seed).isEqualTo(RandomRecords.describe(request));
+        assertThat(RandomRecords.describe(received))
+            .as("seed %d", seed)
+            .isEqualTo(RandomRecords.describe(response));
       }
     }
   }

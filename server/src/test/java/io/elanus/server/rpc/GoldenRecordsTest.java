@@ -47,6 +47,7 @@ class GoldenRecordsTest {
       catalog/load wire.meta.LoadMeta
       catalog/privilege-group wire.meta.PrivilegeGroupMeta
       catalog/replication wire.meta.ReplicateConfig
+      catalog/replication-state wire.meta.ReplicationState
       catalog/resource-group wire.meta.ResourceGroupMeta
       catalog/role wire.meta.RoleMeta
       catalog/snapshot wire.meta.SnapshotMeta
@@ -57,6 +58,7 @@ class GoldenRecordsTest {
       import/end wire.message.Message$EndImport
       import/file role.coord.imports.ImportedFile
       import/job role.coord.imports.ImportJob
+      replication/progress role.coord.replication.LinkProgress
       segments/checkpoint wire.service.DataCoordService$ChannelCheckpoint
       segments/compaction role.coord.compaction.CompactionJob
       segments/delta wire.meta.DeltaLogMeta

@@ -1,6 +1,7 @@
 package io.elanus.sim;
 
 import io.elanus.base.random.Rng;
+import io.elanus.engine.storage.object.ObjectStore;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -34,4 +35,7 @@ interface Deployment {
 
   /// Returns the number of process starts by host name.
   Map<String, Integer> startCounts();
+
+  /// Returns the object store, in which import files are placed.
+  ObjectStore objects();
 }

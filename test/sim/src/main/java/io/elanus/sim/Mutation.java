@@ -84,7 +84,15 @@ enum Mutation {
   /// A channel checkpoint advances beyond the flushed data.
   CHECKPOINTS_RUN_AHEAD("W-10", 2),
   /// The object store loses objects that hold acknowledged rows.
-  OBJECTS_ARE_LOST("P-01", 1);
+  OBJECTS_ARE_LOST("P-01", 1),
+  /// The replication stream omits the delete of an upsert.
+  STREAM_LOSES_DELETES("X-01", 1),
+  /// The replication stream occasionally repeats an insert.
+  STREAM_REPEATS_INSERTS("X-01", 1),
+  /// The replication stream confirms writes before the secondary has them, so DDL overtakes them.
+  STREAM_CONFIRMS_EARLY("X-02", 1),
+  /// The initial copy omits delta logs.
+  COPY_LOSES_DELTAS("X-03", 1);
 
   private final String rule;
   private final int firstSeed;
@@ -102,6 +110,11 @@ enum Mutation {
   /// Returns a seed that has detected this mutation before, or 0 for [#NONE].
   int firstSeed() {
     return firstSeed;
+  }
+
+  /// Returns whether only a [ReplicationSimulation] can detect the mutation.
+  boolean affectsReplication() {
+    return rule.startsWith("X-");
   }
 
   /// Returns whether RPCs to the named method report success without being executed.

@@ -4,13 +4,16 @@ package io.elanus.sim;
 public final class RunSeeds {
   private RunSeeds() {}
 
-  /// Usage: `RunSeeds FIRST LAST [MUTATION [STEP]]`.
+  /// Usage: `RunSeeds FIRST LAST [MODE [STEP]]`. The mode is a mutation, `NONE`, or `REPLICATION`
+  /// for the [ReplicationSimulation].
   public static void main(String[] args) {
-    Mutation mutation = args.length > 2 ? Mutation.valueOf(args[2]) : Mutation.NONE;
+    boolean replication = args.length > 2 && args[2].equals("REPLICATION");
+    Mutation mutation = args.length > 2 && !replication ? Mutation.valueOf(args[2]) : Mutation.NONE;
     long step = args.length > 3 ? Long.parseLong(args[3]) : 1;
     long failedSeeds = 0;
     for (long seed = Long.parseLong(args[0]); seed <= Long.parseLong(args[1]); seed += step) {
-      Simulation.Outcome outcome = Simulation.run(seed, mutation);
+      Simulation.Outcome outcome =
+          replication ? ReplicationSimulation.run(seed, mutation) : Simulation.run(seed, mutation);
       System.out.println(outcome);
       failedSeeds += outcome.violations().isEmpty() ? 0 : 1;
       if (failedSeeds > 0 && mutation != Mutation.NONE) {

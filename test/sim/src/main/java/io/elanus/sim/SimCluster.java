@@ -1,8 +1,9 @@
 package io.elanus.sim;
 
-import io.elanus.base.config.Settings;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
+import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
@@ -82,7 +83,8 @@ final class SimCluster implements Deployment {
   private final Mutation mutation;
   private final ObjectStore objects;
   private final ChannelOwnership channels;
-  private final NodeSettings settings = NodeSettings.bind(Settings.of(SETTINGS));
+  private final SimIdentity identity;
+  private final NodeSettings settings;
   private final Map<String, Slot> slots = new LinkedHashMap<>();
 
   SimCluster(
@@ -90,7 +92,10 @@ final class SimCluster implements Deployment {
       SimNetwork network,
       Rng rng,
       Violations violations,
-      Mutation mutation) {
+      Mutation mutation,
+      SimIdentity identity) {
+    this.identity = identity;
+    this.settings = identity.bind();
     this.mutation = mutation;
     this.objects = MutatedStores.objectStore(mutation);
     this.scheduler = scheduler;
@@ -153,7 +158,10 @@ final class SimCluster implements Deployment {
                 rolesRng,
                 (component, fault) ->
                     violations.reportFault(machine.name() + " " + component, fault),
-                new SimpleMeterRegistry()),
+                new SimpleMeterRegistry(),
+                Tracer.NONE,
+                MemoryBudget.unlimited(),
+                identity.peers().apply(machine)),
             storage,
             settings,
             id,
@@ -247,6 +255,11 @@ final class SimCluster implements Deployment {
 
   ChannelOwnership channels() {
     return channels;
+  }
+
+  @Override
+  public ObjectStore objects() {
+    return objects;
   }
 
   @Override

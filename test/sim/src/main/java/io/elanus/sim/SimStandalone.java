@@ -1,6 +1,5 @@
 package io.elanus.sim;
 
-import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.MemoryBudget;
@@ -51,7 +50,8 @@ final class SimStandalone implements Deployment {
   /// Uses log files of 2 to 64 KB, so that the WAL rolls often.
   private final EmbeddedWalOptions walOptions;
 
-  private final NodeSettings settings = NodeSettings.bind(Settings.of(SimCluster.SETTINGS));
+  private final SimIdentity identity;
+  private final NodeSettings settings;
   private @Nullable SimMachine machine;
   private boolean serving;
   private int starts;
@@ -66,7 +66,10 @@ final class SimStandalone implements Deployment {
       SimNetwork network,
       Rng rng,
       Violations violations,
-      Mutation mutation) {
+      Mutation mutation,
+      SimIdentity identity) {
+    this.identity = identity;
+    this.settings = identity.bind();
     this.scheduler = scheduler;
     this.network = network;
     this.rng = rng;
@@ -98,7 +101,8 @@ final class SimStandalone implements Deployment {
                 (component, fault) -> violations.reportFault(name + " " + component, fault),
                 new SimpleMeterRegistry(),
                 Tracer.NONE,
-                MemoryBudget.unlimited()),
+                MemoryBudget.unlimited(),
+                identity.peers().apply(started)),
             new OpenStorageBackends(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
                 new EmbeddedWal(disk, started, walOptions),
@@ -159,6 +163,11 @@ final class SimStandalone implements Deployment {
     diskOperationsUntilCrash = -1;
     disk.crash(crash, rng);
     scheduler.after(RESTART_DELAY.toNanos() + rng.nextInt(400) * 1_000_000L, this::start);
+  }
+
+  @Override
+  public ObjectStore objects() {
+    return objects;
   }
 
   @Override

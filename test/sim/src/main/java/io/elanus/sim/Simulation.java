@@ -71,8 +71,10 @@ public final class Simulation {
     Rng deploymentRng = rng.split("deployment");
     this.deployment =
         seed % STANDALONE_EVERY == 0
-            ? new SimStandalone(scheduler, network, deploymentRng, violations, mutation)
-            : new SimCluster(scheduler, network, deploymentRng, violations, mutation);
+            ? new SimStandalone(
+                scheduler, network, deploymentRng, violations, mutation, SimIdentity.ALONE)
+            : new SimCluster(
+                scheduler, network, deploymentRng, violations, mutation, SimIdentity.ALONE);
     this.faults = new FaultInjector(scheduler, deployment, rng.split("faults"));
     SimClient.Environment environment =
         new SimClient.Environment(
@@ -98,7 +100,9 @@ public final class Simulation {
 
   /// Runs the simulation for `seed` with an injected bug.
   static Outcome run(long seed, Mutation mutation) {
-    return run(seed, mutation, scenarioFor(mutation));
+    return mutation.affectsReplication()
+        ? ReplicationSimulation.run(seed, mutation)
+        : run(seed, mutation, scenarioFor(mutation));
   }
 
   private static Scenario scenarioFor(Mutation mutation) {

@@ -2,6 +2,7 @@ package io.elanus.frontend.grpc.service;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.elanus.base.time.Clock;
 import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.frontend.grpc.convert.BulkMarshaller;
 import io.elanus.frontend.grpc.convert.BulkRequest;
@@ -18,6 +19,8 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCalls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The bindable Milvus gRPC service. It consists of the generated 2.6 service, with
 /// [BulkMarshaller] for Insert and Upsert, and the RPCs that later Milvus versions added. Must be
@@ -28,8 +31,12 @@ public final class MilvusServiceHandler implements BindableService {
   private final MilvusCalls calls;
   private final List<BindableService> extensions;
   private final DataCalls data;
+  private final ProxyApi proxy;
+  private final Clock clock;
 
-  public MilvusServiceHandler(ProxyApi proxy, ProxyInfo localNode) {
+  public MilvusServiceHandler(ProxyApi proxy, ProxyInfo localNode, Clock clock) {
+    this.proxy = proxy;
+    this.clock = clock;
     this.data = new DataCalls(proxy);
     this.calls = new MilvusCalls(proxy, data, localNode);
     this.extensions = List.of(new SchemaCalls(proxy), new SnapshotCalls(proxy));
@@ -50,7 +57,7 @@ public final class MilvusServiceHandler implements BindableService {
             withBulkMarshaller(
                 MilvusServiceGrpc.getUpsertMethod(), UpsertRequest.parser(), data::upsert));
       } else {
-        methods.add(method);
+        methods.add(replicationMethod(name).orElse(method));
       }
     }
     for (BindableService service : extensions) {
@@ -89,5 +96,23 @@ public final class MilvusServiceHandler implements BindableService {
         generated.toBuilder(new BulkMarshaller<>(parser), generated.getResponseMarshaller())
             .build(),
         ServerCalls.asyncUnaryCall(call));
+  }
+
+  /// Returns the implementation of a method through which clusters exchange their logs.
+  private Optional<ServerMethodDefinition<?, ?>> replicationMethod(String name) {
+    return Stream.<ServerMethodDefinition<?, ?>>of(
+            ServerMethodDefinition.create(
+                MilvusServiceGrpc.getGetReplicateInfoMethod(),
+                ServerCalls.asyncUnaryCall(new ReplicationCalls(proxy)::info)),
+            ServerMethodDefinition.create(
+                MilvusServiceGrpc.getCreateReplicateStreamMethod(),
+                ServerCalls.asyncBidiStreamingCall(
+                    responses -> new ReplicationStream(proxy, clock, responses))),
+            ServerMethodDefinition.create(
+                MilvusServiceGrpc.getDumpMessagesMethod(),
+                ServerCalls.asyncServerStreamingCall((request, responses) ->
+                    new MessageDump(proxy, clock, request, responses).start())))
+        .filter(method -> method.getMethodDescriptor().getFullMethodName().equals(name))
+        .findFirst();
   }
 }

@@ -1,25 +1,34 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
+import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.frontend.grpc.convert.ReplicateConfigConverter;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
+import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.meta.ReplicateConfig;
-import io.elanus.wire.meta.ReplicateConfig.Cluster;
-import io.elanus.wire.meta.ReplicateConfig.Connection;
-import io.elanus.wire.meta.ReplicateConfig.Link;
-import io.elanus.wire.proto.common.ConnectionParam;
-import io.elanus.wire.proto.common.CrossClusterTopology;
-import io.elanus.wire.proto.common.MilvusCluster;
-import io.elanus.wire.proto.common.ReplicateConfiguration;
+import io.elanus.wire.meta.ReplicateCheckpoint;
+import io.elanus.wire.proto.common.MessageID;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.GetReplicateConfigurationResponse;
+import io.elanus.wire.proto.milvus.GetReplicateInfoRequest;
+import io.elanus.wire.proto.milvus.GetReplicateInfoResponse;
 import io.elanus.wire.proto.milvus.UpdateReplicateConfigurationRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.ReplicationRequest.Describe;
+import io.elanus.wire.service.ReplicationResponse.ClusterState;
+import io.elanus.wire.service.StreamingService.LogState;
 import io.elanus.wire.status.WireStatus;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 
-/// Handles the RPCs that read and update the cross-cluster replication topology.
+/// Handles the RPCs that read and update the cross-cluster replication topology, and read its
+/// checkpoints.
 ///
 /// Thread-safe.
 final class ReplicationCalls {
@@ -37,7 +46,8 @@ final class ReplicationCalls {
             proxy.ddl(
                 context,
                 new DdlRequest.AlterReplication(
-                    fromProto(request.getReplicateConfiguration()), request.getForcePromote())));
+                    ReplicateConfigConverter.fromProto(request.getReplicateConfiguration()),
+                    request.getForcePromote())));
   }
 
   void get(StreamObserver<GetReplicateConfigurationResponse> observer) {
@@ -48,45 +58,79 @@ final class ReplicationCalls {
         config ->
             GetReplicateConfigurationResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setConfiguration(toProto(config))
+                .setConfiguration(ReplicateConfigConverter.toProto(config))
                 .build(),
         status -> GetReplicateConfigurationResponse.newBuilder().setStatus(status).build());
   }
 
-  private static ReplicateConfig fromProto(ReplicateConfiguration message) {
-    return new ReplicateConfig(
-        message.getClustersList().stream()
-            .map(cluster ->
-                new Cluster(
-                    cluster.getClusterId(),
-                    new Connection(
-                        cluster.getConnectionParam().getUri(),
-                        cluster.getConnectionParam().getToken()),
-                    cluster.getPchannelsList().stream().map(PChannel::new).toList()))
-            .toList(),
-        message.getCrossClusterTopologyList().stream()
-            .map(link -> new Link(link.getSourceClusterId(), link.getTargetClusterId()))
-            .toList());
+  /// Returns the checkpoints of one PChannel. The response has no status field, so errors end the
+  /// call.
+  void info(GetReplicateInfoRequest request, StreamObserver<GetReplicateInfoResponse> observer) {
+    proxy
+        .replicate(CallContextInterceptor.current(), new Describe())
+        .thenApply(response -> info(request, (ClusterState) response))
+        .whenComplete((response, failure) -> {
+          if (failure == null) {
+            GrpcResponses.send(observer, response);
+          } else {
+            observer.onError(toGrpcError(failure));
+          }
+        });
   }
 
-  private static ReplicateConfiguration toProto(ReplicateConfig config) {
-    ReplicateConfiguration.Builder out = ReplicateConfiguration.newBuilder();
-    for (Cluster cluster : config.clusters()) {
-      out.addClusters(
-          MilvusCluster.newBuilder()
-              .setClusterId(cluster.id())
-              .setConnectionParam(
-                  ConnectionParam.newBuilder()
-                      .setUri(cluster.connection().uri())
-                      .setToken(cluster.connection().token()))
-              .addAllPchannels(cluster.pchannels().stream().map(PChannel::name).toList()));
+  private static GetReplicateInfoResponse info(
+      GetReplicateInfoRequest request, ClusterState cluster) {
+    LogState log = cluster.channels().get(indexOf(request.getTargetPchannel(), cluster)).log();
+    GetReplicateInfoResponse.Builder response = GetReplicateInfoResponse.newBuilder();
+    String source = request.getSourceClusterId();
+    if (log.checkpoint() != null
+        && (source.isEmpty() || source.equals(log.checkpoint().clusterId()))) {
+      response.setCheckpoint(toProto(log.checkpoint()));
     }
-    for (Link link : config.links()) {
-      out.addCrossClusterTopology(
-          CrossClusterTopology.newBuilder()
-              .setSourceClusterId(link.source())
-              .setTargetClusterId(link.target()));
+    if (log.salvage() != null && (source.isEmpty() || source.equals(log.salvage().clusterId()))) {
+      response.setSalvageCheckpoint(toProto(log.salvage()));
     }
-    return out.build();
+    return response.build();
+  }
+
+  /// Returns the index of a local PChannel, or throws if the name is empty or unknown.
+  static int indexOf(String pchannel, ClusterState cluster) {
+    if (pchannel.isEmpty()) {
+      throw DbException.withFields(ErrorCode.PARAMETER_MISSING, "missing_param", "pchannel");
+    }
+    List<PChannel> known = cluster.pchannels();
+    int index = known.indexOf(new PChannel(pchannel));
+    if (index < 0) {
+      throw DbException.invalid("pchannel", known.getFirst() + " to " + known.getLast(), pchannel);
+    }
+    return index;
+  }
+
+  private static io.elanus.wire.proto.common.ReplicateCheckpoint toProto(
+      ReplicateCheckpoint checkpoint) {
+    return io.elanus.wire.proto.common.ReplicateCheckpoint.newBuilder()
+        .setClusterId(checkpoint.clusterId())
+        .setPchannel(checkpoint.pchannel())
+        .setMessageId(toProto(checkpoint.position()))
+        .setTimeTick(checkpoint.tick().value())
+        .build();
+  }
+
+  /// Formats a position as its decimal number. Milvus has no name for Elanus's WAL.
+  static MessageID toProto(MessageId position) {
+    return MessageID.newBuilder().setId(position.toString()).build();
+  }
+
+  /// Converts a failure for a call whose response has no status field.
+  static StatusRuntimeException toGrpcError(Throwable failure) {
+    if (PermissionDenied.isCauseOf(failure)) {
+      return CallerInterceptor.toGrpcStatus(failure).asRuntimeException();
+    }
+    DbException error = WireStatus.classify(failure);
+    io.grpc.Status status =
+        error.type() == ErrorType.INPUT
+            ? io.grpc.Status.INVALID_ARGUMENT
+            : io.grpc.Status.FAILED_PRECONDITION;
+    return status.withDescription(error.getMessage()).asRuntimeException();
   }
 }

@@ -9,6 +9,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.role.coord.balance.ChannelAssigner;
 import io.elanus.role.coord.balance.ChannelView;
 import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.broadcast.BroadcasterDeps;
 import io.elanus.role.coord.broadcast.BroadcasterMetrics;
@@ -21,9 +22,13 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.ddl.RootCoord;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.imports.ImportCoord;
+import io.elanus.role.coord.imports.ImportLog;
 import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.quota.QuotaCenter;
+import io.elanus.role.coord.replication.ReplicationConfig;
+import io.elanus.role.coord.replication.ReplicationDeps;
+import io.elanus.role.coord.replication.Replicator;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
@@ -39,7 +44,9 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.FindUnservedShards;
 import io.elanus.wire.service.QueryCoordService.UnservedShard;
 import io.elanus.wire.service.QuotaService;
+import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.WalRetention;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -54,8 +61,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// [#start] acquires a new term, which deposes all earlier coordinators. It then starts, in order:
 /// the PChannel terms, the TSO, the catalog, [DataCoord], channel assignment (which continues in
-/// the background), the [Broadcaster], [QueryCoord] and [ImportCoord]. A service fails with
-/// SERVICE_NOT_READY until it has started.
+/// the background), the [Broadcaster], [QueryCoord], [ImportCoord] and the [Replicator]. A service
+/// fails with SERVICE_NOT_READY until it has started.
 ///
 /// Thread-safe.
 public final class Coordinator implements AutoCloseable {
@@ -73,6 +80,7 @@ public final class Coordinator implements AutoCloseable {
   private final DataCoord dataCoord;
   private final QueryCoord queryCoord;
   private final ImportCoord importCoord;
+  private final Replicator replicator;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// Creates a coordinator with the default [Options].
@@ -84,19 +92,23 @@ public final class Coordinator implements AutoCloseable {
   ///
   /// @param maxCatalogBytes limit on the estimated heap usage of the catalog
   public record Options(
-      DataCoordConfig segments, LoadConfig loads, ImportConfig imports, long maxCatalogBytes) {
+      DataCoordConfig segments,
+      LoadConfig loads,
+      ImportConfig imports,
+      ReplicationConfig replication,
+      long maxCatalogBytes) {
     public static final Options DEFAULT =
         new Options(DataCoordConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
 
     /// Creates settings without a limit on the catalog's size.
     public Options(DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
-      this(segments, loads, imports, Long.MAX_VALUE);
+      this(segments, loads, imports, ReplicationConfig.DEFAULT, Long.MAX_VALUE);
     }
 
     /// Returns these settings with the catalog limited to half of the budget's metadata pool.
     public Options withMemoryBudget(MemoryBudget budget) {
       return new Options(
-          segments, loads, imports, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
+          segments, loads, imports, replication, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
     }
   }
 
@@ -139,15 +151,41 @@ public final class Coordinator implements AutoCloseable {
             broadcaster::isChanging,
             options.loads());
     this.importCoord = new ImportCoord(context, dataCoord, queryCoord, options.imports());
+    BroadcastRouter router = new BroadcastRouter(channels.pchannels());
+    this.replicator =
+        new Replicator(
+            new ReplicationDeps(
+                context,
+                rootCoord.catalog(),
+                tso,
+                broadcaster,
+                router,
+                dataCoord.transfer(),
+                importCoord),
+            options.replication());
+    importCoord.attach(
+        new ImportLog(broadcaster, router, rootCoord.catalog(), replicator::retainedFrom));
+    replicator.register(callbacks);
     importCoord.register(callbacks);
     rootCoord.register(callbacks, broadcaster.executor(), importCoord);
     callbacks.checkComplete();
     this.catalogService =
         rootCoord.createService(
-            broadcaster, tso, dataCoord, queryCoord, importCoord, options.maxCatalogBytes());
+            broadcaster,
+            tso,
+            dataCoord,
+            queryCoord,
+            importCoord,
+            replicator,
+            options.maxCatalogBytes());
+    connectListeners();
+  }
+
+  private void connectListeners() {
     rootCoord.addListener(dataCoord);
     rootCoord.addListener(queryCoord);
     rootCoord.addListener(importCoord);
+    rootCoord.addListener(replicator);
     channels.onOwnersChanged(queryCoord::ownersChanged);
   }
 
@@ -172,6 +210,7 @@ public final class Coordinator implements AutoCloseable {
         .thenCompose(_ -> broadcaster.recover())
         .thenCompose(_ -> queryCoord.start())
         .thenCompose(_ -> importCoord.start())
+        .thenCompose(_ -> replicator.start())
         .thenRun(() -> {
           rootCoord.setServing(true);
           broadcaster
@@ -204,6 +243,16 @@ public final class Coordinator implements AutoCloseable {
 
   public QueryCoordService queryCoord() {
     return queryCoord;
+  }
+
+  /// Returns the service of operators and other clusters. It does not serve the requests that a
+  /// proxy sends to the StreamingNodes.
+  public ReplicationService replication() {
+    return replicator;
+  }
+
+  public WalRetention retention() {
+    return replicator;
   }
 
   /// Returns the service through which WAL consumers acknowledge broadcasts.
@@ -315,6 +364,7 @@ public final class Coordinator implements AutoCloseable {
       return;
     }
     rootCoord.setServing(false);
+    replicator.close();
     importCoord.close();
     queryCoord.close();
     dataCoord.close();

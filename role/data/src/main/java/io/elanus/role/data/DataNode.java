@@ -14,6 +14,7 @@ import io.elanus.role.data.bulkimport.ImportEmbedder;
 import io.elanus.role.data.bulkimport.LocalImportFiles;
 import io.elanus.role.data.bulkimport.ObjectStoreImportFiles;
 import io.elanus.role.data.compaction.Compactor;
+import io.elanus.role.data.compaction.SegmentChecksum;
 import io.elanus.role.data.compaction.SegmentRestorer;
 import io.elanus.role.data.indexbuild.IndexBuildTask;
 import io.elanus.wire.service.CallContext;
@@ -141,6 +142,12 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         imports,
         context,
         workspace -> new FileImported(new SegmentRestorer(store, workspace).run(request)));
+  }
+
+  @Override
+  public CompletableFuture<RowChecksum> checksumSegment(
+      CallContext context, RestoreSegment.Origin request) {
+    return run(compactions, context, workspace -> SegmentChecksum.of(store, workspace, request));
   }
 
   private <T> CompletableFuture<T> run(

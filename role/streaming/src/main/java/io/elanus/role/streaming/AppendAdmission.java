@@ -14,9 +14,11 @@ import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -70,13 +72,32 @@ final class AppendAdmission {
     if (context.memory().equals(Reservation.UNTRACKED) && !received.tryGrow(bytes)) {
       return CompletableFuture.failedFuture(rateLimited(request));
     }
-    Waiter waiter = new Waiter(context, request, bytes);
+    Waiter waiter = new Waiter(context, List.of(request), bytes);
     waiter.poll();
     return waiter
         .admitted
         .thenCompose(
             permit -> sequencer.append(context, request).whenComplete((_, _) -> permit.close()))
         .whenComplete((_, _) -> received.close());
+  }
+
+  /// Admits replicated appends together, so that they reach the sequencer in order. They have no
+  /// size limit, because the primary has already accepted them.
+  CompletableFuture<Done> replicate(CallContext context, List<AppendRequest> requests) {
+    long bytes =
+        requests.stream()
+            .flatMap(request -> request.messages().stream())
+            .mapToLong(WalMessage::heapBytes)
+            .sum();
+    Waiter waiter = new Waiter(context, requests, bytes);
+    waiter.poll();
+    return waiter.admitted.thenCompose(permit ->
+        CompletableFuture.allOf(
+                requests.stream()
+                    .map(request -> sequencer.append(context, request))
+                    .toArray(CompletableFuture[]::new))
+            .whenComplete((_, _) -> permit.close())
+            .thenApply(_ -> Done.INSTANCE));
   }
 
   private static DbException rateLimited(AppendRequest request) {
@@ -105,14 +126,14 @@ final class AppendAdmission {
   private final class Waiter {
     final CompletableFuture<MemoryGate.Permit> admitted = new CompletableFuture<>();
     private final CallContext context;
-    private final AppendRequest request;
+    private final List<AppendRequest> requests;
     private final long bytes;
     private final Deadline waitDeadline;
     private @Nullable CompletableFuture<MemoryGate.Permit> permit;
 
-    Waiter(CallContext context, AppendRequest request, long bytes) {
+    Waiter(CallContext context, List<AppendRequest> requests, long bytes) {
       this.context = context;
-      this.request = request;
+      this.requests = requests;
       this.bytes = bytes;
       // Reserve a tenth of the remaining time for the error to reach the client.
       Duration maxWait =
@@ -124,7 +145,8 @@ final class AppendAdmission {
     /// Queues for memory once the backlog allows it, and polls again until the append is admitted,
     /// is cancelled or times out.
     void poll() {
-      if (permit == null && !isBacklogged(request)) {
+      AppendRequest request = requests.getFirst();
+      if (permit == null && requests.stream().noneMatch(AppendAdmission.this::isBacklogged)) {
         permit = (holdsLock(request) ? memory.retries() : memory.appends()).acquire(bytes);
         permit.thenAccept(admitted::complete);
       }

@@ -37,6 +37,7 @@ final class OwnedChannel {
   private final PChannelSequencer sequencer;
   private final Flusher flusher;
   private final AppendAdmission admission;
+  private final LogScanner scanner;
   private final RecoveryCheckpointer checkpointer;
   private final HybridTs lastTick;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -66,10 +67,12 @@ final class OwnedChannel {
                 node.sequencerServices(),
                 node.config().sequencer()));
     this.admission = new AppendAdmission(node.memory(), tail, sequencer, threads);
+    this.scanner = new LogScanner(log, sequencer.watch(), node.memory().logReads(), threads);
     MessageId storedPosition = recovered.stored().state().position();
     this.checkpointer =
         new RecoveryCheckpointer(
-            new RecoveryCheckpointer.Deps(log, sequencer, tail, flusher, store),
+            new RecoveryCheckpointer.Deps(
+                log, sequencer, tail, flusher, store, node.deps().coordinator().retention()),
             storedPosition,
             storedPosition.equals(end),
             threads.blockingLoop(
@@ -138,6 +141,10 @@ final class OwnedChannel {
     return admission;
   }
 
+  LogScanner scanner() {
+    return scanner;
+  }
+
   ChannelTail tail() {
     return tail;
   }
@@ -154,6 +161,7 @@ final class OwnedChannel {
           .thenCompose(_ -> checkpointer.close())
           .thenCompose(_ -> flusher.close())
           .whenComplete((_, failure) -> {
+            scanner.close();
             log.close();
             sequencer.dispose();
             if (failure != null) {

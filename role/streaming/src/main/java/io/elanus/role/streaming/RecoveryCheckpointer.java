@@ -11,24 +11,31 @@ import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.pchannel.PChannelSequencer.VersionedState;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.tail.ChannelTail;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.WalRetention;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Periodically persists a PChannel's state and truncates the prefix of the log that recovery, the
-/// flusher and the readers no longer need. The steps must run in this order: persist the high-water
-/// mark, persist the state, truncate.
+/// flusher, the readers and the secondary clusters no longer need. The steps must run in this
+/// order: persist the high-water mark, persist the state, truncate.
 ///
 /// Confined to its own event loop.
 final class RecoveryCheckpointer {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryCheckpointer.class);
+
+  private static final Duration RETENTION_TIMEOUT = Duration.ofSeconds(1);
 
   private final WalLog log;
   private final PChannelSequencer sequencer;
   private final ChannelTail tail;
   private final Flusher flusher;
   private final RecoveryStore store;
+  private final WalRetention retention;
+  private final Timers timers;
   private final Loop loop;
   private final Timers.Cancellable timer;
 
@@ -46,7 +53,8 @@ final class RecoveryCheckpointer {
       PChannelSequencer sequencer,
       ChannelTail tail,
       Flusher flusher,
-      RecoveryStore store) {}
+      RecoveryStore store,
+      WalRetention retention) {}
 
   /// Starts the checkpoint timer.
   ///
@@ -64,6 +72,8 @@ final class RecoveryCheckpointer {
     this.tail = deps.tail();
     this.flusher = deps.flusher();
     this.store = deps.store();
+    this.retention = deps.retention();
+    this.timers = timers;
     this.persistedPosition = storedPosition;
     this.loop = loop;
     this.persistedVersion = isStored ? 0 : -1;
@@ -118,8 +128,35 @@ final class RecoveryCheckpointer {
     if (!before.isAfter(truncatedBefore)) {
       return CompletableFuture.completedFuture(null);
     }
-    MessageId target = before;
-    return log.truncate(target).thenRunAsync(() -> truncatedBefore = target, loop);
+    MessageId unneeded = before;
+    return retainedForSecondaries()
+        .thenComposeAsync(retained -> truncate(min(unneeded, retained.from())), loop);
+  }
+
+  private CompletableFuture<Void> truncate(MessageId before) {
+    return before.isAfter(truncatedBefore)
+        ? log.truncate(before).thenRunAsync(() -> truncatedBefore = before, loop)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  /// Retains everything if the coordinator does not respond promptly, since a handover of the
+  /// channel waits for the running checkpoint.
+  private CompletableFuture<WalRetention.Retained> retainedForSecondaries() {
+    CompletableFuture<WalRetention.Retained> retained = new CompletableFuture<>();
+    Timers.Cancellable timeout =
+        timers.after(
+            RETENTION_TIMEOUT,
+            Runnable::run,
+            () -> retained.complete(WalRetention.Retained.EVERYTHING));
+    retention
+        .retained(
+            CallContext.background("truncate " + log.pchannel()),
+            new WalRetention.FindRetained(log.pchannel()))
+        .whenComplete((response, failure) -> {
+          timeout.cancel();
+          retained.complete(failure == null ? response : WalRetention.Retained.EVERYTHING);
+        });
+    return retained;
   }
 
   private static MessageId min(MessageId a, MessageId b) {

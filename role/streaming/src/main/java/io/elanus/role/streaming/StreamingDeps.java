@@ -10,6 +10,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.MeterRegistry;
 
 /// The dependencies of a [StreamingNode]. The node does not close them.
@@ -22,7 +23,15 @@ public record StreamingDeps(
 
   /// The coordinator services that the node calls.
   public record Coordinator(
-      TsoService tso, DataCoordService dataCoord, BroadcastService broadcasts) {}
+      TsoService tso,
+      DataCoordService dataCoord,
+      BroadcastService broadcasts,
+      WalRetention retention) {
+    /// Creates the services of a coordinator that has no secondaries.
+    public Coordinator(TsoService tso, DataCoordService dataCoord, BroadcastService broadcasts) {
+      this(tso, dataCoord, broadcasts, WalRetention.NONE);
+    }
+  }
 
   /// The runtime facilities of the hosting process. The node shares `rows` with the delegators, and
   /// reserves all its memory from that store's budget.

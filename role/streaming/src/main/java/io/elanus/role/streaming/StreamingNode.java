@@ -14,6 +14,7 @@ import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
@@ -42,6 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class StreamingNode implements StreamingService, WalTail, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
+  private static final long MAX_POLL_WAIT_MS = 10_000;
   private static final Duration WAL_CHECK_TIMEOUT = Duration.ofSeconds(3);
 
   /// How long a call waits for its channel to open before it is rejected.
@@ -244,12 +246,44 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
         context.span().child("wal.append").with("message.vchannel", request.vchannel().name());
     CallContext traced = context.withSpan(span);
     return span.endAfter(
-        onChannel(request.vchannel(), channel -> channel.admission().append(traced, request)));
+        onChannel(
+            request.vchannel().pchannel(), channel -> channel.admission().append(traced, request)));
+  }
+
+  @Override
+  public CompletableFuture<LogState> pollLog(CallContext context, PollLog request) {
+    Duration wait = Duration.ofMillis(Math.min(request.waitMs(), MAX_POLL_WAIT_MS));
+    return onChannel(
+        request.pchannel(), channel -> channel.sequencer().watch().await(request.from(), wait));
+  }
+
+  @Override
+  public CompletableFuture<LogBatch> readLog(CallContext context, ReadLog request) {
+    return onChannel(
+        request.pchannel(), channel -> channel.scanner().read(request.from(), request.maxBytes()));
+  }
+
+  @Override
+  public CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request) {
+    List<AppendRequest> appends = new ArrayList<>();
+    for (LogEntry entry : request.entries()) {
+      VChannel vchannel = entry.head().vchannel();
+      ReplicateHeader header = entry.head().header().replicate();
+      if (header == null
+          || !vchannel.pchannel().equals(request.pchannel())
+          || !entry.messages().stream()
+              .allMatch(each -> header.equals(each.header().replicate()))) {
+        return CompletableFuture.failedFuture(
+            DbException.invalid("expected replicated messages of " + request.pchannel()));
+      }
+      appends.add(new AppendRequest(vchannel, entry.messages(), /* atomic= */ true));
+    }
+    return onChannel(
+        request.pchannel(), channel -> channel.admission().replicate(context, appends));
   }
 
   private <T> CompletableFuture<T> onChannel(
-      VChannel vchannel, Function<OwnedChannel, CompletableFuture<T>> call) {
-    PChannel pchannel = vchannel.pchannel();
+      PChannel pchannel, Function<OwnedChannel, CompletableFuture<T>> call) {
     OwnedChannel channel = serving.get(pchannel);
     return channel == null ? whenOpen(pchannel).thenCompose(call) : call.apply(channel);
   }
@@ -287,7 +321,7 @@ public final class StreamingNode implements StreamingService, WalTail, AutoClose
   @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
     return onChannel(
-        request.vchannel(), channel -> channel.sequencer().unlockKeys(request.write()));
+        request.vchannel().pchannel(), channel -> channel.sequencer().unlockKeys(request.write()));
   }
 
   @Override

@@ -247,7 +247,7 @@ final class AppendTest {
   }
 
   @Test
-  void deduplicatesBroadcastAcrossCrashUntilForgotten() {
+  void deduplicatesBroadcastAcrossCrashAndRejectsItOnceForgotten() {
     harness.open();
     WalMessage message = broadcast(77, StreamingFixtures.create(collection(1)));
     AppendResult first = harness.appendOne(message);
@@ -259,7 +259,7 @@ final class AppendTest {
         harness.node.forgetBroadcast(
             StreamingHarness.CONTEXT,
             new ForgetBroadcast(new BroadcastId(77), List.of(vchannel(1)))));
-    assertThat(harness.appendOne(message).id()).isGreaterThan(first.id());
+    assertThatThrownBy(() -> harness.appendOne(message)).hasMessageContaining("an earlier attempt");
   }
 
   @Test

@@ -39,6 +39,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the recovery of a PChannel from its checkpoint and log (rule W-10).
 ///
@@ -292,6 +294,43 @@ final class ChannelRecoveryTest {
                       new StreamingService.OpenChannel(PCHANNEL, broken.term))))
           .isInstanceOf(DbException.class);
       assertThat(harness.open().term).isEqualTo(1);
+    }
+  }
+
+  /// A resync drops a collection and creates it again with the same id. The growing row of
+  /// collection 2 makes recovery replay the old collection, and a stalled flusher leaves its flush
+  /// point behind.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void recreatedVChannelRecoversOnlyItsNewRows(boolean flusherStalls) {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(2);
+      harness.appendOne(insert(2, 1, 1));
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(manualFlush(1));
+      harness.coord.failNext(flusherStalls ? Integer.MAX_VALUE : 0);
+      harness.appendOne(insert(1, 3, 1));
+      harness.appendOne(manualFlush(1));
+      harness.appendOne(drop(1));
+      harness.threads.pump();
+      harness.coord.segments.clear();
+      harness.coord.checkpoints.clear();
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 10, 5));
+      harness.coord.failNext(0);
+
+      harness.crash();
+      harness.appendOne(insert(1, 20, 1));
+      AppendResult flush = harness.appendOne(manualFlush(1));
+
+      assertThat(
+              harness.coord.segments.values().stream()
+                  .mapToLong(segment -> segment.stats().rows())
+                  .sum())
+          .isEqualTo(6);
+      assertThat(harness.coord.checkpoint(StreamingFixtures.vchannel(1)).position())
+          .isGreaterThan(flush.id());
     }
   }
 }

@@ -39,7 +39,15 @@ class StoredStateTest {
                     List.of()))
             .toList();
     return new ChannelState.Snapshot(
-        new MessageId(collections + 1), new HybridTs(1), 0, shards, List.of(), null, List.of());
+        new MessageId(collections + 1),
+        new HybridTs(1),
+        0,
+        shards,
+        List.of(),
+        null,
+        List.of(),
+        /* logBytes= */ 0,
+        /* salvage= */ null);
   }
 
   @Test

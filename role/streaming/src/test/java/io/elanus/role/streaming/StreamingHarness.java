@@ -24,6 +24,7 @@ import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.OpenChannel;
+import io.elanus.wire.service.WalRetention;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +45,7 @@ final class StreamingHarness implements AutoCloseable {
   final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   final FakeDataCoord coord;
   ObjectStore objects;
+  WalRetention retention = WalRetention.NONE;
   MemoryBudget memory = MemoryBudget.unlimited();
   GrowingRowStore rows = new GrowingRowStore(memory);
   ControllableTso tso;
@@ -100,7 +102,8 @@ final class StreamingHarness implements AutoCloseable {
     return new StreamingNode(
         new StreamingDeps(
             new StreamingDeps.Storage(log, meta, objects),
-            new StreamingDeps.Coordinator(tso, coord, coord),
+            new StreamingDeps.Coordinator(
+                tso, coord, coord, (context, request) -> retention.retained(context, request)),
             new StreamingDeps.Process(threads, new Rng(7), handler, meters, rows),
             StreamingConfig.bind(Settings.of(settings))));
   }

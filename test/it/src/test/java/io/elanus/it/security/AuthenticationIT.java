@@ -50,7 +50,7 @@ class AuthenticationIT {
           DescribeIndex DescribeSegmentIndexData Dummy GetCompactionState GetComponentStates
           GetCompactionStateWithPlans GetIndexBuildProgress GetIndexState GetIndexStatistics
           GetVersion HasCollection ListAliases ListDatabases ListImportTasks ListIndexedSegment
-          RegisterLink ReplicateMessage RunAnalyzer ShowCollections CreateReplicateStream
+          RegisterLink ReplicateMessage RunAnalyzer ShowCollections
           """
               .split("\\s+"));
 

@@ -223,8 +223,17 @@ public sealed interface Message {
   /// Drops the database with this `databaseId` and `name`.
   record DropDatabase(DatabaseId databaseId, String name) implements Broadcast {}
 
+  /// A broadcast that seals all growing segments and flushes all deletes of each PChannel.
+  sealed interface FlushesAll extends Broadcast {}
+
   /// Seals all growing segments of the PChannel.
-  record FlushAll() implements Broadcast {}
+  record FlushAll() implements FlushesAll {}
+
+  /// Marks the same logical time in the logs of a primary and its secondaries. Everything before it
+  /// is flushed when its callback runs, so the initial copy and verification can capture it.
+  ///
+  /// @param id a timestamp of the primary that names the point
+  record SyncPoint(long id) implements FlushesAll {}
 
   /// Creates `alias`, or points it to another collection.
   record AlterAlias(AliasMeta alias) implements Broadcast {}
@@ -289,7 +298,20 @@ public sealed interface Message {
   /// @param after the complete new topology
   /// @param forcePromote whether this cluster becomes primary without the cooperation of its source
   ///   (rule B-32)
-  record AlterReplicateConfig(ReplicateConfig after, boolean forcePromote) implements Broadcast {}
+  /// @param epoch the epoch of the links that this change starts; 0 on a secondary that has no
+  ///   complete copy yet. See [io.elanus.wire.meta.ReplicationState].
+  /// @param copyId the initial copy that a secondary begins or finishes with this message, or 0
+  record AlterReplicateConfig(ReplicateConfig after, boolean forcePromote, long epoch, long copyId)
+      implements Broadcast {
+    public AlterReplicateConfig(ReplicateConfig after, boolean forcePromote) {
+      this(after, forcePromote, /* epoch= */ 0, /* copyId= */ 0);
+    }
+
+    /// Returns whether a secondary stops following its source's log with this message.
+    public boolean abandonsSource() {
+      return forcePromote || copyId != 0;
+    }
+  }
 
   /// Starts an import job. The rows bypass the WAL: the job writes them directly as segments.
   ///
@@ -339,5 +361,18 @@ public sealed interface Message {
   /// @param jobId the job that awaits the decision
   /// @param collectionId the job's target collection
   /// @param commit true to make the rows visible, false to discard them
-  record EndImport(long jobId, CollectionId collectionId, boolean commit) implements Broadcast {}
+  /// @param reason why a job of a replicated cluster failed; null for a client's request
+  record EndImport(long jobId, CollectionId collectionId, boolean commit, @Nullable String reason)
+      implements Broadcast {
+    public EndImport(long jobId, CollectionId collectionId, boolean commit) {
+      this(jobId, collectionId, commit, null);
+    }
+  }
+
+  /// Commits an import or restore job of a replicated cluster. On each shard the rows take the time
+  /// tick of this message, so every cluster orders them equally among the shard's other writes.
+  ///
+  /// @param jobId the job whose segments are written
+  /// @param collectionId the job's target collection
+  record CommitImport(long jobId, CollectionId collectionId) implements Broadcast {}
 }

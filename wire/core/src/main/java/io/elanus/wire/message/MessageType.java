@@ -61,7 +61,9 @@ public enum MessageType {
   PIN_SNAPSHOT(65, 1, Message.PinSnapshot.class, SHARED, CONTROL, COLLECTION),
   ADD_FILE_RESOURCE(66, 1, Message.AddFileResource.class, SHARED, CONTROL, CLUSTER),
   REMOVE_FILE_RESOURCE(67, 1, Message.RemoveFileResource.class, SHARED, CONTROL, CLUSTER),
+  COMMIT_IMPORT(68, 1, Message.CommitImport.class, SHARED, SHARDS, COLLECTION),
   FLUSH_ALL(70, 1, Message.FlushAll.class, PCHANNEL, PCHANNELS, CLUSTER),
+  SYNC_POINT(71, 1, Message.SyncPoint.class, PCHANNEL, PCHANNELS, Acks.SYNC_UP, CLUSTER),
   ALTER_REPLICATE_CONFIG(
       80, 1, Message.AlterReplicateConfig.class, PCHANNEL, PCHANNELS, Acks.SYNC_UP, CLUSTER),
   ALTER_RESOURCE_GROUPS(90, 1, Message.AlterResourceGroups.class, SHARED, CONTROL, CLUSTER),

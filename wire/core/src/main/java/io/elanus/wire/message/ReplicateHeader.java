@@ -3,6 +3,7 @@ package io.elanus.wire.message;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import java.util.Objects;
 
 /// The origin of a message that was replicated from another cluster.
 ///
@@ -13,9 +14,18 @@ import io.elanus.base.time.HybridTs;
 /// @param messageId the position in the source log
 /// @param lastConfirmed the source position from which replication resumes after this message
 /// @param timeTick the time tick in the source cluster
+/// @param previous the source tick of the channel's preceding replicated message, or zero for the
+///   first of an epoch. The sequencer rejects the message unless that is its checkpoint.
+/// @param epoch the epoch of the link (see [io.elanus.wire.meta.ReplicationState])
 public record ReplicateHeader(
     String clusterId,
     VChannel vchannel,
     MessageId messageId,
     MessageId lastConfirmed,
-    HybridTs timeTick) {}
+    HybridTs timeTick,
+    HybridTs previous,
+    long epoch) {
+  public ReplicateHeader {
+    previous = Objects.requireNonNullElse(previous, HybridTs.ZERO); // Absent in older records.
+  }
+}

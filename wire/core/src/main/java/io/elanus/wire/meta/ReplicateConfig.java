@@ -1,7 +1,9 @@
 package io.elanus.wire.meta;
 
 import io.elanus.base.id.PChannel;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The topology of cross-cluster WAL replication. A cluster is primary unless it is the target of a
@@ -70,6 +72,46 @@ public record ReplicateConfig(List<Cluster> clusters, List<Link> links) {
       }
     }
     return null;
+  }
+
+  /// Returns the name of the PChannel of the cluster `id` that has the same index as `pchannel`, or
+  /// an empty string if there is none.
+  public String counterpart(PChannel pchannel, String id) {
+    Cluster other = cluster(id);
+    int index =
+        clusters.stream().mapToInt(each -> each.pchannels().indexOf(pchannel)).max().orElse(-1);
+    return other == null || index < 0 || index >= other.pchannels().size()
+        ? ""
+        : other.pchannels().get(index).name();
+  }
+
+  /// Returns the cluster that replicates to all others, or null if there are no links.
+  public @Nullable String primary() {
+    return links.isEmpty() ? null : links.getFirst().source();
+  }
+
+  /// Returns a copy in which each empty token is replaced by that cluster's token in `known`. A
+  /// client can thus send back a topology that it received without credentials.
+  public ReplicateConfig withTokensOf(ReplicateConfig known) {
+    List<Cluster> completed = new ArrayList<>();
+    for (Cluster cluster : clusters) {
+      Cluster before = known.cluster(cluster.id());
+      completed.add(
+          before != null
+                  && cluster.connection().token().isEmpty()
+                  && cluster.connection().uri().equals(before.connection().uri())
+              ? new Cluster(cluster.id(), before.connection(), cluster.pchannels())
+              : cluster);
+    }
+    return new ReplicateConfig(completed, links);
+  }
+
+  /// Returns whether `other` has the same clusters and links, in any order.
+  public boolean isEquivalent(ReplicateConfig other) {
+    return clusters.size() == other.clusters.size()
+        && links.size() == other.links.size()
+        && Set.copyOf(clusters).equals(Set.copyOf(other.clusters))
+        && Set.copyOf(links).equals(Set.copyOf(other.links));
   }
 
   /// Returns a copy with the credentials removed.

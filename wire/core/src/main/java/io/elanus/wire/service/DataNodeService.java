@@ -48,6 +48,23 @@ public interface DataNodeService {
   /// @return no segment if no row is visible
   CompletableFuture<FileImported> restoreSegment(CallContext context, RestoreSegment request);
 
+  /// Computes the checksum of the rows of a segment that are visible at a timestamp.
+  CompletableFuture<RowChecksum> checksumSegment(
+      CallContext context, RestoreSegment.Origin request);
+
+  /// A checksum of a set of rows that is independent of their order, timestamps and segments.
+  ///
+  /// @param rows the number of rows
+  /// @param sum the sum of their 64-bit hashes
+  record RowChecksum(long rows, long sum) {
+    public static final RowChecksum EMPTY = new RowChecksum(0, 0);
+
+    /// Returns the checksum of the rows of both sets.
+    public RowChecksum plus(RowChecksum other) {
+      return new RowChecksum(rows + other.rows, sum + other.sum);
+    }
+  }
+
   /// An index build task.
   ///
   /// @param segment the segment to index

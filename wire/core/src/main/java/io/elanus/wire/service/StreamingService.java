@@ -8,6 +8,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.meta.ReplicateCheckpoint;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,79 @@ public interface StreamingService {
 
   /// Evicts the deduplication state of a broadcast that has become a tombstone.
   CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request);
+
+  /// Returns the end of a PChannel's log and its replication checkpoints, after waiting for a
+  /// record if the request asks for that. Fails with `CHANNEL_NOT_AVAILABLE` like [#append].
+  CompletableFuture<LogState> pollLog(CallContext context, PollLog request);
+
+  /// Reads the replicable messages of a PChannel without waiting. A reader neither slows down
+  /// writers nor prevents truncation; see [WalRetention]. Fails with `IO_KEY_NOT_FOUND` if the
+  /// position has been truncated.
+  CompletableFuture<LogBatch> readLog(CallContext context, ReadLog request);
+
+  /// Appends messages of another cluster in order. After a failure, any prefix of the entries may
+  /// have been appended. Fails like [#append], or with `UNEXPECTED` if an entry does not continue
+  /// the channel's checkpoint.
+  ///
+  /// @return completes once all entries are durable
+  CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request);
+
+  /// Waits at most `waitMs` until the log of `pchannel` has a record at or after `from`.
+  record PollLog(PChannel pchannel, MessageId from, long waitMs) {}
+
+  /// The confirmed state of a log.
+  ///
+  /// @param end the position of the last record, or [MessageId#NONE]
+  /// @param bytes the sum of [LogEntry#sizeBytes] over all entries ever written
+  /// @param checkpoint the progress in the source's log, or null on a primary
+  /// @param salvage the checkpoint at the last force promotion, or null
+  record LogState(
+      MessageId end,
+      long bytes,
+      @Nullable ReplicateCheckpoint checkpoint,
+      @Nullable ReplicateCheckpoint salvage) {}
+
+  /// Reads about `maxBytes` of `pchannel`, starting at the position `from`, or at the oldest record
+  /// if that is [MessageId#NONE].
+  record ReadLog(PChannel pchannel, MessageId from, int maxBytes) {}
+
+  /// The `entries` of a read, which may be empty, and the position `next` at which to continue.
+  record LogBatch(List<LogEntry> entries, MessageId next) {}
+
+  /// A single message, or the messages of a committed transaction.
+  ///
+  /// @param first the position of the entry's first record
+  /// @param last the position of its last record
+  /// @param messages at least one message; all have the same VChannel and time tick
+  record LogEntry(MessageId first, MessageId last, List<WalMessage> messages) {
+    public LogEntry {
+      messages = List.copyOf(messages);
+    }
+
+    public WalMessage head() {
+      return messages.getFirst();
+    }
+
+    public HybridTs tick() {
+      return head().timeTick();
+    }
+
+    /// Returns the size by which replication lag is measured.
+    public long sizeBytes() {
+      return messages.stream().mapToLong(WalMessage::heapBytes).sum();
+    }
+  }
+
+  /// Consecutive `entries` of a source's log, whose messages are addressed to `pchannel` and have a
+  /// replicate header.
+  record ReplicateEntries(PChannel pchannel, List<LogEntry> entries) {
+    /// The maximum number of entries per request.
+    public static final int MAX_ENTRIES = 1024;
+
+    public ReplicateEntries {
+      entries = List.copyOf(entries);
+    }
+  }
 
   /// The assignment of `pchannel` to a node under `term`, which fences all lower terms.
   record OpenChannel(PChannel pchannel, long term) {}

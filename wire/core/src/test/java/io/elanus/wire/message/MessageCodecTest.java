@@ -85,7 +85,9 @@ class MessageCodecTest {
                     VCHANNEL,
                     new MessageId(31),
                     new MessageId(30),
-                    new HybridTs(Long.MAX_VALUE))));
+                    new HybridTs(Long.MAX_VALUE),
+                    new HybridTs(29),
+                    /* epoch= */ 28)));
 
     assertThat(roundTrip(message)).isEqualTo(message);
     assertThat(roundTrip(copied)).isEqualTo(copied);

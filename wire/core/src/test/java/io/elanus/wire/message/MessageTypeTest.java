@@ -25,6 +25,9 @@ class MessageTypeTest {
         .filteredOn(body -> body != Message.Broadcast.class)
         .allMatch(body -> !MessageType.of(body.asSubclass(Message.class)).isBroadcast());
     assertThat(Message.Broadcast.class.getPermittedSubclasses())
+        .filteredOn(body -> body != Message.FlushesAll.class)
+        .allMatch(body -> MessageType.of(body.asSubclass(Message.class)).isBroadcast());
+    assertThat(Message.FlushesAll.class.getPermittedSubclasses())
         .allMatch(body -> MessageType.of(body.asSubclass(Message.class)).isBroadcast());
   }
 

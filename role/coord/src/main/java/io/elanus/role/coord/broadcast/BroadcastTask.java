@@ -219,11 +219,12 @@ final class BroadcastTask {
     return IdempotencyIndex.keyOf(message);
   }
 
-  /// Returns whether this is a force promotion of the local cluster.
+  /// Returns whether the local cluster abandons its source's log with this task, by a force
+  /// promotion or for a new initial copy.
   boolean isPromotion() {
     return !isReplicated()
         && body() instanceof Message.AlterReplicateConfig alter
-        && alter.forcePromote();
+        && alter.abandonsSource();
   }
 
   TombstoneKeeper.Kind tombstoneKind() {

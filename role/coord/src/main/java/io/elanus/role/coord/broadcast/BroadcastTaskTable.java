@@ -7,8 +7,10 @@ import io.elanus.wire.message.Message;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /// The unfinished broadcast tasks, by id. Adding a task also registers its idempotency key and
@@ -22,6 +24,8 @@ final class BroadcastTaskTable {
   private final TreeMap<BroadcastId, BroadcastTask> tasks = new TreeMap<>();
   private final Map<BroadcastId, CollectionId> changingCollections = new ConcurrentSkipListMap<>();
 
+  private final Set<BroadcastId> topologyChanges = new ConcurrentSkipListSet<>();
+
   BroadcastTaskTable(Clock clock, IdempotencyIndex idempotency, BroadcasterMetrics metrics) {
     this.clock = clock;
     this.idempotency = idempotency;
@@ -34,6 +38,8 @@ final class BroadcastTaskTable {
       changingCollections.put(task.id(), alter.after().id());
     } else if (task.body() instanceof Message.CreateCollection create) {
       changingCollections.put(task.id(), create.collection().id());
+    } else if (task.body() instanceof Message.AlterReplicateConfig) {
+      topologyChanges.add(task.id());
     }
     task.startNanos = clock.nanoTime();
     idempotency.add(task);
@@ -43,6 +49,7 @@ final class BroadcastTaskTable {
   void remove(BroadcastTask task) {
     tasks.remove(task.id());
     changingCollections.remove(task.id());
+    topologyChanges.remove(task.id());
     idempotency.remove(task);
   }
 
@@ -70,5 +77,10 @@ final class BroadcastTaskTable {
   void stop() {
     tasks.values().forEach(task -> task.done.completeExceptionally(Broadcaster.closedError()));
     tasks.clear();
+  }
+
+  /// Thread-safe.
+  boolean isChangingTopology() {
+    return !topologyChanges.isEmpty();
   }
 }

@@ -120,6 +120,13 @@ public final class Broadcaster implements AutoCloseable {
     return open(context, List.of(ResourceKey.exclusiveCluster()), ClusterRole.SECONDARY);
   }
 
+  /// Locks `keys` for the DDL that installs an initial copy. Behaves like [#withResourceKeys], but
+  /// requires a secondary cluster.
+  public CompletableFuture<BroadcastHandle> withSecondaryResourceKeys(
+      CallContext context, Collection<ResourceKey> keys) {
+    return open(context, ResourceKeys.normalize(keys), ClusterRole.SECONDARY);
+  }
+
   /// Admits a request against [#MAX_ACTIVE], waits until DDL may run, and then acquires the locks.
   private CompletableFuture<BroadcastHandle> open(
       CallContext context, List<ResourceKey> keys, ClusterRole requiredRole) {
@@ -403,6 +410,12 @@ public final class Broadcaster implements AutoCloseable {
   /// that finishes between the two reads is missed.
   public boolean isChanging(CollectionId id) {
     return tasks.isChanging(id);
+  }
+
+  /// Returns whether a broadcast is changing the replication topology. Like [#isChanging], call
+  /// this before reading the catalog.
+  public boolean isChangingTopology() {
+    return tasks.isChangingTopology();
   }
 
   /// Returns the unfinished tasks in id order (rule B-42).

@@ -125,7 +125,8 @@ final class LockAcquirer {
         ErrorCode.UNEXPECTED,
         switch (requiredRole) {
           case PRIMARY -> "cluster is not primary, cannot do any DDL/DCL";
-          case SECONDARY -> "cluster is not secondary, cannot force promote";
+          case SECONDARY ->
+              "cluster is not secondary: force promote can only be used on secondary clusters, and the current cluster is primary";
         });
   }
 

@@ -1,7 +1,5 @@
 package io.elanus.role.coord.catalog;
 
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
@@ -18,6 +16,7 @@ import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
@@ -76,7 +75,7 @@ public final class Catalog implements CatalogView {
       new ConcurrentSkipListMap<>();
   private final RbacCatalog rbac = new RbacCatalog();
   private final CatalogSize size = new CatalogSize();
-  private volatile ReplicateConfig replication = ReplicateConfig.NONE;
+  private volatile ReplicationState replication = ReplicationState.NONE;
 
   /// Copy-on-write, so that a transfer between two groups is atomic for readers.
   private volatile SortedMap<String, ResourceGroupMeta> resourceGroups =
@@ -86,11 +85,11 @@ public final class Catalog implements CatalogView {
   private volatile long shardPartitionCount;
 
   /// Loads the catalog, creating the default database and the RBAC defaults if they are missing.
-  public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults) {
+  public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults, String clusterId) {
     return store
         .prefix(CatalogKeys.ROOT)
         .thenCompose(stored -> {
-          stored.entries().forEach(entry -> loadEntry(entry.key(), entry.value()));
+          stored.entries().forEach(entry -> loadEntry(entry.key(), entry.value(), clusterId));
           Message.AlterAccess missing = rbac.finishLoading(defaults);
           boolean isNew = !databases.containsKey(DatabaseMeta.DEFAULT_NAME);
           if (!isNew && missing.equals(Message.AlterAccess.NONE)) {
@@ -116,7 +115,7 @@ public final class Catalog implements CatalogView {
         .thenRun(() -> rbac.apply(defaults.builtInRolesChange()));
   }
 
-  private void loadEntry(String key, byte[] value) {
+  private void loadEntry(String key, byte[] value, String clusterId) {
     if (key.startsWith(CatalogKeys.DATABASES)) {
       putDatabase(WireJson.read(value, DatabaseMeta.class));
     } else if (key.startsWith(CatalogKeys.COLLECTIONS)) {
@@ -132,7 +131,13 @@ public final class Catalog implements CatalogView {
     } else if (key.startsWith(CatalogKeys.LOADS)) {
       putLoad(WireJson.read(value, LoadMeta.class));
     } else if (key.equals(CatalogKeys.REPLICATION)) {
-      putReplication(WireJson.read(value, ReplicateConfig.class));
+      // Earlier builds stored only the topology, and never started its links.
+      ReplicateConfig config = WireJson.read(value, ReplicateConfig.class);
+      putReplication(
+          ReplicationState.NONE.after(
+              clusterId, config, new ReplicationState.Change(false, 0, 0), List.of()));
+    } else if (key.equals(CatalogKeys.REPLICATION_STATE)) {
+      putReplication(WireJson.read(value, ReplicationState.class));
     } else if (key.startsWith(CatalogKeys.RESOURCE_GROUPS)) {
       putResourceGroups(List.of(WireJson.read(value, ResourceGroupMeta.class)));
     } else if (key.startsWith(CatalogKeys.FILE_RESOURCES)) {
@@ -332,15 +337,12 @@ public final class Catalog implements CatalogView {
 
   /// Returns the replication topology, including connection tokens.
   public ReplicateConfig replication() {
-    return replication;
+    return replication.config();
   }
 
-  /// Throws OPERATION_UNSUPPORTED with the message `rejection` if replication is configured. Guards
-  /// operations that refer to the object store, which is not replicated.
-  public void requireNoReplication(String rejection) {
-    if (replication.clusters().size() > 1) {
-      throw DbException.withMessagePrefix(ErrorCode.OPERATION_UNSUPPORTED, rejection);
-    }
+  @Override
+  public ReplicationState replicationState() {
+    return replication;
   }
 
   /// Returns the resource group, or null if it does not exist.
@@ -367,8 +369,8 @@ public final class Catalog implements CatalogView {
     resourceGroups = next;
   }
 
-  void putReplication(ReplicateConfig config) {
-    replication = config;
+  void putReplication(ReplicationState state) {
+    replication = state;
   }
 
   void putDatabase(DatabaseMeta meta) {

@@ -21,7 +21,8 @@ public final class CatalogCallbacks {
       ChannelPlacer placer,
       ProxyInvalidator proxies,
       List<CatalogListener> listeners,
-      RestoreJobs restores) {
+      RestoreJobs restores,
+      String clusterId) {
     CatalogNotifier notifier = new CatalogNotifier(catalog, proxies, listeners);
     RbacCallbacks rbac = new RbacCallbacks(catalog, notifier);
     IndexCallbacks indexes = new IndexCallbacks(catalog, notifier);
@@ -34,6 +35,6 @@ public final class CatalogCallbacks {
     new PartitionCallbacks(catalog, notifier).register(registry);
     loads.register(registry);
     new SnapshotCallbacks(catalog, notifier).register(registry);
-    new ClusterCallbacks(catalog).register(registry);
+    new ClusterCallbacks(catalog, notifier, clusterId).register(registry);
   }
 }

@@ -38,6 +38,7 @@ final class CatalogKeys {
   static final String GRANTS = ROOT + "grant/";
   static final String PRIVILEGE_GROUPS = ROOT + "privilege-group/";
   static final String REPLICATION = ROOT + "replication";
+  static final String REPLICATION_STATE = ROOT + "replication-state";
   static final String RESOURCE_GROUPS = ROOT + "resource-group/";
   static final String FILE_RESOURCES = ROOT + "file-resource/";
 

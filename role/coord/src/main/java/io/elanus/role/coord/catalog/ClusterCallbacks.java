@@ -1,16 +1,22 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.context.CatalogListener;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.FileResourceMeta;
-import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicateConfig.Cluster;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// Applies cluster-wide broadcasts to the catalog: resource groups, file resources and the
 /// replication topology. FlushAll takes effect in the WAL only.
@@ -21,14 +27,18 @@ import java.util.List;
 /// Confined to the broadcaster's event loop.
 final class ClusterCallbacks {
   private final Catalog catalog;
+  private final CatalogNotifier notifier;
+  private final String clusterId;
 
-  ClusterCallbacks(Catalog catalog) {
+  ClusterCallbacks(Catalog catalog, CatalogNotifier notifier, String clusterId) {
+    this.notifier = notifier;
+    this.clusterId = clusterId;
     this.catalog = catalog;
   }
 
   void register(AckCallbacks registry) {
     registry
-        .on(Message.AlterReplicateConfig.class, (m, _) -> alterReplication(m.after()))
+        .on(Message.AlterReplicateConfig.class, this::alterReplication)
         .on(Message.AlterResourceGroups.class, this::alterResourceGroups)
         .on(Message.DropResourceGroup.class, (m, _) -> dropResourceGroup(m.name()))
         .on(Message.AddFileResource.class, (m, _) -> addFileResource(m.resource()))
@@ -68,9 +78,30 @@ final class ClusterCallbacks {
         () -> catalog.removeFileResource(name));
   }
 
-  private Effect alterReplication(ReplicateConfig after) {
+  private Effect alterReplication(Message.AlterReplicateConfig message, AckedBroadcast acked) {
+    Map<PChannel, MessageId> next = new TreeMap<>();
+    acked.copies().forEach(copy -> next.put(copy.vchannel().pchannel(), copy.position().next()));
+    Cluster local = message.after().cluster(clusterId);
+    ReplicationState after =
+        catalog
+            .replicationState()
+            .after(
+                clusterId,
+                message.after(),
+                new ReplicationState.Change(
+                    message.forcePromote(), message.epoch(), message.copyId()),
+                local == null
+                    ? List.of()
+                    : local.pchannels().stream()
+                        .map(pchannel -> next.getOrDefault(pchannel, MessageId.NONE))
+                        .toList());
     return Effect.of(
-        Txn.builder().put(CatalogKeys.REPLICATION, WireJson.write(after)),
-        () -> catalog.putReplication(after));
+        Txn.builder()
+            .delete(CatalogKeys.REPLICATION)
+            .put(CatalogKeys.REPLICATION_STATE, WireJson.write(after)),
+        () -> {
+          catalog.putReplication(after);
+          notifier.notifyListeners(CatalogListener::replicationChanged);
+        });
   }
 }

@@ -55,6 +55,7 @@ import org.slf4j.LoggerFactory;
 /// Confined to the coordinator's data loop.
 public final class CompactionScheduler {
   private static final Logger log = LoggerFactory.getLogger(CompactionScheduler.class);
+  private static final Duration PAUSE_POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration TIMEOUT = Duration.ofHours(1);
   private static final int MAX_TASKS = 10_000;
   private static final ExponentialBackoff BACKOFF =
@@ -74,6 +75,9 @@ public final class CompactionScheduler {
     /// Called at each check while a rewrite waits for the collection's growing segments to be
     /// flushed.
     void requestFlush(CollectionMeta collection);
+
+    /// Returns whether finished compactions must wait before they replace their inputs.
+    boolean isPaused();
   }
 
   /// A queued or running plan.
@@ -456,6 +460,10 @@ public final class CompactionScheduler {
   /// Replaces the inputs by the `written` segments in one transaction, provided that all inputs are
   /// still live.
   private void swap(Task task, List<Compact.Output> outputs, List<SegmentMeta> written) {
+    if (observer.isPaused() && !closed) {
+      loop.schedule(PAUSE_POLL_INTERVAL, () -> swap(task, outputs, written));
+      return;
+    }
     CompactionPlan plan = task.plan;
     List<SegmentId> ids = written.stream().map(SegmentMeta::id).toList();
     Invariant.check(

@@ -45,4 +45,7 @@ public interface CatalogListener {
 
   /// Called after the collection is released.
   default void loadDropped(CollectionId collectionId) {}
+
+  /// Called when the replication topology or the cluster's role in it has changed.
+  default void replicationChanged() {}
 }

@@ -5,6 +5,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.List;
@@ -29,6 +30,11 @@ public interface CatalogView {
 
   /// Returns all analyzer file resources in name order.
   List<FileResourceMeta> fileResources();
+
+  /// Returns the cluster's part in the replication topology.
+  default ReplicationState replicationState() {
+    return ReplicationState.NONE;
+  }
 
   /// Returns the collection's load configuration, or null if it is released.
   @Nullable LoadMeta load(CollectionId id);

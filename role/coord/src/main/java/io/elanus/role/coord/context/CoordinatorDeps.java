@@ -10,6 +10,7 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ReplicationConnector;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -19,18 +20,19 @@ import io.micrometer.core.instrument.MeterRegistry;
 /// Immutable.
 ///
 /// @param wal routes each append to the owner of its PChannel
+/// @param peers connects to the secondary clusters
 public record CoordinatorDeps(
     Environment runtime,
     Stores stores,
     Nodes nodes,
     StreamingService wal,
     Leadership leadership,
-    CoordConfig config) {
-
-  /// Creates the dependencies of a coordinator without standbys.
+    CoordConfig config,
+    ReplicationConnector peers) {
+  /// Creates the dependencies of a coordinator without standbys and without a network.
   public CoordinatorDeps(
       Environment runtime, Stores stores, Nodes nodes, StreamingService wal, CoordConfig config) {
-    this(runtime, stores, nodes, wal, Leadership.SOLE, config);
+    this(runtime, stores, nodes, wal, Leadership.SOLE, config, ReplicationConnector.NONE);
   }
 
   /// Injected threads, time, randomness and telemetry.

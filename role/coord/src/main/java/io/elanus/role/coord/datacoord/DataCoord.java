@@ -70,6 +70,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private final SegmentQueries queries;
   private final SegmentRetirement retirement;
   private final FlushReportHandler reports;
+  private final SegmentTransfer transfer;
   private final DataCoordConfig config;
   private volatile SegmentListener listener = (_, _) -> {};
   private volatile SegmentUsage usage = (_, _, _) -> false;
@@ -110,6 +111,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new SegmentRetirement(deps, indexing, compaction, gc, attachedListener, attachedUsage);
     this.reports =
         new FlushReportHandler(deps, indexing, compaction, gc, attachedListener, retirement);
+    this.transfer = new SegmentTransfer(deps, capturer, gc, indexing, () -> holds);
   }
 
   /// Connects the component that loads segments. Must be called before [#start].
@@ -255,6 +257,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       gc.discard(path);
     }
 
+    @Override
+    public boolean isPaused() {
+      return transfer.isCompactionPaused();
+    }
+
     /// The outcome is ignored, because the next check repeats the request.
     @Override
     public void requestFlush(CollectionMeta collection) {
@@ -269,6 +276,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   /// Drops the replaced segments of a collection that are no longer in use.
   public void onUsageChanged(CollectionId collection) {
     retirement.dropReplaced(collection);
+  }
+
+  /// Returns the operations through which replication exports and adopts segments.
+  public SegmentTransfer transfer() {
+    return transfer;
   }
 
   // Methods for ImportCoord.

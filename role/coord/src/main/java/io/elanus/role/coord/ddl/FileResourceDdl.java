@@ -149,7 +149,7 @@ final class FileResourceDdl {
   }
 
   private DdlPlan checkAdd(FileResourceMeta added) {
-    requireNoReplication();
+
     FileResourceMeta existing = catalog.fileResource(added.name());
     if (existing == null) {
       return DdlPlan.change(runner.route(new Message.AddFileResource(added)));
@@ -158,10 +158,6 @@ final class FileResourceDdl {
       return DdlPlan.NO_OP;
     }
     throw DbException.invalid("file resource " + added.name() + " already exists");
-  }
-
-  private void requireNoReplication() {
-    catalog.requireNoReplication("file resources are not supported yet in a replicated cluster");
   }
 
   private DdlPlan checkRemove(String name) {
@@ -199,7 +195,6 @@ final class FileResourceDdl {
     field
         .files()
         .forEach((name, content) -> {
-          requireNoReplication();
           FileResourceMeta resource = catalog.fileResource(name);
           if (resource == null || !resource.hasSameContentAs(content)) {
             throw DbException.invalid(

@@ -89,8 +89,12 @@ final class ImportDdl {
           DdlIdempotency.inCluster(MessageType.END_IMPORT),
           () ->
               DdlPlan.change(
-                  runner.route(
-                      new Message.EndImport(request.jobId(), collection, request.commit()))));
+                  request.commit() && catalog.replicationState().hasSecondaries()
+                      ? runner.route(
+                          new Message.CommitImport(request.jobId(), collection),
+                          require(collection))
+                      : runner.route(
+                          new Message.EndImport(request.jobId(), collection, request.commit()))));
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -123,7 +127,7 @@ final class ImportDdl {
   }
 
   private DdlPlan check(Import request, AtomicLong createdJobId) {
-    catalog.requireNoReplication("import in replicating cluster is not supported yet");
+
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     PartitionId partition = resolvePartition(meta, request.partition());
     return DdlPlan.change(

@@ -1,14 +1,20 @@
 package io.elanus.role.coord.ddl;
 
+import io.elanus.base.error.DbException;
 import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.replication.Replicator;
+import io.elanus.role.coord.replication.TopologyChecks;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.DdlRequest.AlterReplication;
+import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Changes the replication topology, including force promotion. See docs/internals/replication.md.
 ///
@@ -17,60 +23,83 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class ReplicationDdl {
+  private static final Logger log = LoggerFactory.getLogger(ReplicationDdl.class);
+
   private final Catalog catalog;
   private final DdlRunner runner;
-  private final ReplicationRules rules;
+  private final TopologyChecks checks;
   private final Tso tso;
 
-  ReplicationDdl(Catalog catalog, DdlRunner runner, ReplicationRules rules, Tso tso) {
+  ReplicationDdl(Catalog catalog, DdlRunner runner, Replicator replicator, Tso tso) {
     this.catalog = catalog;
     this.runner = runner;
-    this.rules = rules;
+    this.checks = replicator.checks();
     this.tso = tso;
   }
 
-  /// Applies a topology. One that is already in effect succeeds even on a secondary, so a client
-  /// can send the same request to all clusters and retry it.
+  /// Applies a topology. One that is already in effect succeeds on any cluster, and a secondary
+  /// waits for it to arrive, so a client can send the same request to all clusters and retry it.
   CompletableFuture<DdlResponse> alter(CallContext context, AlterReplication request) {
-    CompletableFuture<DdlResponse> response =
-        request.forcePromote()
-            ? tso.advanceIdsToNow().thenCompose(_ -> run(context, request))
-            : run(context, request);
+    CompletableFuture<DdlResponse> response;
+    if (request.forcePromote()) {
+      response = promote(context, request);
+    } else if (checks.isApplied(request.config(), /* forcePromote= */ false)) {
+      response = runner.noOpResponse(context);
+    } else if (catalog.replicationState().isPrimary()) {
+      response = change(context, request);
+    } else {
+      response =
+          checks
+              .awaitArrival(context, request.config())
+              .thenCompose(_ -> runner.noOpResponse(context));
+    }
     return response.exceptionallyCompose(failure ->
-        isAlreadyApplied(request)
+        checks.isApplied(request.config(), request.forcePromote())
             ? runner.noOpResponse(context)
             : CompletableFuture.failedFuture(failure));
   }
 
-  private CompletableFuture<DdlResponse> run(CallContext context, AlterReplication request) {
+  private CompletableFuture<DdlResponse> promote(CallContext context, AlterReplication request) {
+    return tso.advanceIdsToNow()
+        .thenCompose(_ ->
+            run(
+                context,
+                request,
+                () -> DdlPlan.change(runner.route(checks.promotion(request.config())))))
+        .thenApply(response -> {
+          log.atWarn()
+              .addKeyValue("formerPrimary", catalog.replicationState().promotedFrom())
+              .log("force promoted; writes that the former primary had not replicated are lost");
+          return response;
+        });
+  }
+
+  private CompletableFuture<DdlResponse> change(CallContext context, AlterReplication request) {
+    ReplicateConfig before = catalog.replication();
+    ReplicateConfig after = request.config().withTokensOf(before);
+    return checks
+        .prepare(context, after)
+        .thenCompose(_ -> tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null)))
+        .thenCompose(now ->
+            run(
+                context,
+                request,
+                () -> {
+                  if (!catalog.replication().equals(before)) {
+                    throw DbException.invalid("the topology was changed concurrently");
+                  }
+                  return DdlPlan.change(runner.route(checks.change(after, now.first())));
+                }))
+        .thenCompose(response -> checks.awaitLinks(context).thenApply(_ -> response));
+  }
+
+  private CompletableFuture<DdlResponse> run(
+      CallContext context, AlterReplication request, Supplier<DdlPlan> check) {
     return runner.run(
         context,
         request,
         DdlLocks.CLUSTER,
         DdlIdempotency.inCluster(MessageType.ALTER_REPLICATE_CONFIG),
-        () -> check(request));
-  }
-
-  private boolean isAlreadyApplied(AlterReplication request) {
-    ReplicateConfig current = catalog.replication();
-    return request.forcePromote()
-        ? current.links().isEmpty() && current.cluster(rules.localClusterId()) != null
-        : current.equals(request.config());
-  }
-
-  private DdlPlan check(AlterReplication request) {
-    ReplicateConfig before = catalog.replication();
-    if (request.forcePromote()) {
-      ReplicateConfig promoted = rules.promote(before, request.config());
-      return DdlPlan.change(
-          runner.route(new Message.AlterReplicateConfig(promoted, /* forcePromote= */ true)));
-    }
-    if (before.equals(request.config())) {
-      return DdlPlan.NO_OP;
-    }
-    rules.check(before, request.config());
-    return DdlPlan.change(
-        runner.route(
-            new Message.AlterReplicateConfig(request.config(), /* forcePromote= */ false)));
+        check);
   }
 }

@@ -14,7 +14,6 @@ import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.catalog.ProxyInvalidator;
 import io.elanus.role.coord.catalog.RbacDefaults;
 import io.elanus.role.coord.context.CatalogListener;
-import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
@@ -23,6 +22,7 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.load.ReplicaNodes;
+import io.elanus.role.coord.replication.Replicator;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
 import io.elanus.role.coord.tso.Tso;
@@ -65,7 +65,7 @@ public final class RootCoord {
     this.defaults = new RbacDefaults(deps.config(), this::newRootUser);
   }
 
-  public CatalogView catalog() {
+  public Catalog catalog() {
     return catalog;
   }
 
@@ -85,7 +85,7 @@ public final class RootCoord {
   public void register(AckCallbacks registry, Loop loop, RestoreJobs restores) {
     ProxyInvalidator proxies =
         new ProxyInvalidator(deps.nodes().proxies(), deps.runtime().threads(), loop);
-    CatalogCallbacks.register(registry, catalog, placer, proxies, listeners, restores);
+    CatalogCallbacks.register(registry, catalog, placer, proxies, listeners, restores, clusterId());
     startedServing
         .thenCompose(_ -> proxies.invalidateEverything())
         .thenRun(() -> proxyCachesInvalidated.complete(null));
@@ -102,7 +102,7 @@ public final class RootCoord {
   /// Loads the catalog. Must complete before the broadcaster recovers.
   public CompletableFuture<Void> load() {
     return catalog
-        .load(store, defaults)
+        .load(store, defaults, clusterId())
         .thenRun(() -> catalog.collections().forEach(placer::add))
         .thenRun(this::warnIfRootPasswordIsIgnored)
         .thenCompose(_ -> groups.load());
@@ -144,6 +144,7 @@ public final class RootCoord {
       DataCoord dataCoord,
       QueryCoord queryCoord,
       ImportCoord importCoord,
+      Replicator replicator,
       long maxCatalogBytes) {
     DdlRunner runner =
         new DdlRunner(
@@ -153,8 +154,7 @@ public final class RootCoord {
             new BroadcastRouter(pchannels),
             deps.runtime().threads(),
             maxCatalogBytes);
-    ReplicationDdl replication =
-        new ReplicationDdl(catalog, runner, new ReplicationRules(clusterId(), pchannels), tso);
+    ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
     RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
     return new CatalogServiceImpl(
         catalog,
@@ -185,9 +185,7 @@ public final class RootCoord {
 
   /// Returns the cluster's current replication role.
   public ClusterRole role() {
-    return catalog.replication().sourceOf(clusterId()) == null
-        ? ClusterRole.PRIMARY
-        : ClusterRole.SECONDARY;
+    return catalog.replicationState().isPrimary() ? ClusterRole.PRIMARY : ClusterRole.SECONDARY;
   }
 
   /// Enables or disables the catalog service. Enabling it for the first time invalidates all proxy

@@ -135,7 +135,7 @@ final class SnapshotDdl {
       throw CatalogErrors.collectionNotFound(request.database(), request.collection());
     }
     checkNameUnused(collection, request.name());
-    requireNoReplication();
+
     SnapshotMeta snapshot =
         new SnapshotMeta(
             /* id= */ 0,
@@ -165,10 +165,6 @@ final class SnapshotDdl {
               + limit
               + "; compact the collection first");
     }
-  }
-
-  private void requireNoReplication() {
-    catalog.requireNoReplication("snapshots are not supported yet in a replicated cluster");
   }
 
   private void checkNameUnused(CollectionMeta collection, String name) {
@@ -222,7 +218,7 @@ final class SnapshotDdl {
   private DdlPlan checkRestore(RestoreSnapshot request) {
     CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
     SnapshotMeta snapshot = require(catalog, collection, request.name());
-    requireNoReplication();
+
     return collections.restore(
         snapshot, /* exported= */ false, request.targetDatabase(), request.target());
   }
@@ -245,7 +241,6 @@ final class SnapshotDdl {
         DdlLocks.collectionName(request.targetDatabase(), request.target()),
         DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
         () -> {
-          requireNoReplication();
           return collections.restore(
               snapshot, /* exported= */ true, request.targetDatabase(), request.target());
         });

@@ -18,10 +18,12 @@ import io.elanus.role.coord.segment.SnapshotCapturer;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.Coalescer;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +85,12 @@ public final class GarbageCollector {
 
   /// The time, in nanoseconds, at which each unreferenced path was first seen.
   private final TreeMap<String, Long> orphans = new TreeMap<>();
+
+  /// The dropped collections whose files are being deleted right now.
+  private final TreeSet<CollectionId> deleting = new TreeSet<>();
+
+  /// The dropped collections that have been removed completely.
+  private final TreeSet<CollectionId> removed = new TreeSet<>();
 
   private final TreeSet<String> removedOrphans = new TreeSet<>();
   private Timers.@Nullable Cancellable scanTimer;
@@ -228,7 +236,8 @@ public final class GarbageCollector {
       pendingDeletion.remove(segment); // Dropping a snapshot triggers another pass.
       return;
     }
-    if (usage.isUsed(collection, meta.location().vchannel(), segment)) {
+    if (usage.isUsed(collection, meta.location().vchannel(), segment)
+        || holds.get().unsentSegments(collection).contains(segment)) {
       loop.schedule(config.dropTolerance(), () -> removeFiles(collection, segment));
       return;
     }
@@ -275,7 +284,9 @@ public final class GarbageCollector {
 
   /// Returns whether the delta log is no longer needed, disregarding snapshots.
   private boolean isObsolete(CollectionSegments state, DeltaLogMeta delta) {
-    if (holds.get().needsDelta(delta)
+    // An initial copy registers delta logs before the segments that they apply to.
+    if (catalog.replicationState().copyId() != 0
+        || holds.get().needsDelta(delta)
         || !state.checkpointTick(delta.vchannel()).isAtLeast(delta.maxTs())) {
       return false;
     }
@@ -315,18 +326,43 @@ public final class GarbageCollector {
   }
 
   private void removeCollection(CollectionId id) {
-    if (closed) {
+    if (closed || !dropping.contains(id) || removed.contains(id)) {
       return;
     }
     if (catalog.collection(id) != null) {
       dropping.remove(id); // The collection was still being created when its segments were found.
-      return;
+    } else if (isUsed(id)) {
+      loop.schedule(config.dropTolerance(), () -> removeCollection(id));
+    } else {
+      deleteCollection(id);
     }
-    for (SegmentRecord record : segments.of(id).records()) {
-      if (usage.isUsed(id, record.meta().location().vchannel(), record.id())) {
-        loop.schedule(config.dropTolerance(), () -> removeCollection(id));
-        return;
-      }
+  }
+
+  private boolean isUsed(CollectionId id) {
+    return capturer.isPinned(id)
+        || !holds.get().unsentSegments(id).isEmpty()
+        || segments.of(id).records().stream()
+            .anyMatch(record -> usage.isUsed(id, record.meta().location().vchannel(), record.id()));
+  }
+
+  /// Removes the remains of a dropped collection without the usual delay, so that a resync can
+  /// create it again with the same id.
+  ///
+  /// @return whether the id is free now; otherwise the caller must try again later
+  public boolean reclaim(CollectionId id) {
+    if (started && (removed.remove(id) || !dropping.contains(id))) {
+      dropping.remove(id);
+      return true;
+    }
+    if (started && !isUsed(id)) {
+      deleteCollection(id);
+    }
+    return false;
+  }
+
+  private void deleteCollection(CollectionId id) {
+    if (!deleting.add(id)) {
+      return;
     }
     delete(
         List.of(
@@ -343,7 +379,9 @@ public final class GarbageCollector {
                       return true;
                     }),
                 outcome -> {
+                  deleting.remove(id);
                   if (outcome instanceof CallOutcome.Success<Boolean>) {
+                    removed.add(id);
                     log.atInfo().addKeyValue("collection", id).log("dropped collection removed");
                   } else if (!closed) {
                     loop.schedule(RETRY_DELAY, () -> removeCollection(id));
@@ -432,6 +470,19 @@ public final class GarbageCollector {
     holds.get().writtenPaths().forEach(path -> referenced.add(ObjectPaths.asDirectory(path)));
     for (FileResourceMeta resource : catalog.fileResources()) {
       referenced.add(directoryOf(resource.contentPath(), FILE_RESOURCE_PATH_DEPTH));
+    }
+    for (CollectionMeta collection : catalog.collections()) {
+      // The files of a replicated snapshot have no records.
+      for (SnapshotMeta snapshot : catalog.snapshots(collection.id())) {
+        snapshot
+            .contents()
+            .segments()
+            .forEach(segment -> referenced.add(ObjectPaths.asDirectory(segment.path())));
+        snapshot
+            .contents()
+            .deltas()
+            .forEach(delta -> referenced.add(directoryOf(delta.path(), DATA_PATH_DEPTH)));
+      }
     }
     for (CollectionSegments state : segments.all()) {
       for (SegmentRecord record : state.records()) {

@@ -17,6 +17,7 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.role.coord.task.DataNodeSlots;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
@@ -31,9 +32,12 @@ import io.elanus.wire.service.CatalogService.ImportList;
 import io.elanus.wire.service.CatalogService.RestoreList;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.DataNodeService.StopImport;
+import io.elanus.wire.service.ReplicationRequest;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -43,7 +47,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +63,7 @@ import org.slf4j.LoggerFactory;
 public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private static final Logger log = LoggerFactory.getLogger(ImportCoord.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration EXPORT_POLL_INTERVAL = Duration.ofMillis(20);
 
   private final ImportDeps deps;
   private final ImportConfig config;
@@ -74,6 +81,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// The number of unfinished jobs plus that of admitted requests; see [#acquireAdmission].
   private final AtomicInteger unfinished = new AtomicInteger();
 
+  /// The jobs whose commit or abort has been broadcast. The first decision wins on every cluster.
+  private final Set<Long> decided = new ConcurrentSkipListSet<>();
+
+  /// The ids of the unfinished jobs.
+  private final Set<Long> active = new ConcurrentSkipListSet<>();
+
+  private volatile @Nullable ImportLog outcomes;
   private boolean started;
 
   /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
@@ -87,11 +101,19 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             context.tso(),
             dataCoord,
             queryCoord,
-            context.deps().nodes().dataNodes());
+            context.deps().nodes().dataNodes(),
+            (call, id, collection, outcome) ->
+                Objects.requireNonNull(outcomes)
+                    .publish(call, collection, outcome, () -> decided.contains(id)));
     this.config = config;
     this.retention = config.effectiveRetention(context.deps().config().broadcasts());
     this.slots = new DataNodeSlots(deps.loop(), deps.nodes());
     dataCoord.attach(new Holds());
+  }
+
+  /// Enables imports in a cluster with secondaries. Must be called before [#start].
+  public void attach(ImportLog importLog) {
+    outcomes = importLog;
   }
 
   public ImportConfig config() {
@@ -114,7 +136,15 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .thenCompose(_ -> store.readInFlightFiles())
         .thenCompose(files -> recover(files, ImportRun::recoverInFlightFile))
         .thenCompose(_ -> store.readEndRequests())
-        .thenCompose(requests -> recover(requests, ImportRun::recoverEndRequest));
+        .thenCompose(requests -> recoverDecisions(requests, ImportRun::recoverEndRequest))
+        .thenCompose(_ -> store.readCommits())
+        .thenCompose(commits -> recoverDecisions(commits, ImportRun::recoverCommit));
+  }
+
+  private <T> CompletableFuture<Void> recoverDecisions(
+      List<ImportJobStore.JobEntry<T>> entries, BiConsumer<ImportRun, T> apply) {
+    entries.forEach(entry -> decided.add(entry.jobId()));
+    return recover(entries, apply);
   }
 
   /// Applies each stored entry to its job, on the loop.
@@ -138,6 +168,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     persistedJobs.add(job.id());
     if (!job.phase().isFinished()) {
       unfinished.incrementAndGet();
+      active.add(job.id());
       if (job.source() != null && job.source().exported() == null) {
         restoring.put(job.id(), job.source().snapshotId());
       }
@@ -179,20 +210,25 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   // Broadcast callbacks.
 
-  /// Registers the ack callbacks of the Import and EndImport messages.
+  /// Registers the ack callbacks of the Import, EndImport and CommitImport messages.
   public void register(AckCallbacks registry) {
     registry
         .on(Message.Import.class, this::onImportAcked)
+        .on(Message.CommitImport.class, this::onCommitAcked)
         .on(Message.EndImport.class, (message, _) -> onEndImportAcked(message));
   }
 
   /// Persists the job, and assigns its timestamp before the client receives the job id. Runs on the
   /// broadcaster's loop.
   Effect onImportAcked(Message.Import message, AckedBroadcast acked) {
-    ImportJob job = ImportJob.pending(requestOf(message), /* source= */ null);
+    ImportJob job = ImportJob.pending(requestOf(message), /* source= */ null, isSecondary());
     Txn.Builder txn = Txn.builder();
     putIfNew(job, txn);
     return new Effect(txn, () -> onJobPersisted(job));
+  }
+
+  private boolean isSecondary() {
+    return !deps.catalog().replicationState().isPrimary();
   }
 
   private void putIfNew(ImportJob job, Txn.Builder txn) {
@@ -224,7 +260,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 deps.loop().wallMs(),
                 /* deadlineMs= */ 0),
             new ImportJob.SnapshotSource(
-                restore.source(), restore.snapshotId(), restore.snapshotName(), exported));
+                restore.source(), restore.snapshotId(), restore.snapshotName(), exported),
+            isSecondary());
     putIfNew(job, txn);
     return () -> onJobPersisted(job);
   }
@@ -237,18 +274,35 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Persists a commit or abort in the broadcast's final transaction, so that the next coordinator
   /// applies it if this one crashes.
   Effect onEndImportAcked(Message.EndImport message) {
+    if (decided.contains(message.jobId())) {
+      return Effect.none();
+    }
     Txn.Builder txn = Txn.builder();
     if (persistedJobs.contains(message.jobId())) {
       ImportJobStore.addEndRequest(message, txn::put);
     }
-    return new Effect(txn, () -> applyEnd(message));
+    return new Effect(txn, () -> decide(message.jobId(), run -> run.end(message)));
   }
 
-  private CompletableFuture<Void> applyEnd(Message.EndImport message) {
+  private Effect onCommitAcked(Message.CommitImport message, AckedBroadcast acked) {
+    if (decided.contains(message.jobId()) || !persistedJobs.contains(message.jobId())) {
+      return Effect.none();
+    }
+    Txn.Builder txn = Txn.builder();
+    ImportJobStore.addCommit(message.jobId(), new ImportJobStore.Commit(acked.copies()), txn::put);
+    return new Effect(txn, () -> decide(message.jobId(), run -> run.commitAt(acked.copies())));
+  }
+
+  private CompletableFuture<Void> decide(
+      long jobId, Function<ImportRun, CompletableFuture<Void>> apply) {
     return deps.loop()
         .submit(() -> {
-          ImportRun run = runs.get(message.jobId());
-          return run == null ? CompletableFuture.completedFuture(null) : run.end(message.commit());
+          ImportRun run = runs.get(jobId);
+          if (run == null) {
+            return CompletableFuture.completedFuture(null);
+          }
+          decided.add(jobId);
+          return apply.apply(run);
         });
   }
 
@@ -288,6 +342,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   // Job completion and expiry.
 
   private void onJobFinished(ImportRun run) {
+    if (!active.remove(run.job().id())) {
+      return; // A resync has discarded the job.
+    }
     unfinished.decrementAndGet();
     restoring.remove(run.job().id());
     // Registered segments belong to the collection and must not be deleted.
@@ -314,14 +371,120 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   private void scheduleExpiry(ImportRun run) {
-    deps.loop().schedule(retention, () -> expire(run.job().id()));
+    deps.loop().schedule(retention, () -> expire(run));
   }
 
-  private void expire(long id) {
+  private void expire(ImportRun run) {
+    if (isUnsent(run)) {
+      scheduleExpiry(run);
+    } else if (run.equals(runs.get(run.job().id()))) {
+      // Best effort: a record that remains expires again after the next start.
+      forget(run);
+    }
+  }
+
+  private CompletableFuture<Void> forget(ImportRun run) {
+    long id = run.job().id();
+    run.close();
     runs.remove(id);
     persistedJobs.remove(id);
-    // Best effort: a record that remains expires again after the next start.
-    deps.store().delete(id);
+    decided.remove(id);
+    restoring.remove(id);
+    if (active.remove(id)) {
+      unfinished.decrementAndGet();
+    }
+    return deps.store().delete(id);
+  }
+
+  private boolean isUnsent(ImportRun run) {
+    ImportLog known = outcomes;
+    return known != null && !run.job().replicated() && known.isUnsent(run.job().commit());
+  }
+
+  // Replication.
+
+  /// The record `job` as JSON, and the results for its `files`.
+  public record Export(String job, List<ReplicationRequest.StagedFile> files) {}
+
+  /// Returns the results of a job whose CommitImport message is in the log, once its segments no
+  /// longer change. They have no files if the job has failed. Fails with SERVICE_UNAVAILABLE if the
+  /// job is still committing after `maxWait`.
+  public CompletableFuture<Export> export(long jobId, Duration maxWait) {
+    return deps.loop()
+        .poll(EXPORT_POLL_INTERVAL, maxWait, () -> isSettled(runs.get(jobId)))
+        .thenApply(settled -> {
+          if (!settled) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE, "import job " + jobId + " is still committing");
+          }
+          ImportRun run = runs.get(jobId);
+          if (run == null || run.job().phase() == ImportPhase.FAILED) {
+            return new Export("", List.of());
+          }
+          return new Export(
+              new String(WireJson.write(run.job()), StandardCharsets.UTF_8),
+              run.writtenFiles().stream()
+                  .map(file ->
+                      new ReplicationRequest.StagedFile(
+                          file.index(), file.sizeBytes(), file.rows(), file.segments()))
+                  .toList());
+        });
+  }
+
+  private static boolean isSettled(@Nullable ImportRun run) {
+    return run == null
+        || run.job().phase().isFinished()
+        || run.job().phase() == ImportPhase.INDEX_BUILDING;
+  }
+
+  /// Stores a result that the primary cluster has uploaded. Creates the job if it began before the
+  /// initial copy. Fails with SERVICE_UNAVAILABLE until the job's collection is in the catalog.
+  public CompletableFuture<Void> stage(String json, ReplicationRequest.StagedFile file) {
+    ImportJob remote = WireJson.read(json.getBytes(StandardCharsets.UTF_8), ImportJob.class);
+    ImportJob job = ImportJob.pending(remote.request(), remote.source(), /* replicated= */ true);
+    if (file.index() < 0 || file.index() >= job.fileCount()) {
+      throw DbException.outOfRange("file index", file.index(), 0, job.fileCount() - 1);
+    }
+    if (deps.catalog().collection(job.request().target().collectionId()) == null) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_UNAVAILABLE,
+          "the collection of import job " + job.id() + " is being created");
+    }
+    ImportedFile staged =
+        new ImportedFile(
+            file.index(), file.sizeBytes(), file.rows(), /* written= */ true, file.segments());
+    // Assigning the timestamp persists a job that is new.
+    return onJobPersisted(job)
+        .thenCompose(_ ->
+            deps.loop()
+                .submit(() -> find(job.id(), "job " + job.id() + " not found").stage(staged)));
+  }
+
+  /// Deletes all jobs, because a resync replaces the data that they refer to.
+  public CompletableFuture<Void> forgetAll() {
+    return deps.loop()
+        .submit(() -> {
+          CompletableFuture<Void> deleted = CompletableFuture.completedFuture(null);
+          for (ImportRun run : List.copyOf(runs.values())) {
+            deleted = deleted.thenCompose(_ -> deps.loop().submit(() -> forget(run)));
+          }
+          return deleted;
+        });
+  }
+
+  /// Returns the ids of the jobs that have been neither committed nor aborted.
+  public List<Long> undecidedJobs() {
+    return active.stream().filter(id -> !decided.contains(id)).toList();
+  }
+
+  @Override
+  public void replicationChanged() {
+    deps.loop()
+        .post(() -> {
+          if (started) {
+            List.copyOf(runs.values()).forEach(ImportRun::step);
+          }
+        });
   }
 
   /// Protects the data of unfinished jobs.
@@ -357,6 +520,22 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         run.unreadySegments().stream().map(SegmentMeta::id).forEach(unready::add);
       }
       return unready;
+    }
+
+    @Override
+    public Set<SegmentId> unsentSegments(CollectionId collection) {
+      TreeSet<SegmentId> unsent = new TreeSet<>();
+      for (ImportRun run : runs.values()) {
+        if (run.collection().equals(collection) && isUnsent(run)) {
+          run.segments().stream().map(SegmentMeta::id).forEach(unsent::add);
+        }
+      }
+      return unsent;
+    }
+
+    @Override
+    public boolean isRegistering() {
+      return runs.values().stream().anyMatch(ImportRun::isRegistering);
     }
   }
 

@@ -4,9 +4,13 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.TsoService;
+import java.util.concurrent.CompletableFuture;
 
 /// The dependencies that all import jobs share.
 ///
@@ -18,4 +22,12 @@ record ImportDeps(
     TsoService tso,
     DataCoord dataCoord,
     QueryCoord queryCoord,
-    ServiceRegistry<DataNodeService> nodes) {}
+    ServiceRegistry<DataNodeService> nodes,
+    Outcomes outcomes) {
+  /// Publishes the outcome of a job of a replicated cluster; see [ImportLog#publish].
+  @FunctionalInterface
+  interface Outcomes {
+    CompletableFuture<?> publish(
+        CallContext context, long jobId, CollectionMeta collection, Message.Broadcast outcome);
+  }
+}

@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.meta.CollectionMeta;
@@ -23,7 +24,9 @@ import io.elanus.wire.service.DataNodeService.StampSegments;
 import io.elanus.wire.service.TsoService.AllocId;
 import io.elanus.wire.service.TsoService.IdRange;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -129,7 +132,7 @@ final class ImportFileScheduler {
   /// Starts applying the commit timestamp to the remaining files, and returns whether all have it.
   boolean ensureStamped(CollectionMeta collection) {
     return ensure(
-        index -> progress.isStamped(index, job.get().ts()), index -> stamp(collection, index));
+        index -> progress.unstamped(index, job.get()).isEmpty(), index -> stamp(collection, index));
   }
 
   /// Starts a task for each file that is neither done nor in flight, and returns whether all are
@@ -250,14 +253,28 @@ final class ImportFileScheduler {
     }
   }
 
+  /// Stamps the segments of a file that share a timestamp. [#ensureStamped] continues with the
+  /// rest.
   private void stamp(CollectionMeta collection, int index) {
+    List<SegmentMeta> unstamped = progress.unstamped(index, job.get());
+    HybridTs ts = job.get().timestampOf(unstamped.getFirst());
     StampSegments request =
-        new StampSegments(collection, progress.file(index).segments(), job.get().ts());
+        new StampSegments(
+            collection,
+            unstamped.stream()
+                .filter(segment -> job.get().timestampOf(segment).equals(ts))
+                .toList(),
+            ts);
     submit(
         "commit " + nameOf(index),
         index,
         (node, context) -> node.stampSegments(context, request),
-        (FileImported result) -> persist(progress.file(index).withSegments(result.segments())));
+        (FileImported result) -> {
+          Map<SegmentId, SegmentMeta> segments = new LinkedHashMap<>();
+          progress.file(index).segments().forEach(segment -> segments.put(segment.id(), segment));
+          result.segments().forEach(segment -> segments.put(segment.id(), segment));
+          persist(progress.file(index).withSegments(List.copyOf(segments.values())));
+        });
   }
 
   private <T> void submit(String description, int index, NodeCall<T> call, Consumer<T> onSuccess) {

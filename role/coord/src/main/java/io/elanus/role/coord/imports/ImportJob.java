@@ -4,11 +4,14 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataNodeService.FileUnit;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// @param reason the cause of the failure, or an empty string
 /// @param finishedMs the end time in epoch milliseconds; 0 while the job runs
 /// @param source the snapshot to restore, whose segments count as files; null for a file import
+/// @param replicated whether the job runs in the primary cluster, which sends its segments
+/// @param commit the copies of the job's CommitImport message, whose ticks replace `ts`; empty if
+///   it was not committed through the WAL
 record ImportJob(
     @JsonProperty("order") Request request,
     ImportPhase phase,
@@ -29,7 +35,12 @@ record ImportJob(
     int registered,
     String reason,
     long finishedMs,
-    @Nullable SnapshotSource source) {
+    @Nullable SnapshotSource source,
+    boolean replicated,
+    List<AckedBroadcast.Copy> commit) {
+  ImportJob {
+    commit = commit == null ? List.of() : List.copyOf(commit); // Earlier builds omit it.
+  }
 
   /// The snapshot that a job restores.
   ///
@@ -60,7 +71,7 @@ record ImportJob(
     return "false".equalsIgnoreCase(request.options().get(ImportRequestValidator.AUTO_COMMIT));
   }
 
-  static ImportJob pending(Request request, @Nullable SnapshotSource source) {
+  static ImportJob pending(Request request, @Nullable SnapshotSource source, boolean replicated) {
     return new ImportJob(
         request,
         ImportPhase.PENDING,
@@ -68,7 +79,9 @@ record ImportJob(
         /* registered= */ 0,
         /* reason= */ "",
         /* finishedMs= */ 0,
-        source);
+        source,
+        replicated,
+        List.of());
   }
 
   long id() {
@@ -109,18 +122,46 @@ record ImportJob(
   }
 
   ImportJob withTimestamp(HybridTs newTs) {
-    return new ImportJob(request, phase, newTs, registered, reason, finishedMs, source);
+    return new ImportJob(
+        request, phase, newTs, registered, reason, finishedMs, source, replicated, commit);
   }
 
   ImportJob withPhase(ImportPhase next) {
-    return new ImportJob(request, next, ts, registered, reason, finishedMs, source);
+    return new ImportJob(
+        request, next, ts, registered, reason, finishedMs, source, replicated, commit);
   }
 
   ImportJob withRegistered(int count) {
-    return new ImportJob(request, phase, ts, count, reason, finishedMs, source);
+    return new ImportJob(request, phase, ts, count, reason, finishedMs, source, replicated, commit);
   }
 
   ImportJob finished(ImportPhase terminalPhase, String failReason, long nowMs) {
-    return new ImportJob(request, terminalPhase, ts, registered, failReason, nowMs, source);
+    return new ImportJob(
+        request, terminalPhase, ts, registered, failReason, nowMs, source, replicated, commit);
+  }
+
+  /// Returns the job in the phase COMMITTING, with the ticks of `copies`.
+  ImportJob committedAt(List<AckedBroadcast.Copy> copies) {
+    HybridTs earliest = Collections.min(copies.stream().map(AckedBroadcast.Copy::tick).toList());
+    return new ImportJob(
+        request,
+        ImportPhase.COMMITTING,
+        earliest,
+        registered,
+        reason,
+        finishedMs,
+        source,
+        replicated,
+        copies);
+  }
+
+  /// Returns the timestamp that the rows of `segment` must have.
+  HybridTs timestampOf(SegmentMeta segment) {
+    for (AckedBroadcast.Copy copy : commit) {
+      if (copy.vchannel().equals(segment.location().vchannel())) {
+        return copy.tick();
+      }
+    }
+    return ts;
   }
 }

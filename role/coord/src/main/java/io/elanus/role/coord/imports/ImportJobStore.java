@@ -1,6 +1,7 @@
 package io.elanus.role.coord.imports;
 
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
@@ -24,9 +25,13 @@ final class ImportJobStore {
   private static final String FILES = "import/file/";
   private static final String IN_FLIGHT = "import/begun/";
   private static final String END_REQUESTS = "import/end/";
+  private static final String COMMITS = "import/commit/";
 
   /// A stored value and the job that it belongs to.
   record JobEntry<T>(long jobId, T value) {}
+
+  /// The `copies` of the CommitImport message of a job.
+  record Commit(List<AckedBroadcast.Copy> copies) {}
 
   private final FencedStore store;
 
@@ -97,6 +102,7 @@ final class ImportJobStore {
         Txn.builder()
             .delete(key(JOBS, jobId))
             .delete(key(END_REQUESTS, jobId))
+            .delete(key(COMMITS, jobId))
             .deletePrefix(key(FILES, jobId) + "/")
             .deletePrefix(key(IN_FLIGHT, jobId) + "/"));
   }
@@ -112,5 +118,13 @@ final class ImportJobStore {
   /// Parses the job id from a key that starts with `import/<kind>/<job>`.
   private static long jobIdOf(String key) {
     return Long.parseLong(key.split("/", 4)[2]);
+  }
+
+  CompletableFuture<List<JobEntry<Commit>>> readCommits() {
+    return read(COMMITS, Commit.class);
+  }
+
+  static void addCommit(long jobId, Commit commit, BiConsumer<String, byte[]> txn) {
+    txn.accept(key(COMMITS, jobId), WireJson.write(commit));
   }
 }

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SegmentMeta;
@@ -34,9 +33,16 @@ final class ImportProgress {
     return file(index).written();
   }
 
-  /// Returns whether all segments of a written file carry the timestamp `ts`.
-  boolean isStamped(int index, HybridTs ts) {
-    return file(index).segments().stream().allMatch(segment -> segment.stats().maxTs().equals(ts));
+  /// Returns the segments of a file whose rows lack the commit timestamp of `job`.
+  List<SegmentMeta> unstamped(int index, ImportJob job) {
+    return file(index).segments().stream()
+        .filter(segment -> !segment.stats().maxTs().equals(job.timestampOf(segment)))
+        .toList();
+  }
+
+  /// Returns the results of the files that have been written.
+  List<ImportedFile> written() {
+    return files.values().stream().filter(ImportedFile::written).toList();
   }
 
   /// Returns the segments written so far, in file order, which is stable across restarts.

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.task.CallOutcome;
@@ -12,6 +13,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
@@ -29,6 +31,9 @@ import org.slf4j.LoggerFactory;
 ///
 /// A *manual* job has `auto_commit=false` and waits for the client to commit or abort it.
 ///
+/// In a cluster with secondaries, a job commits and fails through the WAL ([ImportLog]). Its
+/// *replicated* counterpart on a secondary only collects the primary's segments until then.
+///
 /// Each step is durable before the next begins, so a restart resumes after the last one. Output of
 /// an interrupted step is left unreferenced. [ImportFileScheduler] does the per-file work.
 ///
@@ -37,6 +42,7 @@ final class ImportRun {
   private static final Logger log = LoggerFactory.getLogger(ImportRun.class);
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration STORE_RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(1);
 
   /// The failure reason of an aborted job. It is stored and compared, so it must not change.
   private static final String ABORTED = "aborted by user";
@@ -55,7 +61,12 @@ final class ImportRun {
   private @Nullable CompletableFuture<Void> pendingSave;
 
   private boolean commitRequested;
-  private boolean abortRequested;
+  private @Nullable String abortReason;
+
+  /// The copies of the job's CommitImport message, once its callback has run.
+  private @Nullable List<AckedBroadcast.Copy> commitCopies;
+
+  private boolean publishing;
   private boolean registrationStarted;
   private boolean allSegmentsReady;
   private boolean closed;
@@ -90,14 +101,40 @@ final class ImportRun {
   /// Recovers a commit or abort that a previous coordinator accepted but may not have applied.
   void recoverEndRequest(Message.EndImport request) {
     commitRequested = request.commit();
-    abortRequested = !request.commit();
+    abortReason = request.commit() ? null : reasonOf(request);
+  }
+
+  private static String reasonOf(Message.EndImport abort) {
+    return Objects.requireNonNullElse(abort.reason(), ABORTED);
+  }
+
+  /// Recovers a commit through the WAL that may not have been applied.
+  void recoverCommit(ImportJobStore.Commit commit) {
+    commitCopies = commit.copies();
   }
 
   /// Returns whether new deletes may apply to the job's rows. The rows of a manual job take the
   /// commit timestamp, so deletes before the commit never do.
   boolean needsDeltaLogs() {
     return !job.phase().isFinished()
-        && (!job.needsExplicitCommit() || commitRequested || job.isCommitted());
+        && (!job.needsExplicitCommit()
+            || commitRequested
+            || job.isCommitted()
+            || isCommittedByLog());
+  }
+
+  /// Such a job's timestamps exist before this coordinator learns of them.
+  private boolean isCommittedByLog() {
+    return job.replicated()
+        || commitCopies != null
+        || deps.catalog().replicationState().hasSecondaries();
+  }
+
+  /// Returns whether the job's rows have their final timestamps but are not all registered.
+  boolean isRegistering() {
+    return !job.phase().isFinished()
+        && job.phase() != ImportPhase.INDEX_BUILDING
+        && (commitRequested || commitCopies != null || registrationStarted || job.isCommitted());
   }
 
   void close() {
@@ -150,9 +187,7 @@ final class ImportRun {
       finish(ImportPhase.FAILED, "the collection was dropped");
       return;
     }
-    String failure = checkForFailure(collection);
-    if (failure != null) {
-      finish(ImportPhase.FAILED, failure);
+    if (!job.isCommitted() && !registrationStarted && stepBeforeCommit(collection)) {
       return;
     }
     switch (job.phase()) {
@@ -166,6 +201,8 @@ final class ImportRun {
         if (files.ensureWritten(collection)) {
           if (job.needsExplicitCommit()) {
             save(job.withPhase(ImportPhase.UNCOMMITTED));
+          } else if (!registrationStarted && !job.isCommitted() && isCommittedByLog()) {
+            publish(collection, new Message.CommitImport(job.id(), collection.id()));
           } else {
             registerSegments();
           }
@@ -186,12 +223,56 @@ final class ImportRun {
     }
   }
 
-  /// Returns why the job must fail, or null if it can continue, and arms the timer for its
-  /// deadline. Once the job is committed or rows may be live, none of these reasons applies.
-  private @Nullable String checkForFailure(CollectionMeta collection) {
-    if (registrationStarted || job.isCommitted()) {
-      return null;
+  /// Applies a decision about a job that is not committed yet. Returns whether the job must not
+  /// continue with its current phase.
+  private boolean stepBeforeCommit(CollectionMeta collection) {
+    ReplicationState replication = deps.catalog().replicationState();
+    if (abortReason != null) {
+      finish(ImportPhase.FAILED, abortReason);
+    } else if (commitCopies != null && progress.written().size() == job.fileCount()) {
+      save(job.committedAt(commitCopies));
+    } else if (job.replicated() && (commitCopies != null || replication.isPrimary())) {
+      finish(
+          ImportPhase.FAILED, "the former primary cluster did not commit the job; submit it again");
+    } else if (!job.replicated() && !publishing) {
+      String failure = checkForFailure(collection);
+      if (failure == null) {
+        return false;
+      }
+      if (replication.hasSecondaries()) {
+        publish(
+            collection,
+            new Message.EndImport(job.id(), collection.id(), /* commit= */ false, failure));
+      } else {
+        finish(ImportPhase.FAILED, failure);
+      }
     }
+    return true;
+  }
+
+  /// Broadcasts the job's outcome, whose callback continues the job.
+  private void publish(CollectionMeta collection, Message.Broadcast outcome) {
+    publishing = true;
+    deps.loop()
+        .call(
+            "end import " + job.id(),
+            PUBLISH_TIMEOUT,
+            context ->
+                deps.outcomes()
+                    .publish(context, job.id(), collection, outcome)
+                    .thenApply(_ -> true),
+            _ -> {
+              publishing = false;
+              if (!closed && !job.isCommitted() && !job.phase().isFinished()) {
+                scheduleStep(STORE_RETRY_DELAY);
+              }
+            });
+  }
+
+  /// Returns why the job must fail, or null if it can continue, and arms the timer for its
+  /// deadline.
+  private @Nullable String checkForFailure(CollectionMeta collection) {
+
     if (job.source() != null && job.snapshot(deps.catalog()) == null) {
       return "the snapshot was dropped";
     }
@@ -199,7 +280,7 @@ final class ImportRun {
     if (hasExplicitPartition && collection.partition(job.request().partitionId()) == null) {
       return "the partition was dropped";
     }
-    String failure = abortRequested ? ABORTED : files.failure();
+    String failure = files.failure();
     long deadlineMs = job.request().deadlineMs();
     if (deadlineMs > 0 && failure == null) {
       long remainingMs = deadlineMs - deps.loop().wallMs();
@@ -257,17 +338,47 @@ final class ImportRun {
 
   /// Commits or aborts the job, unless its phase does not allow that. The future completes once the
   /// new phase is durable.
-  CompletableFuture<Void> end(boolean commit) {
+  CompletableFuture<Void> end(Message.EndImport request) {
+    boolean commit = request.commit();
     if (pendingSave != null && !job.phase().isFinished()) {
-      return pendingSave.thenCompose(_ -> end(commit));
+      return pendingSave.thenCompose(_ -> end(request));
     }
     if (commit && job.phase() == ImportPhase.UNCOMMITTED) {
       return commit();
     }
     if (!commit && !job.phase().isFinished() && !job.isCommitted()) {
-      return finish(ImportPhase.FAILED, ABORTED);
+      abortReason = reasonOf(request);
+      return finish(ImportPhase.FAILED, abortReason);
     }
     return CompletableFuture.completedFuture(null);
+  }
+
+  /// Applies a CommitImport message. The future completes once no write of the job is in flight.
+  CompletableFuture<Void> commitAt(List<AckedBroadcast.Copy> copies) {
+    commitCopies = copies;
+    step();
+    return pendingSave == null ? CompletableFuture.completedFuture(null) : pendingSave;
+  }
+
+  /// Persists a result that the primary cluster has sent, unless the job has moved on.
+  CompletableFuture<Void> stage(ImportedFile file) {
+    if (commitCopies != null || job.isCommitted() || job.phase().isFinished()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return deps.store()
+        .putFile(job.id(), file)
+        .thenCompose(_ ->
+            deps.loop()
+                .submit(() -> {
+                  if (commitCopies == null) {
+                    progress.put(file);
+                  }
+                  return CompletableFuture.completedFuture(null);
+                }));
+  }
+
+  List<ImportedFile> writtenFiles() {
+    return progress.written();
   }
 
   /// Gives the job a new timestamp, so that earlier deletes do not apply to its rows.

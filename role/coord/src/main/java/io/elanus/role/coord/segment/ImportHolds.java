@@ -1,5 +1,6 @@
 package io.elanus.role.coord.segment;
 
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.wire.meta.DeltaLogMeta;
 import java.util.Set;
@@ -35,4 +36,14 @@ public interface ImportHolds {
   /// Returns the segments that must neither enter a view nor be compacted until all segments of
   /// their import are indexed and loaded.
   Set<SegmentId> unreadySegments();
+
+  /// Returns the imported segments of a collection that a secondary cluster has yet to receive.
+  default Set<SegmentId> unsentSegments(CollectionId collection) {
+    return Set.of();
+  }
+
+  /// Returns whether a job has been committed but has not registered all its segments.
+  default boolean isRegistering() {
+    return false;
+  }
 }

@@ -3,7 +3,9 @@ package io.elanus.role.coord.segment;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.task.DataLoop;
@@ -14,11 +16,15 @@ import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Determines the segments and delta logs of a snapshot, and tracks which of them snapshots
@@ -45,6 +51,7 @@ public final class SnapshotCapturer {
   private final SegmentSealer sealer;
   private final Supplier<Set<SegmentId>> unready;
   private final TreeMap<Long, Capture> held = new TreeMap<>();
+  private final TreeMap<CollectionId, List<SnapshotMeta.Contents>> pinned = new TreeMap<>();
   private long lastCaptureId;
 
   private record Capture(CollectionId collection, SnapshotMeta.Contents contents) {}
@@ -152,8 +159,50 @@ public final class SnapshotCapturer {
     return contents;
   }
 
+  /// Selects the files that precede a sync point, and protects them until [#unpin], even if the
+  /// collection is dropped. The point must be flushed, and no compaction may have crossed it.
+  ///
+  /// @param ticks the time tick of the sync point on each PChannel
+  public SnapshotMeta.Contents pin(CollectionMeta collection, Map<PChannel, HybridTs> ticks) {
+    CollectionSegments state = segments.of(collection.id());
+    Function<VChannel, HybridTs> tickOf =
+        vchannel -> Objects.requireNonNull(ticks.get(vchannel.pchannel()));
+    List<SegmentMeta> before = new ArrayList<>();
+    for (SegmentRecord record : state.live()) {
+      SegmentMeta meta = record.meta();
+      VChannel vchannel = meta.location().vchannel();
+      if (tickOf.apply(vchannel).isAtLeast(meta.stats().minTs())
+          && meta.stats().maxTs().isAfter(state.truncationTick(vchannel))
+          && collection.partition(meta.location().partitionId()) != null) {
+        before.add(meta.withIndexes(List.of()));
+      }
+    }
+    List<DeltaLogMeta> deltas =
+        state.deltas().stream()
+            .filter(delta -> tickOf.apply(delta.vchannel()).isAtLeast(delta.minTs()))
+            .filter(delta ->
+                before.stream()
+                    .anyMatch(segment -> CollectionSegments.mayDeleteFrom(delta, segment)))
+            .toList();
+    SnapshotMeta.Contents contents =
+        new SnapshotMeta.Contents(Collections.max(ticks.values()), before, deltas);
+    pinned.computeIfAbsent(collection.id(), _ -> new ArrayList<>()).add(contents);
+    return contents;
+  }
+
+  /// Undoes one [#pin].
+  public void unpin(CollectionId collection, SnapshotMeta.Contents contents) {
+    pinned.computeIfPresent(
+        collection, (_, all) -> all.remove(contents) && all.isEmpty() ? null : all);
+  }
+
+  /// Returns whether [#pin] protects files of the collection.
+  public boolean isPinned(CollectionId collection) {
+    return pinned.containsKey(collection);
+  }
+
   private List<SnapshotMeta.Contents> retainedContents(CollectionId collection) {
-    List<SnapshotMeta.Contents> all = new ArrayList<>();
+    List<SnapshotMeta.Contents> all = new ArrayList<>(pinned.getOrDefault(collection, List.of()));
     catalog.snapshots(collection).forEach(snapshot -> all.add(snapshot.contents()));
     held.values().stream()
         .filter(capture -> capture.collection().equals(collection))

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -183,8 +184,12 @@ public final class DataLoop {
 
   /// Runs a blocking task off the loop, and `callback` on it.
   public <T> void runBlocking(Supplier<T> task, Consumer<CallOutcome<T>> callback) {
+    whenComplete(blocking(task), callback);
+  }
+
+  /// Runs `task` on a thread that may block. The future does not complete on the loop.
+  public <T> CompletableFuture<T> blocking(Supplier<T> task) {
     CompletableFuture<T> future = new CompletableFuture<>();
-    whenComplete(future, callback);
     try {
       blocking.execute(() -> {
         try {
@@ -195,6 +200,31 @@ public final class DataLoop {
       });
     } catch (RejectedExecutionException e) {
       future.completeExceptionally(e);
+    }
+    return future;
+  }
+
+  /// Tests `condition` on the loop at each `interval`. The future completes on the loop: with true
+  /// as soon as the condition holds, or with false after `maxWait`.
+  public CompletableFuture<Boolean> poll(
+      Duration interval, Duration maxWait, BooleanSupplier condition) {
+    CompletableFuture<Boolean> met = new CompletableFuture<>();
+    Deadline deadline = Deadline.after(clock, maxWait);
+    post(() -> poll(interval, deadline, condition, met));
+    return met;
+  }
+
+  private void poll(
+      Duration interval,
+      Deadline deadline,
+      BooleanSupplier condition,
+      CompletableFuture<Boolean> met) {
+    if (condition.getAsBoolean()) {
+      met.complete(true);
+    } else if (deadline.hasPassed(clock)) {
+      met.complete(false);
+    } else {
+      schedule(interval, () -> poll(interval, deadline, condition, met));
     }
   }
 

@@ -238,11 +238,18 @@ public final class Tso implements TsoService, AutoCloseable {
         context.deadline(), threads, LoopTimeouts.unlessClosed(loop), ids);
   }
 
+  /// Makes all later timestamps exceed `ts`, a timestamp of another cluster whose data is adopted.
+  public CompletableFuture<Void> advanceTo(HybridTs ts) {
+    return timestampBound
+        .extend(ts.value() + 1)
+        .thenRun(() -> lastTimestamp.accumulateAndGet(ts.value(), Math::max));
+  }
+
   /// Advances the next id to the current hybrid timestamp before data of another cluster is
   /// adopted. That exceeds the other cluster's ids, because ids are consumed more slowly than
   /// timestamps advance.
   public CompletableFuture<Void> advanceIdsToNow() {
-    long from = now();
+    long from = Math.max(now(), lastTimestamp.get());
     return idBound.extend(from + 1).thenRun(() -> nextId.accumulateAndGet(from, Math::max));
   }
 

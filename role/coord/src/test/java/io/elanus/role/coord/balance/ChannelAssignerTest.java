@@ -23,6 +23,21 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResponse;
+import io.elanus.wire.service.StreamingService.ChannelOpened;
+import io.elanus.wire.service.StreamingService.CloseChannel;
+import io.elanus.wire.service.StreamingService.FindOpenChannels;
+import io.elanus.wire.service.StreamingService.ForgetBroadcast;
+import io.elanus.wire.service.StreamingService.LogBatch;
+import io.elanus.wire.service.StreamingService.LogState;
+import io.elanus.wire.service.StreamingService.OpenChannel;
+import io.elanus.wire.service.StreamingService.OpenChannels;
+import io.elanus.wire.service.StreamingService.PollLog;
+import io.elanus.wire.service.StreamingService.ReadLog;
+import io.elanus.wire.service.StreamingService.ReplicateEntries;
+import io.elanus.wire.service.StreamingService.ServedChannel;
+import io.elanus.wire.service.StreamingService.UnlockKeys;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,6 +68,21 @@ class ChannelAssignerTest {
 
   /// A StreamingNode. While it is frozen, calls queue up.
   private final class Node implements StreamingService {
+    @Override
+    public CompletableFuture<LogState> pollLog(CallContext context, PollLog request) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<LogBatch> readLog(CallContext context, ReadLog request) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<Done> replicate(CallContext context, ReplicateEntries request) {
+      throw new UnsupportedOperationException();
+    }
+
     final NodeId id = new NodeId(nodes.size() + 1);
     final Map<PChannel, Long> served = new TreeMap<>();
     final List<Runnable> queued = new ArrayList<>();

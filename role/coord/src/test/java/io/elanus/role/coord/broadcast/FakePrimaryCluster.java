@@ -75,7 +75,13 @@ final class FakePrimaryCluster {
   private WalMessage copy(VChannel target, BroadcastHeader header, BroadcastMessage message) {
     ReplicateHeader origin =
         new ReplicateHeader(
-            "p", target, new MessageId(++lastTick), MessageId.NONE, new HybridTs(lastTick));
+            "p",
+            target,
+            new MessageId(++lastTick),
+            MessageId.NONE,
+            new HybridTs(lastTick),
+            HybridTs.ZERO,
+            /* epoch= */ 1);
     return new WalMessage(
         new MessageHeader(
             target,

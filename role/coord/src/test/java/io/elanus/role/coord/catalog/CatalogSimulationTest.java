@@ -178,7 +178,8 @@ class CatalogSimulationTest {
       stored
           .load(
               new FencedStore(fixture.backingStore),
-              new RbacDefaults(CoordConfig.DEFAULT, () -> new UserMeta("nobody", "", "")))
+              new RbacDefaults(CoordConfig.DEFAULT, () -> new UserMeta("nobody", "", "")),
+              /* clusterId= */ "by-dev")
           .join();
       assertThat(catalog.collections()).isEqualTo(stored.collections());
       assertThat(catalog.loads()).isEqualTo(stored.loads());

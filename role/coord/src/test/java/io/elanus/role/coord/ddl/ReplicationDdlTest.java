@@ -3,13 +3,16 @@ package io.elanus.role.coord.ddl;
 import static io.elanus.role.coord.fixture.CoordinatorFixture.CONTEXT;
 import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.FakeWalConsumers;
+import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
@@ -92,7 +95,63 @@ class ReplicationDdlTest {
     assertThat(alter(SECONDARY, /* forcePromote= */ false)).isCompleted();
 
     assertThat(fixture.wal.log()).hasSize(before);
-    assertRejected(LOCAL_ONLY, ErrorCode.UNEXPECTED, "cluster is not primary");
+  }
+
+  @Test
+  void secondaryWaitsForANewTopologyAndRejectsOneThatNeverArrives() {
+    alter(SECONDARY, /* forcePromote= */ false);
+
+    CompletableFuture<DdlResponse> response = alter(LOCAL_ONLY, /* forcePromote= */ false);
+    assertThat(response).isNotDone();
+    instance.threads.advance(Duration.ofMinutes(3));
+
+    assertThatThrownBy(() -> instance.threads.await(response))
+        .hasMessageContaining("cluster is not primary");
+    assertThat(stored()).isEqualTo(SECONDARY.withoutTokens());
+  }
+
+  @Test
+  void clusterWithDataCannotBecomeASecondary() {
+    instance.ddl(newCollection("a"));
+
+    assertRejected(SECONDARY, ErrorCode.PARAMETER_INVALID, "it has 1 collection (default.a)");
+  }
+
+  @Test
+  void unreachableTargetIsRejectedWithoutAChange() {
+    int before = fixture.wal.log().size();
+
+    assertRejected(
+        config(List.of(LOCAL, OTHER), new Link("by-dev", "other")),
+        ErrorCode.PARAMETER_INVALID,
+        "cannot replicate to cluster other");
+
+    assertThat(fixture.wal.log()).hasSize(before);
+    assertThat(stored()).isEqualTo(ReplicateConfig.NONE);
+  }
+
+  @Test
+  void topologyWithoutTokensMatchesTheStoredOne() {
+    alter(SECONDARY, /* forcePromote= */ false);
+
+    assertThat(alter(SECONDARY.withoutTokens(), /* forcePromote= */ false)).isCompleted();
+  }
+
+  @Test
+  void secondaryOfAnEarlierBuildLoadsAndCanBePromoted() {
+    instance.threads.await(
+        fixture.meta.txn(
+            Txn.builder().put("catalog/replication", WireJson.write(SECONDARY)).build()));
+
+    instance = fixture.start();
+
+    assertThat(stored()).isEqualTo(SECONDARY.withoutTokens());
+    assertThat(instance.expectFailure(newCollection("a")).getMessage())
+        .contains("cluster is not primary");
+    assertThat(alter(LOCAL_ONLY, /* forcePromote= */ true)).isCompleted();
+    instance = fixture.start();
+    assertThat(stored()).isEqualTo(LOCAL_ONLY.withoutTokens());
+    instance.ddl(newCollection("a"));
   }
 
   @Test
@@ -172,11 +231,8 @@ class ReplicationDdlTest {
         invalid,
         "single source cluster");
 
-    assertThat(alter(config(List.of(LOCAL, OTHER), toOther), /* forcePromote= */ false))
-        .isCompleted();
     assertRejected(config(List.of()), ErrorCode.PARAMETER_MISSING, "no clusters");
-    Cluster moved = new Cluster("other", new Connection("http://new", ""), OTHER.pchannels());
-    assertRejected(config(List.of(LOCAL, moved), toOther), invalid, "connection of a cluster");
+    assertThat(alter(SECONDARY, /* forcePromote= */ false)).isCompleted();
     Cluster renamed = new Cluster("other", OTHER.connection(), third.pchannels());
     assertRejected(config(List.of(LOCAL, renamed), toOther), invalid, "can only be appended");
   }

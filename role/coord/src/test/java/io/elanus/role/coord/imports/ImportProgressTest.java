@@ -27,7 +27,8 @@ class ImportProgressTest {
                 options,
                 /* createdMs= */ 0,
                 /* deadlineMs= */ 0),
-            null);
+            null,
+            /* replicated= */ false);
     return progress.status(job.withPhase(phase), TARGET, _ -> false);
   }
 

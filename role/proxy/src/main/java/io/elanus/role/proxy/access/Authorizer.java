@@ -116,6 +116,11 @@ final class Authorizer {
     }
   }
 
+  /// Requires the admin role, for operations that expose or replace all data and credentials.
+  CompletableFuture<Void> requireAdmin(CallContext context) {
+    return require(context, ANY, EffectivePrivileges::isAdmin);
+  }
+
   /// Requires a cluster-wide privilege.
   CompletableFuture<Void> requireCluster(CallContext context) {
     return require(context, ANY, privileges -> holdsClusterPrivilege(context, privileges, ANY));

@@ -34,6 +34,9 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationResponse;
+import io.elanus.wire.service.ReplicationResponse.ClusterState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -216,6 +219,16 @@ final class AuthorizingProxy implements ProxyApi {
     return authorizer
         .requireCluster(context)
         .thenCompose(_ -> delegate.describeReplication(context));
+  }
+
+  @Override
+  public CompletableFuture<ReplicationResponse> replicate(
+      CallContext context, ReplicationRequest request) {
+    return authorizer
+        .requireAdmin(context)
+        .thenCompose(_ -> delegate.replicate(context, request))
+        .thenApply(
+            response -> response instanceof ClusterState state ? state.withLogin() : response);
   }
 
   @Override

@@ -56,6 +56,8 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   /// Authorizes the objects of a request. By default, that is the target of its [DdlDescriptor].
   private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
     return switch (request) {
+      // A secondary receives all rows and password hashes.
+      case DdlRequest.AlterReplication _ -> authorizer.requireAdmin(context);
       case DdlRequest.AlterDatabase r ->
           authorizer.requireDatabase(context, r.name(), "AlterDatabase");
       case DdlRequest.CreateCollection r -> requireCreateIn(context, r.database());

@@ -12,6 +12,8 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -74,6 +76,9 @@ public interface AdminApi {
 
   /// Returns the cross-cluster replication topology without its access tokens.
   CompletableFuture<ReplicateConfig> describeReplication(CallContext context);
+
+  /// Runs a replication request of an operator or of another cluster. Requires an administrator.
+  CompletableFuture<ReplicationResponse> replicate(CallContext context, ReplicationRequest request);
 
   /// Returns the persisted segments of a collection.
   CompletableFuture<DataCoordService.SegmentList> listSegments(

@@ -4,6 +4,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReplicationService;
 import io.elanus.wire.service.ServiceRegistry;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
@@ -20,4 +21,5 @@ public record ProxyServices(
     DataCoordService data,
     QueryCoordService query,
     StreamingService streaming,
-    ServiceRegistry<DelegatorService> delegators) {}
+    ServiceRegistry<DelegatorService> delegators,
+    ReplicationService replication) {}

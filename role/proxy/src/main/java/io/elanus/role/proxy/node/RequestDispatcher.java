@@ -44,6 +44,8 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -191,6 +193,15 @@ final class RequestDispatcher implements ProxyApi {
         Operation.GET_REPLICATE_CONFIGURATION,
         context,
         () -> services.catalog().replication(context, new CatalogService.FindReplication()));
+  }
+
+  @Override
+  public CompletableFuture<ReplicationResponse> replicate(
+      CallContext context, ReplicationRequest request) {
+    return pipeline.run(
+        ReplicationRouter.operationOf(request),
+        context,
+        () -> ReplicationRouter.call(services, context, request));
   }
 
   @Override

@@ -140,7 +140,8 @@ final class AuthorizationTest {
             fakes.data(),
             fakes.query(),
             fakes.streaming(),
-            fakes.delegators()),
+            fakes.delegators(),
+            fakes.replication()),
         new ProxyConfig(
             defaults.schema(),
             defaults.requests(),

@@ -230,7 +230,16 @@ public final class FakeCluster {
   }
 
   ProxyServices services() {
-    return new ProxyServices(tso(), new Catalog(), data(), query(), streaming(), new Delegators());
+    return new ProxyServices(
+        tso(),
+        new Catalog(),
+        data(),
+        query(),
+        streaming(),
+        new Delegators(),
+        (_, _) -> {
+          throw new UnsupportedOperationException();
+        });
   }
 
   public static ReadResponse.Cost cost(ReadRequest request) {

@@ -202,11 +202,14 @@ final class FlushCheckpointer {
       updateRetentionPosition();
       return CompletableFuture.completedFuture(null);
     }
+    // A resync creates a dropped VChannel again, whose new point replaces the old one.
+    List<VChannel> deleted = new ArrayList<>(obsolete);
+    points.forEach(point -> deleted.removeIf(point.vchannel()::equals));
     return retry
         .call(
             "saving flush points",
             e -> e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE,
-            () -> store.saveFlushPoints(points, obsolete))
+            () -> store.saveFlushPoints(points, deleted))
         .thenRun(() -> {
           for (FlushPoint point : points) {
             ShardFlushState shard = shards.get(point.vchannel());

@@ -35,7 +35,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -88,8 +87,9 @@ public final class Flusher {
   // The remaining fields are confined to the loop.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
 
-  /// The VChannels that existed at `recoveredEnd`, the end of the log when the channel was opened.
-  private final TreeSet<VChannel> recoveredShards = new TreeSet<>();
+  /// The VChannels that existed at `recoveredEnd`, the end of the log when the channel was opened,
+  /// and the positions at which they were created. A resync creates a VChannel for a second time.
+  private final TreeMap<VChannel, MessageId> recoveredShards = new TreeMap<>();
 
   private final MessageId recoveredEnd;
 
@@ -138,9 +138,12 @@ public final class Flusher {
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
+      if (point != null && shard.createdAt().isAfter(point.position())) {
+        point = null; // It belongs to the collection that a resync replaced.
+      }
       MessageId start = point == null ? shard.createdAt() : point.position();
       from = min(from, start);
-      recoveredShards.add(shard.vchannel());
+      recoveredShards.put(shard.vchannel(), shard.createdAt());
       if (point != null) {
         shards.put(
             shard.vchannel(), ShardFlushState.recovered(point, recovered.position(), memory));
@@ -434,7 +437,7 @@ public final class Flusher {
   private @Nullable CompletableFuture<?> apply(PendingMessage item) {
     WalMessage message = item.message();
     VChannel vchannel = message.vchannel();
-    if (message.body() instanceof Message.FlushAll) {
+    if (message.body() instanceof Message.FlushesAll) {
       return flushAllDeltas();
     }
     if (vchannel.isControlChannel()) {
@@ -443,7 +446,7 @@ public final class Flusher {
     ShardFlushState shard = shards.get(vchannel);
     if (message.body() instanceof Message.CreateCollection create) {
       boolean droppedLater =
-          !item.id().isAfter(recoveredEnd) && !recoveredShards.contains(vchannel);
+          !item.id().isAfter(recoveredEnd) && !item.id().equals(recoveredShards.get(vchannel));
       if (shard != null || droppedLater) {
         return null;
       }

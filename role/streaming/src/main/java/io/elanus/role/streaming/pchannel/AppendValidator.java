@@ -10,6 +10,7 @@ import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.ReplicateCheckpoint;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -119,32 +120,46 @@ final class AppendValidator {
     }
   }
 
-  /// Enforces the replication role (rules B-02, B-32). A secondary accepts only its source's
-  /// messages, in order and once; a primary accepts no replicated messages. A local
-  /// AlterReplicateConfig is exempt, because it promotes a secondary.
-  private static void checkSource(WalMessage message, ChannelState.@Nullable Source source) {
+  /// Enforces the replication role (rules B-02, B-32, X-01). A secondary accepts only its source's
+  /// messages, in order, once and without gaps; a primary accepts no replicated messages.
+  private static void checkSource(WalMessage message, @Nullable ReplicateCheckpoint source) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate == null) {
-      if (source != null && !(message.body() instanceof Message.AlterReplicateConfig)) {
+      if (source != null && !isLocalToSecondary(message.body(), source)) {
         throw DbException.withExactMessage(
             ErrorCode.UNEXPECTED,
-            "cluster is not primary, cannot write: it replicates " + source.clusterId());
+            "cluster is not primary, cannot write: it is a secondary of " + source.clusterId());
       }
       return;
     }
-    if (source == null || !source.clusterId().equals(replicate.clusterId())) {
+    if (source == null
+        || source.epoch() == 0
+        || !source.follows(replicate.clusterId(), replicate.epoch())) {
       throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED,
-          message.vchannel() + " does not replicate cluster " + replicate.clusterId());
+          "%s does not replicate cluster %s in epoch %d"
+              .formatted(message.vchannel(), replicate.clusterId(), replicate.epoch()));
     }
     if (!replicate.timeTick().isAfter(source.tick())) {
       throw DbException.withExactMessage(
           ErrorCode.UNEXPECTED,
-          "message of tick "
-              + replicate.timeTick()
-              + " is already replicated, up to "
-              + source.tick());
+          "message of tick %s is already replicated, up to %s"
+              .formatted(replicate.timeTick(), source.tick()));
     }
+    if (!replicate.previous().equals(source.tick())) {
+      throw DbException.withExactMessage(
+          ErrorCode.UNEXPECTED,
+          "message of tick %s follows tick %s, but the checkpoint is at %s"
+              .formatted(replicate.timeTick(), replicate.previous(), source.tick()));
+    }
+  }
+
+  /// Returns whether a secondary may write `body` itself: a flush, which changes no data; a
+  /// topology change, such as its promotion; or the DDL that installs an initial copy.
+  private static boolean isLocalToSecondary(Message body, ReplicateCheckpoint source) {
+    return body instanceof Message.ManualFlush
+        || body instanceof Message.AlterReplicateConfig
+        || (body instanceof Message.Broadcast && source.epoch() == 0);
   }
 
   private static ShardState require(

@@ -72,7 +72,7 @@ final class BatchStamper {
     ShardState shard = state.shard(append.vchannel());
     int growing = 0;
     for (WalMessage message : append.request().messages()) {
-      if (message.body() instanceof Message.FlushAll) {
+      if (message.body() instanceof Message.FlushesAll) {
         growing = state.shards().stream().mapToInt(other -> other.growing().size()).sum();
       }
       boolean seals =
@@ -91,10 +91,14 @@ final class BatchStamper {
 
   /// Stamps a validated append.
   void stamp(PendingAppend append) {
+    if (append.first().header().replicate() != null) {
+      // If this batch failed while a later one succeeded, the replicated log would have a gap.
+      batch.markBarrier();
+    }
     ShardState shard =
         append.vchannel().isControlChannel() ? null : working.shard(append.vchannel());
     if (shard == null) {
-      if (append.bodies().stream().anyMatch(body -> body instanceof Message.FlushAll)) {
+      if (append.bodies().stream().anyMatch(body -> body instanceof Message.FlushesAll)) {
         for (ShardState other : List.copyOf(working.shards())) {
           stampSystemMessages(other.vchannel(), assigner.sealAll(other));
         }

@@ -88,7 +88,9 @@ public final class PChannelSequencer {
   private ChannelState working;
   private final TickWatermark ticks;
   private final TickPublisher publisher;
+  private final LogWatch watch;
   private final WriteConflicts conflicts;
+  private final FinishedBroadcasts finished = new FinishedBroadcasts();
   private final TimestampGrants grants;
   private final InFlightBatches inFlight;
   private final List<Meter> gauges;
@@ -125,6 +127,7 @@ public final class PChannelSequencer {
     this.queue = new AppendQueue(config.maxQueuedAppends());
     this.confirmed = deps.channel().recovered();
     this.working = confirmed.copy();
+    this.watch = new LogWatch(confirmed.logState(), timers);
     this.vchannelCount = confirmed.shards().size();
     this.ticks = new TickWatermark(confirmed.lastTick());
     this.conflicts =
@@ -149,6 +152,11 @@ public final class PChannelSequencer {
   /// Returns the confirmed tick: every message up to it is durable or has permanently failed.
   public HybridTs lastTick() {
     return ticks.confirmed();
+  }
+
+  /// Returns the observer of the confirmed end of the log.
+  public LogWatch watch() {
+    return watch;
   }
 
   /// Returns the number of shards on the channel.
@@ -202,6 +210,7 @@ public final class PChannelSequencer {
         confirmed.forgetBroadcast(id, vchannel);
         working.forgetBroadcast(id, vchannel);
       }
+      finished.add(id);
       version++;
       return true;
     });
@@ -353,7 +362,7 @@ public final class PChannelSequencer {
       append.response().complete(first);
       return true;
     }
-    if (working.isSettled(append.first())) {
+    if (working.isSettled(append.first()) || finished.contains(append.first())) {
       reject(
           append,
           DbException.withMessagePrefix(
@@ -496,6 +505,7 @@ public final class PChannelSequencer {
     if (units.isEmpty()) {
       publisher.publishTick(batch.lastTick());
     } else {
+      watch.publish(confirmed.logState());
       publisher.publish(units, batch.lastId(), batch.lastTick());
       version++;
       vchannelCount = confirmed.shards().size();
@@ -578,6 +588,7 @@ public final class PChannelSequencer {
     conflicts.requeue(queue);
     rejectQueued(notAvailable(reason));
     tail.close(reason);
+    watch.wakeAll();
     closed.complete(reason);
     if (inFlight.isEmpty()) {
       drained.complete(null);

@@ -47,10 +47,12 @@ public final class WalUnitReader implements AutoCloseable {
 
   /// Returns the next units that end at or before `limit`. Reads about `maxBytes`, plus the rest of
   /// a started transaction, so that an idle reader holds no partial one. The result may be empty
-  /// before [#isDone]. The reader must not be used after it has reached `limit`.
+  /// before [#isDone]. A later call may pass a higher `limit`.
   public List<WalUnit> next(int maxBytes, MessageId limit) {
     List<WalUnit> units = new ArrayList<>();
-    readAhead.addAll(reader.readBatch(maxBytes));
+    if (readAhead.isEmpty()) {
+      readAhead.addAll(reader.readBatch(maxBytes));
+    }
     drained = readAhead.isEmpty();
     int remaining = readAhead.size();
     while (!drained && (remaining-- > 0 || (assembler.isInTxn() && limit.isAfter(lastSeen)))) {
@@ -61,6 +63,7 @@ public final class WalUnitReader implements AutoCloseable {
       }
       lastSeen = record.id();
       if (record.id().isAfter(limit)) {
+        readAhead.addFirst(record);
         break;
       }
       WalUnit unit = assembler.next(decode(record), record.id());
@@ -94,6 +97,12 @@ public final class WalUnitReader implements AutoCloseable {
     } catch (DbException e) {
       throw e.inContext("record " + record.id() + " of the log of " + pchannel);
     }
+  }
+
+  /// Returns the position at which this reader continues after [#next] with `limit`. Unlike
+  /// [#resumePosition], it passes a transaction that a crash interrupted at the end of the log.
+  public MessageId position(MessageId limit) {
+    return limit.isAfter(lastSeen) ? resumePosition : limit.next();
   }
 
   /// Returns the position after the last complete unit, at which a new reader would continue.

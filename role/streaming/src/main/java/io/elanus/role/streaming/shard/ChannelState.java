@@ -13,8 +13,10 @@ import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.meta.ReplicateCheckpoint;
 import io.elanus.wire.service.StreamingService.AppendResponse;
 import io.elanus.wire.service.StreamingService.AppendResult;
+import io.elanus.wire.service.StreamingService.LogState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,7 +50,9 @@ public final class ChannelState {
   private HybridTs lastTick = HybridTs.ZERO;
   private MessageId position = MessageId.NONE;
   private long channelBytes;
-  private @Nullable Source source;
+  private long logBytes;
+  private @Nullable ReplicateCheckpoint source;
+  private @Nullable ReplicateCheckpoint salvage;
 
   private record BroadcastKey(BroadcastId id, VChannel vchannel)
       implements Comparable<BroadcastKey> {
@@ -76,9 +80,6 @@ public final class ChannelState {
     }
   }
 
-  /// The cluster that this channel replicates, and the source tick of the last replicated message.
-  public record Source(String clusterId, HybridTs tick) {}
-
   /// The persisted form of the state, covering the log up to and including `position`.
   public record Snapshot(
       MessageId position,
@@ -86,10 +87,13 @@ public final class ChannelState {
       long channelBytes,
       List<ShardState.Snapshot> shards,
       List<Appended> broadcasts,
-      @Nullable Source source,
-      List<WriterState.Snapshot> writers) {
+      @Nullable ReplicateCheckpoint source,
+      List<WriterState.Snapshot> writers,
+      long logBytes,
+      @Nullable ReplicateCheckpoint salvage) {
     public static final Snapshot EMPTY =
-        new Snapshot(MessageId.NONE, HybridTs.ZERO, 0, List.of(), List.of(), null, List.of());
+        new Snapshot(
+            MessageId.NONE, HybridTs.ZERO, 0, List.of(), List.of(), null, List.of(), 0, null);
 
     public Snapshot {
       // Absent from snapshots that predate write deduplication.
@@ -104,6 +108,8 @@ public final class ChannelState {
     state.lastTick = snapshot.lastTick();
     state.channelBytes = snapshot.channelBytes();
     state.source = snapshot.source();
+    state.salvage = snapshot.salvage();
+    state.logBytes = snapshot.logBytes();
     for (ShardState.Snapshot shard : snapshot.shards()) {
       state.shards.put(shard.vchannel(), ShardState.of(shard));
     }
@@ -131,7 +137,9 @@ public final class ChannelState {
         List.copyOf(stored),
         List.copyOf(broadcasts.values()),
         source,
-        List.copyOf(storedWriters));
+        List.copyOf(storedWriters),
+        logBytes,
+        salvage);
   }
 
   /// Returns an independent, mutable copy.
@@ -158,8 +166,13 @@ public final class ChannelState {
   }
 
   /// Returns the replication source, or null on a primary cluster.
-  public @Nullable Source source() {
+  public @Nullable ReplicateCheckpoint source() {
     return source;
+  }
+
+  /// Returns the parts of the state that replication observes.
+  public LogState logState() {
+    return new LogState(position, logBytes, source, salvage);
   }
 
   /// Returns the total bytes of rows ever inserted, a measure of distance along the log.
@@ -179,6 +192,10 @@ public final class ChannelState {
   /// Returns the original response if the append that starts with `first` duplicates a broadcast
   /// copy or client write, and null otherwise.
   public @Nullable AppendResponse findResponse(WalMessage first) {
+    if (first.header().replicate() != null) {
+      return null; // The checkpoint deduplicates it, and must advance with every entry of the
+      // source.
+    }
     BroadcastHeader broadcast = first.header().broadcast();
     if (broadcast != null) {
       Appended copy = broadcasts.get(new BroadcastKey(broadcast.id(), first.vchannel()));
@@ -233,6 +250,7 @@ public final class ChannelState {
         unit.tick().isAfter(lastTick), "unit at tick %s follows tick %s", unit.tick(), lastTick);
     lastTick = unit.tick();
     position = unit.last();
+    logBytes += unit.isReplicable() ? unit.heapBytes() : 0;
     WriteHeader write = unit.messages().getFirst().header().write();
     if (write != null) {
       writer(write.writer()).apply(write, unit);
@@ -291,14 +309,30 @@ public final class ChannelState {
   private void trackReplication(WalMessage message) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate != null) {
-      source = new Source(replicate.clusterId(), replicate.timeTick());
+      source =
+          new ReplicateCheckpoint(
+              replicate.clusterId(),
+              replicate.vchannel().pchannel().name(),
+              replicate.epoch(),
+              replicate.messageId(),
+              replicate.timeTick());
     }
     if (message.body() instanceof Message.AlterReplicateConfig alter) {
       String next = alter.after().sourceOf(message.vchannel().pchannel());
       if (next == null) {
+        salvage = alter.forcePromote() && source != null ? source : salvage;
         source = null;
-      } else if (source == null || !source.clusterId().equals(next)) {
-        source = new Source(next, HybridTs.ZERO);
+      } else if (source == null
+          || !source.clusterId().equals(next)
+          || (replicate == null && source.epoch() != alter.epoch())) {
+        source =
+            new ReplicateCheckpoint(
+                next,
+                alter.after().counterpart(message.vchannel().pchannel(), next),
+                alter.epoch(),
+                MessageId.NONE,
+                HybridTs.ZERO);
+        salvage = null;
       }
     }
   }

@@ -43,4 +43,9 @@ public record WalUnit(
     }
     return bytes;
   }
+
+  /// Returns whether the unit is sent to secondary clusters.
+  public boolean isReplicable() {
+    return messages.getFirst().type().isReplicable();
+  }
 }

@@ -1,4 +1,4 @@
-package io.elanus.role.coord.ddl;
+package io.elanus.role.coord.replication;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -19,18 +19,27 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param pchannels the PChannels of the local cluster
 record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
+  private static final int MAX_CLUSTERS = 32;
+
   void check(ReplicateConfig before, ReplicateConfig after) {
     if (after.clusters().isEmpty()) {
       throw DbException.withMessagePrefix(
           ErrorCode.PARAMETER_MISSING, "replicate configuration has no clusters");
     }
+    require(
+        after.clusters().size() <= MAX_CLUSTERS,
+        "a topology has at most " + MAX_CLUSTERS + " clusters");
     Set<String> ids = new HashSet<>();
     Set<String> uris = new HashSet<>();
     Set<PChannel> channels = new HashSet<>();
     int channelCount = after.clusters().getFirst().pchannels().size();
     for (Cluster cluster : after.clusters()) {
       checkCluster(cluster);
-      require(ids.add(cluster.id()), "duplicate cluster id: " + cluster.id());
+      require(
+          ids.add(cluster.id()),
+          "duplicate cluster id: "
+              + cluster.id()
+              + "; give each cluster its own msgChannel.chanNamePrefix.cluster");
       require(uris.add(cluster.connection().uri()), "duplicate URI in cluster " + cluster.id());
       require(
           cluster.pchannels().size() == channelCount,
@@ -54,19 +63,28 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
     String id = cluster.id();
     require(!id.isEmpty(), "cluster id is empty");
     require(id.chars().noneMatch(Character::isWhitespace), "cluster id contains whitespace: " + id);
-    require(isUri(cluster.connection().uri()), "cluster has no valid URI: " + id);
+    require(
+        isUri(cluster.connection().uri()),
+        "cluster has no valid URI: "
+            + id
+            + "; expected http://host:port or https://host:port, without credentials");
     require(!cluster.pchannels().isEmpty(), "cluster has no pchannels: " + id);
   }
 
   private static boolean isUri(String value) {
     try {
-      return !value.isEmpty() && URI.create(value).isAbsolute();
+      URI uri = URI.create(value);
+      String authority = uri.getRawAuthority();
+      return uri.isAbsolute()
+          && Set.of("http", "https", "tcp").contains(uri.getScheme())
+          && authority != null
+          && !authority.contains("@");
     } catch (IllegalArgumentException e) {
       return false;
     }
   }
 
-  /// Checks that an existing cluster is unchanged except for appended PChannels.
+  /// Checks that an existing cluster keeps its PChannels, to which others may be appended.
   private static void checkCompatible(@Nullable Cluster before, Cluster after) {
     if (before == null) {
       return;
@@ -76,16 +94,13 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
         after.pchannels().size() >= kept
             && after.pchannels().subList(0, kept).equals(before.pchannels()),
         "pchannels can only be appended to a cluster: " + after.id());
-    require(
-        before.connection().equals(after.connection()),
-        "the connection of a cluster cannot change: " + after.id());
   }
 
   private void checkLocalCluster(ReplicateConfig after) {
     Cluster local = after.cluster(localClusterId);
     require(
         local != null, "the configuration does not include the local cluster: " + localClusterId);
-    if (local != null && !Set.copyOf(local.pchannels()).equals(Set.copyOf(pchannels))) {
+    if (local != null && !local.pchannels().equals(pchannels)) {
       throw DbException.invalid("pchannels of " + localClusterId, pchannels, local.pchannels());
     }
   }
@@ -112,8 +127,8 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
   ReplicateConfig promote(ReplicateConfig before, ReplicateConfig requested) {
     require(
         requested.links().isEmpty()
-            && requested.clusters().size() == 1
-            && requested.clusters().getFirst().id().equals(localClusterId),
+            && requested.clusters().size() <= 1
+            && requested.clusters().stream().allMatch(each -> each.id().equals(localClusterId)),
         "force promote requires a configuration with only the local cluster: " + localClusterId);
     Cluster local = before.cluster(localClusterId);
     if (local == null) {

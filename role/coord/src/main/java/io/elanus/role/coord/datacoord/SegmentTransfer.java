@@ -1,0 +1,141 @@
+package io.elanus.role.coord.datacoord;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.gc.GarbageCollector;
+import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.SnapshotCapturer;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// Exports the segments that precede a sync point, and adopts those of another cluster.
+///
+/// Thread-safe. The work runs on the coordinator's data loop.
+public final class SegmentTransfer {
+  /// The maximum number of records per [#register], which keeps it within one etcd transaction.
+  public static final int MAX_RECORDS = 100;
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  /// Bounds the time for which a sync point keeps DDL waiting on an import.
+  private static final Duration MAX_IMPORT_WAIT = Duration.ofMinutes(1);
+
+  private static final Duration MAX_RECLAIM_WAIT = Duration.ofSeconds(20);
+
+  private final DataLoop loop;
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final SnapshotCapturer capturer;
+  private final GarbageCollector gc;
+  private final IndexScheduler indexing;
+  private final Supplier<ImportHolds> imports;
+  private final AtomicInteger pauses = new AtomicInteger();
+
+  SegmentTransfer(
+      SchedulerDeps deps,
+      SnapshotCapturer capturer,
+      GarbageCollector gc,
+      IndexScheduler indexing,
+      Supplier<ImportHolds> imports) {
+    this.loop = deps.loop();
+    this.catalog = deps.catalog();
+    this.segments = deps.segments();
+    this.capturer = capturer;
+    this.gc = gc;
+    this.indexing = indexing;
+    this.imports = imports;
+  }
+
+  /// Keeps compactions from taking effect until [#resumeCompaction], so that none mixes data from
+  /// both sides of a sync point.
+  public void pauseCompaction() {
+    pauses.incrementAndGet();
+  }
+
+  /// Undoes one [#pauseCompaction].
+  public void resumeCompaction() {
+    pauses.decrementAndGet();
+  }
+
+  /// An initial copy pauses compaction too: a repeated [#register] must find the earlier records.
+  boolean isCompactionPaused() {
+    return pauses.get() > 0 || catalog.replicationState().copyId() != 0;
+  }
+
+  /// Returns the files of each collection at a sync point, and protects them until [#unpin].
+  ///
+  /// @param ticks the time tick of the sync point on each PChannel
+  /// @return fails with SERVICE_UNAVAILABLE if a committed import does not finish in time
+  public CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pin(
+      List<CollectionMeta> collections, Map<PChannel, HybridTs> ticks) {
+    return poll(
+            "an import is still committing", MAX_IMPORT_WAIT, () -> !imports.get().isRegistering())
+        .thenCompose(_ ->
+            loop.submit(() -> {
+              Map<CollectionId, SnapshotMeta.Contents> contents = new TreeMap<>();
+              collections.forEach(each -> contents.put(each.id(), capturer.pin(each, ticks)));
+              return CompletableFuture.completedFuture(contents);
+            }));
+  }
+
+  /// Releases the result of [#pin].
+  public void unpin(Map<CollectionId, SnapshotMeta.Contents> pinned) {
+    loop.post(() ->
+        pinned.forEach((id, contents) -> {
+          capturer.unpin(id, contents);
+          gc.collect(id);
+        }));
+  }
+
+  /// Removes what remains of a dropped collection, so that its id can be used again. Fails with
+  /// SERVICE_UNAVAILABLE if that takes long; the removal continues.
+  public CompletableFuture<Void> reclaim(CollectionId id) {
+    return poll(
+        "collection " + id + " is still being removed", MAX_RECLAIM_WAIT, () -> gc.reclaim(id));
+  }
+
+  /// Adds segments and delta logs whose files have been uploaded. Idempotent.
+  public CompletableFuture<?> register(
+      CollectionId id, List<SegmentMeta> added, List<DeltaLogMeta> deltas) {
+    return loop.submit(() ->
+            segments.change(
+                id,
+                (state, change) -> {
+                  deltas.forEach(change::put);
+                  added.stream()
+                      .filter(segment -> state.record(segment.id()) == null)
+                      .forEach(segment -> change.put(SegmentRecord.live(segment)));
+                  return true;
+                }))
+        .thenRun(() -> loop.post(() -> indexing.scheduleMissing(id)));
+  }
+
+  private CompletableFuture<Void> poll(
+      String obstacle, Duration maxWait, BooleanSupplier condition) {
+    return loop.poll(POLL_INTERVAL, maxWait, condition)
+        .thenAccept(met -> {
+          if (!met) {
+            throw DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, obstacle);
+          }
+        });
+  }
+}

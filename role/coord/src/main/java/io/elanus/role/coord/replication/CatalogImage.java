@@ -1,0 +1,156 @@
+package io.elanus.role.coord.replication;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.elanus.base.bytes.Sha256;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.ChangeSet;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RbacMeta;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.UserMeta;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.json.JsonMapper;
+
+/// The catalog at one moment, as the broadcasts that would create it. Each is keyed by a name such
+/// as `collection default.docs`, and the maps iterate in a valid order of creation.
+///
+/// Immutable.
+///
+/// @param topology the replication topology
+/// @param definitions everything that rows depend on
+/// @param access users, roles, grants and privilege groups
+/// @param loads the load configurations, which are applied after the rows
+record CatalogImage(
+    ReplicateConfig topology,
+    List<CollectionMeta> collections,
+    Map<String, Message.Broadcast> definitions,
+    Map<String, Message.Broadcast> access,
+    Map<String, Message.Broadcast> loads) {
+  /// Each cluster dates an object with its own time tick.
+  @JsonIgnoreProperties({"createdTs", "updateTs"})
+  private interface WithoutTimestamps {}
+
+  private static final JsonMapper DIGEST_MAPPER =
+      WireJson.builder().addMixIn(Object.class, WithoutTimestamps.class).build();
+
+  /// Reads the catalog. The image is consistent if no ack callback runs meanwhile.
+  static CatalogImage of(Catalog catalog) {
+    Map<String, Message.Broadcast> definitions = new LinkedHashMap<>();
+    Map<String, Message.Broadcast> loads = new LinkedHashMap<>();
+    catalog
+        .fileResources()
+        .forEach(file ->
+            definitions.put("file resource " + file.name(), new Message.AddFileResource(file)));
+    catalog
+        .resourceGroups()
+        .forEach(group ->
+            definitions.put(
+                "resource group " + group.name(), new Message.AlterResourceGroups(List.of(group))));
+    catalog
+        .databases()
+        .forEach(database ->
+            definitions.put("database " + database.name(), new Message.CreateDatabase(database)));
+    List<CollectionMeta> collections = catalog.collections();
+    for (CollectionMeta collection : collections) {
+      String name = nameOf(collection);
+      definitions.put("collection " + name, new Message.CreateCollection(collection));
+      catalog
+          .indexes(collection.id())
+          .forEach(index ->
+              definitions.put(
+                  "index " + index.name() + " of " + name, new Message.CreateIndex(index)));
+      catalog
+          .snapshots(collection.id())
+          .forEach(snapshot ->
+              definitions.put(
+                  "snapshot " + snapshot.name() + " of " + name,
+                  new Message.CreateSnapshot(snapshot)));
+      LoadMeta load = catalog.load(collection.id());
+      if (load != null) {
+        loads.put("load state of " + name, new Message.AlterLoadConfig(load));
+      }
+    }
+    for (DatabaseMeta database : catalog.databases()) {
+      catalog
+          .aliases(database)
+          .forEach(alias ->
+              definitions.put(
+                  "alias " + database.name() + "." + alias.alias(), new Message.AlterAlias(alias)));
+    }
+    return new CatalogImage(
+        catalog.replication(), collections, definitions, accessOf(catalog.rbac().current()), loads);
+  }
+
+  private static Map<String, Message.Broadcast> accessOf(RbacMeta rbac) {
+    Map<String, Message.Broadcast> access = new LinkedHashMap<>();
+    rbac.groups()
+        .forEach((name, group) ->
+            access.put(
+                "privilege group " + name, Message.AlterAccess.ofGroups(ChangeSet.of(group))));
+    rbac.roles()
+        .forEach((name, role) ->
+            access.put("role " + name, Message.AlterAccess.ofRoles(ChangeSet.of(role))));
+    rbac.grants()
+        .forEach((key, grant) ->
+            access.put("grant " + key, Message.AlterAccess.ofGrants(ChangeSet.of(grant))));
+    rbac.users()
+        .forEach(
+            (name, user) -> access.put("user " + name, Message.AlterAccess.of(ChangeSet.of(user))));
+    return access;
+  }
+
+  static String nameOf(CollectionMeta collection) {
+    return collection.owner().databaseName() + "." + collection.name();
+  }
+
+  /// Returns the broadcast that removes what `created` adds, or null if that cannot be dropped or
+  /// disappears with its collection.
+  static Message.@Nullable Broadcast inverseOf(Message.Broadcast created) {
+    return switch (created) {
+      case Message.AddFileResource(var file) -> new Message.RemoveFileResource(file.name());
+      case Message.AlterResourceGroups(var groups) when !groups.getFirst().isDefault() ->
+          new Message.DropResourceGroup(groups.getFirst().name());
+      case Message.CreateDatabase(var database)
+          when !database.name().equals(DatabaseMeta.DEFAULT_NAME) ->
+          new Message.DropDatabase(database.id(), database.name());
+      case Message.CreateCollection(var meta, _) ->
+          new Message.DropCollection(meta.owner().databaseId(), meta.id(), meta.name());
+      case Message.AlterAlias(var alias) ->
+          new Message.DropAlias(alias.databaseId(), alias.alias());
+      case Message.AlterAccess added ->
+          new Message.AlterAccess(
+              List.of(),
+              added.users().stream().map(UserMeta::name).toList(),
+              dropping(added.roles(), RoleMeta::name),
+              dropping(added.grants(), GrantMeta::key),
+              dropping(added.groups(), PrivilegeGroupMeta::name));
+      default -> null;
+    };
+  }
+
+  private static <T> ChangeSet<T> dropping(ChangeSet<T> added, Function<T, String> name) {
+    return new ChangeSet<>(List.of(), added.put().stream().map(name).toList());
+  }
+
+  /// Returns a digest of each object as the cluster that `mapping` leads to would store it.
+  Map<String, String> digests(ChannelMapping mapping) {
+    Map<String, String> digests = new TreeMap<>();
+    for (Map<String, Message.Broadcast> part : List.of(definitions, access, loads)) {
+      part.forEach((name, message) ->
+          digests.put(name, Sha256.hex(DIGEST_MAPPER.writeValueAsBytes(mapping.map(message)))));
+    }
+    return digests;
+  }
+}

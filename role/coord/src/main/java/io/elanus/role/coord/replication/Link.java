@@ -1,0 +1,556 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicationState.Target;
+import io.elanus.wire.service.ReplicationRequest.Describe;
+import io.elanus.wire.service.ReplicationRequest.Heartbeat;
+import io.elanus.wire.service.ReplicationResponse.ChannelLag;
+import io.elanus.wire.service.ReplicationResponse.ClusterState;
+import io.elanus.wire.service.ReplicationResponse.LinkState;
+import io.elanus.wire.service.ReplicationResponse.LinkStatus;
+import io.elanus.wire.service.StreamingService.LogEntry;
+import io.elanus.wire.service.WalRetention;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps one secondary up to date. Every connection begins by asking the secondary for its state:
+///
+/// | The secondary | The link |
+/// | --- | --- |
+/// | follows this cluster in the link's epoch | starts a [LogSession] |
+/// | has no data, or an incomplete copy | runs an [InitialCopy] |
+/// | is unreachable or is not the configured cluster | is STALLED and asks again |
+/// | has other data | reports NEEDS_RESYNC and asks again |
+///
+/// The link *ends*, and stops retaining the log, when it exceeds the retention limit (rule X-05) or
+/// has drained after leaving the topology.
+///
+/// Confined to the replication loop.
+final class Link implements LogSession.Owner {
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration LOGIN_RETRY_DELAY = Duration.ofSeconds(5);
+
+  /// How long a cluster that was removed from the topology has to receive its last messages.
+  private static final Duration MAX_DRAIN = Duration.ofMinutes(1);
+
+  private static final ExponentialBackoff RECONNECT =
+      new ExponentialBackoff(Duration.ofMillis(25), Duration.ofSeconds(1));
+
+  /// Each copy flushes the whole cluster, so it is repeated more slowly.
+  private static final ExponentialBackoff RECOPY =
+      new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+
+  private static final String DRAINED = "the link has left the topology";
+
+  /// The services that all links share. `onRetentionChanged` runs when [#retainedFrom] has changed.
+  record Shared(
+      ReplicationDeps deps,
+      DataLoop loop,
+      SyncPoints syncPoints,
+      ProgressStore store,
+      ReplicationConfig config,
+      Runnable onRetentionChanged) {}
+
+  private final Shared shared;
+  private final ReplicationDeps deps;
+  private final PeerClient peer;
+  private final LinkHealth health;
+  private final Calls lifetime;
+  private Target target;
+  private Deadline drainDeadline = Deadline.NONE;
+  private long epoch;
+  private @Nullable String ended;
+
+  /// The activities of the current epoch: following the logs, and copying files.
+  private Calls epochCalls;
+
+  private List<LogFollower> logs = List.of();
+  private @Nullable BroadcastGate gate;
+  private @Nullable InitialCopy copy;
+  private @Nullable LogSession session;
+
+  /// While a copy runs, the positions that it retains.
+  private @Nullable List<MessageId> copyStarts;
+
+  private @Nullable DbException transferError;
+  private int failures;
+  private int failedCopies;
+  private boolean saving;
+  private boolean beating;
+
+  Link(Shared shared, Target target) {
+    this.shared = shared;
+    this.deps = shared.deps();
+    this.target = target;
+    this.peer = new PeerClient(deps, target.cluster(), deps.state().config());
+    this.health = new LinkHealth(deps, id());
+    this.lifetime = new Calls(shared.loop());
+    this.epochCalls = new Calls(shared.loop());
+  }
+
+  void start() {
+    LinkProgress progress = shared.store().of(target);
+    ended = progress.ended();
+    if (ended != null) {
+      reportEnd(ended);
+    } else if (progress.epoch() != 0 && progress.channels().size() != deps.pchannels().size()) {
+      end("the number of pchannels has changed");
+    } else {
+      restoreEpoch();
+      connect();
+    }
+    tick();
+  }
+
+  String id() {
+    return target.cluster().id();
+  }
+
+  Target target() {
+    return target;
+  }
+
+  long epoch() {
+    return epoch;
+  }
+
+  PeerClient peer() {
+    return peer;
+  }
+
+  ChannelMapping mapping() {
+    return new ChannelMapping(deps.pchannels(), target.cluster().pchannels());
+  }
+
+  BroadcastGate gate() {
+    return Objects.requireNonNull(gate);
+  }
+
+  /// Returns whether the link has left the topology and has nothing more to send.
+  boolean isGone() {
+    return target.draining() && ended != null;
+  }
+
+  /// Applies a topology change that keeps the link's id.
+  void update(Target updated) {
+    target = updated;
+    peer.update(target.cluster(), deps.state().config());
+    if (target.draining() && ended != null) {
+      reportEnd(ended);
+    } else if (target.draining() && copy != null) {
+      end(DRAINED);
+    }
+  }
+
+  void close() {
+    lifetime.cancel();
+    stop();
+    health.close();
+  }
+
+  private void stop() {
+    closeSession();
+    epochCalls.cancel();
+    peer.close();
+  }
+
+  /// Returns the first position of the PChannel `index` that the link needs.
+  MessageId retainedFrom(int index) {
+    if (copyStarts != null) {
+      return copyStarts.get(index);
+    }
+    LinkProgress durable = shared.store().of(target);
+    return durable.ended() != null || index >= durable.channels().size()
+        ? WalRetention.Retained.NOTHING.from()
+        : durable.channels().get(index).next();
+  }
+
+  LinkStatus status() {
+    return new LinkStatus(
+        id(),
+        health.state(),
+        health.detail(),
+        copy == null ? 0 : copy.copiedBytes(),
+        copy == null ? 0 : copy.totalBytes(),
+        logs.stream()
+            .map(log -> new ChannelLag(log.pchannel(), log.lagMs(), log.lagBytes()))
+            .toList());
+  }
+
+  private void restoreEpoch() {
+    LinkProgress durable = shared.store().of(target);
+    beginEpoch(durable.epoch());
+    follow(durable.channels());
+  }
+
+  private FileShipper beginEpoch(long next) {
+    epochCalls.cancel();
+    epochCalls =
+        new Calls(
+            shared.loop(),
+            error -> {
+              transferError = error;
+              reportProgress();
+            });
+    epoch = next;
+    transferError = null;
+    follow(List.of());
+    FileShipper shipper = new FileShipper(deps, epochCalls, peer, mapping(), epoch);
+    gate = new BroadcastGate(shipper, this::step, this::onPreparationFailed);
+    return shipper;
+  }
+
+  private void follow(List<LinkProgress.Position> positions) {
+    logs =
+        IntStream.range(0, positions.size())
+            .mapToObj(i ->
+                new LogFollower(
+                    deps, epochCalls, deps.pchannels().get(i), positions.get(i), this::step))
+            .toList();
+    health.observe(logs);
+  }
+
+  private void step() {
+    if (session != null) {
+      session.step();
+    }
+  }
+
+  // Connecting.
+
+  private void connect() {
+    if (ended != null) {
+      return;
+    }
+    if (target.draining() && epoch == 0) {
+      end(DRAINED);
+      return;
+    }
+    lifetime
+        .once(HEARTBEAT_TIMEOUT, context -> peer.call(context, new Describe(), ClusterState.class))
+        .thenAccept(this::onDescribed)
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            onFailed(CallOutcome.errorOf(failure));
+          }
+        });
+  }
+
+  private void onDescribed(ClusterState remote) {
+    if (ended != null) {
+      return;
+    }
+    String mismatch = TargetChecks.mismatch(target.cluster(), remote);
+    String obstacle =
+        TargetChecks.copyObstacle(deps.state().config(), id(), remote.state(), remote.contents());
+    if (mismatch != null) {
+      reconnect(LinkState.STALLED, mismatch);
+    } else if (remote.channels().size() != deps.pchannels().size()) {
+      reconnect(LinkState.STALLED, "the clusters have different numbers of pchannels");
+    } else if (epoch != 0 && (target.draining() || follows(remote))) {
+      resume(remote);
+    } else if (target.draining()) {
+      end(DRAINED);
+    } else if (isSwitchingOver(remote)) {
+      reconnect(
+          LinkState.STALLED,
+          "cluster "
+              + id()
+              + " is still applying a switchover; resync it if the former primary is lost");
+    } else if (obstacle == null) {
+      startCopy();
+    } else {
+      reconnect(LinkState.NEEDS_RESYNC, obstacle);
+    }
+  }
+
+  private void resume(ClusterState remote) {
+    LogSession started =
+        new LogSession(
+            deps,
+            new Calls(shared.loop()),
+            new LogSession.Destination(id(), peer, mapping(), epoch),
+            this);
+    session = started;
+    started.start(logs, remote.channels());
+    // Ends a link that has drained already, whose heartbeat the secondary would reject.
+    step();
+    heartbeat();
+  }
+
+  private boolean follows(ClusterState remote) {
+    return remote.state().epoch() == epoch
+        && remote.channels().stream()
+            .map(channel -> channel.log().checkpoint())
+            .allMatch(
+                checkpoint -> checkpoint != null && checkpoint.follows(deps.clusterId(), epoch));
+  }
+
+  /// Returns whether one of the two coordinators has yet to learn of a switchover.
+  private boolean isSwitchingOver(ClusterState remote) {
+    ReplicateConfig topology = remote.state().config();
+    return deps.broadcaster().isChangingTopology()
+        || !deps.state().targets().contains(target)
+        || (epoch == target.id()
+            && topology.sourceOf(deps.clusterId()) != null
+            && logs.stream().allMatch(log -> log.tick().equals(HybridTs.ZERO)));
+  }
+
+  private void reconnect(LinkState state, String reason) {
+    reconnect(state, reason, RECONNECT.delay(failures));
+  }
+
+  private void reconnect(LinkState state, String reason, Duration delay) {
+    closeSession();
+    if (ended == null && !lifetime.isCancelled()) {
+      health.set(state, reason);
+      failures++;
+      lifetime.schedule(delay, this::connect);
+    }
+  }
+
+  private void closeSession() {
+    if (session != null) {
+      session.close();
+      session = null;
+    }
+    beating = false;
+  }
+
+  /// Reports the state of a link that is connected.
+  private void reportProgress() {
+    if (copy == null && (session == null || !session.isResumed())) {
+      return;
+    }
+    if (transferError != null) {
+      health.set(LinkState.STALLED, String.valueOf(transferError.getMessage()));
+    } else {
+      health.set(
+          copy != null
+              ? LinkState.COPYING
+              : target.draining() ? LinkState.DRAINING : LinkState.STREAMING,
+          "");
+    }
+  }
+
+  // The initial copy.
+
+  private void startCopy() {
+    lifetime
+        .retrying(Calls.TIMEOUT, _ -> deps.timestamp(2))
+        .thenCompose(now -> ended == null ? copy(now.value()) : Calls.done())
+        .whenComplete((_, failure) -> {
+          copy = null;
+          retain(null);
+          if (ended != null || lifetime.isCancelled()) {
+            return;
+          }
+          if (failure == null) {
+            connect();
+            return;
+          }
+          restoreEpoch();
+          health.set(
+              LinkState.STALLED,
+              "the initial copy failed: " + CallOutcome.errorOf(failure).getMessage());
+          lifetime.schedule(RECOPY.delay(failedCopies++), this::connect);
+        });
+  }
+
+  private CompletableFuture<Void> copy(long copyId) {
+    InitialCopy running = new InitialCopy(beginEpoch(copyId), mapping(), copyId);
+    Calls calls = epochCalls;
+    copy = running;
+    reportProgress();
+    return running
+        .begin(deps.state().config())
+        // Not earlier: the secondary may still finish the previous copy, and then refuses this one.
+        .thenCompose(_ ->
+            calls.retrying(
+                Calls.TIMEOUT, _ -> shared.store().save(id(), LinkProgress.uncopied(target.id()))))
+        .thenCompose(_ -> {
+          retain(
+              Collections.nCopies(
+                  deps.pchannels().size(), WalRetention.Retained.EVERYTHING.from()));
+          SyncPoints.Expectation point = shared.syncPoints().expect(copyId);
+          return calls
+              .once(SyncPoints.MAX_WAIT, point::broadcast)
+              .thenCompose(capture -> {
+                List<MessageId> starts =
+                    deps.pchannels().stream()
+                        .map(each -> capture.copyOn(each).position().next())
+                        .toList();
+                retain(starts);
+                follow(starts.stream().map(LinkProgress.Position::startingAt).toList());
+                return running
+                    .transfer(capture)
+                    .thenCompose(_ ->
+                        calls.retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), progress())))
+                    .thenCompose(_ -> running.finish(capture.image()));
+              })
+              .whenComplete((_, _) -> point.close())
+              .thenAccept(_ -> failedCopies = 0);
+        });
+  }
+
+  private void retain(@Nullable List<MessageId> starts) {
+    copyStarts = starts;
+    shared.onRetentionChanged().run();
+  }
+
+  // Periodic work.
+
+  private void tick() {
+    if (isGone()) {
+      return;
+    }
+    if (target.draining()
+        && drainDeadline.isNone()
+        && deps.state().config().cluster(id()) == null) {
+      drainDeadline = Deadline.after(deps.clock(), MAX_DRAIN);
+    }
+    long limitMb = shared.config().maxRetainedMb();
+    if (ended == null && logs.stream().mapToLong(LogFollower::lagBytes).sum() >> 20 >= limitMb) {
+      end(
+          "the secondary is more than "
+              + limitMb
+              + " MB behind (elanus.replication.maxRetainedSize), so its WAL is no longer retained");
+    } else if (drainDeadline.hasPassed(deps.clock())) {
+      end(DRAINED);
+    }
+    if (ended == null
+        && copy == null
+        && epoch != 0
+        && !saving
+        && !progress().equals(shared.store().of(target))) {
+      saving = true;
+      lifetime
+          .once(Calls.TIMEOUT, _ -> shared.store().save(id(), progress()))
+          .whenComplete((_, _) -> {
+            saving = false;
+            shared.onRetentionChanged().run();
+          });
+    }
+    heartbeat();
+    health.remind();
+    lifetime.schedule(HEARTBEAT_INTERVAL, this::tick);
+  }
+
+  private LinkProgress progress() {
+    return new LinkProgress(
+        target.id(), epoch, logs.stream().map(LogFollower::position).toList(), ended);
+  }
+
+  private void heartbeat() {
+    LogSession current = session;
+    if (current == null || beating) {
+      return;
+    }
+    beating = true;
+    current
+        .calls()
+        .once(
+            HEARTBEAT_TIMEOUT,
+            context ->
+                deps.timestamp(1)
+                    .thenCompose(now ->
+                        peer.send(context, new Heartbeat(epoch, now, /* advanceIds= */ false))))
+        .whenComplete((_, failure) -> {
+          if (!current.equals(session)) {
+            return;
+          }
+          beating = false;
+          if (failure == null) {
+            // A link that fails right after every reconnect must not appear healthy in between.
+            if (failures == 0
+                || logs.stream().allMatch(LogFollower::isAtEnd)
+                || gate().isPreparing()) {
+              onSent(0);
+            }
+          } else if (CallOutcome.errorOf(failure).code() == ErrorCode.DEADLINE_EXCEEDED) {
+            // On a slow network the heartbeat queues behind batches, which must not be abandoned.
+            health.set(LinkState.STALLED, "cluster " + id() + " does not respond");
+          } else {
+            onFailed(CallOutcome.errorOf(failure));
+          }
+        });
+  }
+
+  private void end(String reason) {
+    ended = reason;
+    LinkProgress last = progress();
+    stop();
+    reportEnd(reason);
+    lifetime
+        .retrying(Calls.TIMEOUT, _ -> shared.store().save(id(), last))
+        .thenRun(shared.onRetentionChanged());
+  }
+
+  private void reportEnd(String reason) {
+    if (target.draining()) {
+      health.close();
+    } else {
+      health.set(reason.equals(DRAINED) ? LinkState.DRAINING : LinkState.NEEDS_RESYNC, reason);
+    }
+  }
+
+  private void onPreparationFailed(DbException error) {
+    if (session != null) {
+      onFailed(error);
+    }
+  }
+
+  // Events of the session.
+
+  @Override
+  public boolean admits(LogEntry broadcastCopy) {
+    return gate().admits(broadcastCopy);
+  }
+
+  @Override
+  public void onSent(long bytes) {
+    failures = 0;
+    health.recordSent(bytes);
+    reportProgress();
+  }
+
+  @Override
+  public void onDrained() {
+    end(DRAINED);
+  }
+
+  @Override
+  public void onFailed(DbException error) {
+    if (error.code() == ErrorCode.IO_KEY_NOT_FOUND) {
+      end("data that the secondary needs no longer exists: " + error.getMessage());
+    } else if (error.code() == ErrorCode.NOT_AUTHENTICATED) {
+      // Slowly, because the secondary logs and throttles failed logins.
+      reconnect(
+          LinkState.STALLED,
+          error.getMessage()
+              + "; if the password has changed, run `elanus replication add` with the new token",
+          LOGIN_RETRY_DELAY);
+    } else {
+      reconnect(LinkState.STALLED, String.valueOf(error.getMessage()));
+    }
+  }
+
+  @Override
+  public void onDiverged(String reason) {
+    reconnect(LinkState.NEEDS_RESYNC, reason);
+  }
+}

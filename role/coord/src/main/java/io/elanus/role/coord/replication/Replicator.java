@@ -1,0 +1,434 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.context.SubCoordinator;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicateConfig.Cluster;
+import io.elanus.wire.meta.ReplicationState;
+import io.elanus.wire.meta.ReplicationState.Target;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.AllocateIds;
+import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
+import io.elanus.wire.service.ReplicationRequest.BeginCopy;
+import io.elanus.wire.service.ReplicationRequest.ComputeChecksums;
+import io.elanus.wire.service.ReplicationRequest.Describe;
+import io.elanus.wire.service.ReplicationRequest.Dump;
+import io.elanus.wire.service.ReplicationRequest.ExpectSyncPoint;
+import io.elanus.wire.service.ReplicationRequest.FindStatus;
+import io.elanus.wire.service.ReplicationRequest.FindUnreplicated;
+import io.elanus.wire.service.ReplicationRequest.FinishCopy;
+import io.elanus.wire.service.ReplicationRequest.Heartbeat;
+import io.elanus.wire.service.ReplicationRequest.PutObject;
+import io.elanus.wire.service.ReplicationRequest.Replicate;
+import io.elanus.wire.service.ReplicationRequest.RestoreCatalog;
+import io.elanus.wire.service.ReplicationRequest.RestoreSegments;
+import io.elanus.wire.service.ReplicationRequest.Resync;
+import io.elanus.wire.service.ReplicationRequest.StageImport;
+import io.elanus.wire.service.ReplicationRequest.Verify;
+import io.elanus.wire.service.ReplicationResponse;
+import io.elanus.wire.service.ReplicationResponse.Accepted;
+import io.elanus.wire.service.ReplicationResponse.AllocatedIds;
+import io.elanus.wire.service.ReplicationResponse.ClusterState;
+import io.elanus.wire.service.ReplicationResponse.ReplicationStatus;
+import io.elanus.wire.service.ReplicationResponse.ResyncPlan;
+import io.elanus.wire.service.ReplicationResponse.Unreplicated;
+import io.elanus.wire.service.ReplicationService;
+import io.elanus.wire.service.TsoService.AllocId;
+import io.elanus.wire.service.WalRetention;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the replication links of the active coordinator and serves [ReplicationService].
+///
+/// Thread-safe. Its state is confined to its own loop, the *replication loop*.
+public final class Replicator implements ReplicationService, WalRetention, SubCoordinator {
+  private static final int MAILBOX_CAPACITY = 1 << 16;
+  private static final int MAX_IDS = 1 << 16;
+
+  /// A secondary's timestamps follow its primary's and never go back, so a wrong clock must not
+  /// spread.
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
+
+  private final ReplicationDeps deps;
+  private final DataLoop loop;
+  private final Link.Shared shared;
+  private final CopyReceiver receiver;
+  private final Verifier verifier;
+  private final TopologyChecks checks;
+  private final Map<String, Link> links = new TreeMap<>();
+
+  /// The targets whose links are stopped for a resync.
+  private final Set<String> resyncing = new TreeSet<>();
+
+  /// The first position of each PChannel that a link needs; empty until the links have started.
+  private volatile Map<PChannel, MessageId> retention = Map.of();
+
+  private volatile long lastContactNanos;
+  private @Nullable Meter silenceGauge;
+  private boolean running;
+
+  public Replicator(ReplicationDeps deps, ReplicationConfig config) {
+    this.deps = deps;
+    this.loop =
+        DataLoop.of(
+            deps.context().deps().runtime().threads(), "coord/replication", MAILBOX_CAPACITY);
+    SyncPoints syncPoints = new SyncPoints(deps, loop);
+    this.shared =
+        new Link.Shared(
+            deps,
+            loop,
+            syncPoints,
+            new ProgressStore(deps.context().store()),
+            config,
+            this::updateRetention);
+    this.receiver = new CopyReceiver(deps);
+    this.verifier = new Verifier(deps, loop, syncPoints);
+    this.checks = new TopologyChecks(deps, loop, links::get);
+  }
+
+  /// Registers the ack callback of the SyncPoint message.
+  public void register(AckCallbacks registry) {
+    registry.on(Message.SyncPoint.class, shared.syncPoints()::onAcked);
+  }
+
+  public TopologyChecks checks() {
+    return checks;
+  }
+
+  @Override
+  public CompletableFuture<Void> start() {
+    return shared
+        .store()
+        .load()
+        .thenCompose(_ ->
+            loop.submit(() -> {
+              running = true;
+              lastContactNanos = loop.nanoTime();
+              silenceGauge =
+                  Gauge.builder("elanus_replication_silence_seconds", () -> silenceMs() / 1000.0)
+                      .description(
+                          "Seconds since a secondary last heard from its primary; 0 on a primary.")
+                      .register(deps.metrics());
+              reconcile();
+              return Calls.done();
+            }));
+  }
+
+  @Override
+  public void close() {
+    loop.post(() -> {
+      running = false;
+      links.values().forEach(Link::close);
+      links.clear();
+      if (silenceGauge != null) {
+        deps.metrics().remove(silenceGauge);
+      }
+    });
+    loop.close();
+  }
+
+  @Override
+  public void replicationChanged() {
+    lastContactNanos = loop.nanoTime();
+    loop.post(this::reconcile);
+  }
+
+  /// Starts, updates and stops links to match the catalog.
+  private void reconcile() {
+    if (!running) {
+      return;
+    }
+    Map<String, Target> wanted = new TreeMap<>();
+    deps.state().targets().forEach(target -> wanted.put(target.cluster().id(), target));
+    wanted.keySet().removeAll(resyncing);
+    for (Link link : List.copyOf(links.values())) {
+      Target target = wanted.get(link.id());
+      if (target == null || target.id() != link.target().id()) {
+        links.remove(link.id());
+        link.close();
+      } else {
+        link.update(target);
+      }
+    }
+    wanted.forEach((id, target) -> {
+      if (!links.containsKey(id)) {
+        Link link = new Link(shared, target);
+        links.put(id, link);
+        link.start();
+      }
+    });
+    updateRetention();
+  }
+
+  private void updateRetention() {
+    Map<PChannel, MessageId> updated = new TreeMap<>();
+    for (int i = 0; running && i < deps.pchannels().size(); i++) {
+      MessageId from = Retained.NOTHING.from();
+      for (Link link : links.values()) {
+        from = from.isAfter(link.retainedFrom(i)) ? link.retainedFrom(i) : from;
+      }
+      updated.put(deps.pchannels().get(i), from);
+    }
+    retention = updated;
+  }
+
+  /// Returns the first position of `pchannel` that a secondary may still need.
+  public MessageId retainedFrom(PChannel pchannel) {
+    return retention.getOrDefault(pchannel, Retained.EVERYTHING.from());
+  }
+
+  @Override
+  public CompletableFuture<Retained> retained(CallContext context, FindRetained request) {
+    return loop.submit(() -> {
+      // A switchover starts links at its own message, of which the catalog learns only later.
+      boolean changing = deps.broadcaster().isChangingTopology();
+      reconcile();
+      return CompletableFuture.completedFuture(
+          changing ? Retained.EVERYTHING : new Retained(retainedFrom(request.pchannel())));
+    });
+  }
+
+  @Override
+  public CompletableFuture<ReplicationResponse> call(
+      CallContext context, ReplicationRequest request) {
+    // Composing turns any exception about a malformed request into an error response.
+    return loop.submit(() -> Calls.done().thenCompose(_ -> serve(context, request)))
+        .thenApply(result ->
+            result instanceof ReplicationResponse response ? response : Accepted.INSTANCE);
+  }
+
+  private CompletableFuture<?> serve(CallContext context, ReplicationRequest request) {
+    if (!running) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.SERVICE_NOT_READY, "the coordinator is not serving");
+    }
+    return switch (request) {
+      case FindStatus _ -> CompletableFuture.completedFuture(status());
+      case Verify r -> verifier.verify(context, requireLink(r.target()));
+      case Resync r -> Calls.during(loop, context, calls -> resync(calls, r));
+      case Describe _ ->
+          deps.logs(context)
+              .thenApply(logs ->
+                  new ClusterState(
+                      deps.clusterId(),
+                      publicState(),
+                      logs,
+                      deps.contents(),
+                      /* requiresLogin= */ false));
+      case Heartbeat r ->
+          onLink(
+              r.epoch(),
+              () ->
+                  advanceClock(r.now())
+                      .thenCompose(
+                          _ -> r.advanceIds() ? deps.tso().advanceIdsToNow() : Calls.done()));
+      case BeginCopy r -> receiver.begin(r);
+      case RestoreCatalog r -> onLink(r.copyId(), () -> receiver.restore(r));
+      case RestoreSegments r -> onLink(r.copyId(), () -> receiver.restore(r));
+      case FinishCopy r -> receiver.finish(r);
+      case AllocateIds r -> onLink(r.epoch(), () -> allocateIds(context, r.count()));
+      case PutObject r ->
+          onLink(
+              r.epoch(),
+              () ->
+                  loop.blocking(() -> {
+                    ObjectAssembler.put(deps.objects(), r);
+                    return true;
+                  }));
+      case StageImport r -> onLink(r.epoch(), () -> deps.imports().stage(r.job(), r.file()));
+      case ExpectSyncPoint r ->
+          onLink(
+              r.epoch(),
+              () -> {
+                verifier.expect(r.id());
+                return Calls.done();
+              });
+      case AwaitSyncPoint r -> verifier.await(r.id());
+      case ComputeChecksums r -> verifier.checksums(context, r.id());
+      case FindUnreplicated r ->
+          Calls.during(
+              loop,
+              context,
+              calls ->
+                  new UnreplicatedWrites(deps, calls).find(progressOf(r.target()), r.salvage()));
+      case Replicate _, Dump _ -> throw DbException.invalid("a coordinator does not serve the log");
+    };
+  }
+
+  /// Runs a request of the primary, provided that this cluster still follows it in `epoch`.
+  private CompletableFuture<?> onLink(long epoch, Supplier<CompletableFuture<?>> request) {
+    ReplicationState state = deps.state();
+    if (epoch == 0 || (epoch != state.epoch() && epoch != state.copyId())) {
+      throw DbException.invalid(
+          "cluster " + deps.clusterId() + " does not follow the sender in epoch " + epoch);
+    }
+    lastContactNanos = loop.nanoTime();
+    return request.get();
+  }
+
+  private CompletableFuture<Void> advanceClock(HybridTs now) {
+    long aheadMs = now.physicalMs() - loop.wallMs();
+    if (aheadMs > MAX_CLOCK_SKEW.toMillis()) {
+      throw DbException.invalid(
+          "the primary's clock is %d s ahead of that of cluster %s"
+              .formatted(aheadMs / 1000, deps.clusterId()));
+    }
+    return deps.tso().advanceTo(now);
+  }
+
+  private CompletableFuture<AllocatedIds> allocateIds(CallContext context, int count) {
+    if (count < 1 || count > MAX_IDS) {
+      throw DbException.outOfRange("id count", count, 1, MAX_IDS);
+    }
+    return deps.tso()
+        .allocId(context, new AllocId(count))
+        .thenApply(ids -> new AllocatedIds(ids.first()));
+  }
+
+  private long silenceMs() {
+    return deps.state().isPrimary() ? 0 : (loop.nanoTime() - lastContactNanos) / 1_000_000;
+  }
+
+  private ReplicationState publicState() {
+    ReplicationState state = deps.state();
+    return new ReplicationState(
+        state.config().withoutTokens(),
+        state.source(),
+        state.epoch(),
+        state.copyId(),
+        state.promotedFrom(),
+        List.of());
+  }
+
+  private ReplicationStatus status() {
+    reconcile();
+    return new ReplicationStatus(
+        deps.clusterId(),
+        publicState(),
+        silenceMs(),
+        links.values().stream().filter(link -> !link.isGone()).map(Link::status).toList());
+  }
+
+  private Link requireLink(String target) {
+    requirePrimary();
+    Link link = links.get(target);
+    if (link == null || link.target().draining()) {
+      throw DbException.invalid("cluster " + deps.clusterId() + " has no secondary " + target);
+    }
+    return link;
+  }
+
+  private void requirePrimary() {
+    if (!deps.state().isPrimary()) {
+      throw DbException.invalid(
+          "cluster "
+              + deps.clusterId()
+              + " is a secondary; send the request to its primary "
+              + deps.state().source());
+    }
+  }
+
+  private @Nullable LinkProgress progressOf(String target) {
+    Link link = links.get(target);
+    return link == null ? null : shared.store().of(link.target());
+  }
+
+  // Resync.
+
+  private CompletableFuture<ResyncPlan> resync(Calls calls, Resync request) {
+    requirePrimary();
+    ReplicateConfig topology = request.topology().withTokensOf(deps.state().config());
+    deps.rules().check(deps.state().config(), topology);
+    Cluster target = topology.cluster(request.target());
+    if (target == null || !deps.clusterId().equals(topology.sourceOf(target.id()))) {
+      throw DbException.invalid(
+          "the topology has no link from " + deps.clusterId() + " to " + request.target());
+    }
+    // Only a current member may see the other clusters' tokens before an operator has confirmed it.
+    Cluster member = deps.state().config().cluster(target.id());
+    boolean isMember =
+        member != null && member.connection().uri().equals(target.connection().uri());
+    PeerClient peer = new PeerClient(deps, target, isMember ? topology : ReplicateConfig.NONE);
+    return checks
+        .describe(calls, peer, target, topology)
+        .thenCompose(remote -> plan(calls, peer, remote))
+        .thenCompose(plan -> {
+          if (request.apply() && plan.warning() != null && !request.force()) {
+            throw DbException.invalid(
+                plan.warning()
+                    + ", so it probably has the newer data; to discard it anyway, add --force");
+          }
+          return (request.apply() ? discard(calls, peer, target.id(), topology) : Calls.done())
+              .thenApply(_ -> plan);
+        })
+        .whenComplete((_, _) -> peer.close());
+  }
+
+  private CompletableFuture<ResyncPlan> plan(Calls calls, PeerClient peer, ClusterState remote) {
+    String warning =
+        TargetChecks.resyncWarning(deps.clusterId(), deps.state(), deps.contents(), remote);
+    if (!remote.id().equals(deps.state().promotedFrom())
+        || deps.clusterId().equals(remote.state().source())) {
+      return CompletableFuture.completedFuture(new ResyncPlan(remote.contents(), warning, null));
+    }
+    return calls
+        .retrying(Calls.TIMEOUT, deps::logs)
+        .thenApply(logs ->
+            logs.stream().map(each -> each.log().salvage()).filter(Objects::nonNull).toList())
+        .thenCompose(salvage ->
+            calls.once(
+                SyncPoints.MAX_WAIT,
+                context ->
+                    peer.call(
+                        context,
+                        new FindUnreplicated(deps.clusterId(), salvage),
+                        Unreplicated.class)))
+        .thenApply(writes -> new ResyncPlan(remote.contents(), warning, writes));
+  }
+
+  /// Empties the target. Its link then finds an incomplete copy and begins a new one.
+  private CompletableFuture<Void> discard(
+      Calls calls, PeerClient peer, String target, ReplicateConfig topology) {
+    Link link = links.get(target);
+    if (!resyncing.add(target)) {
+      throw DbException.invalid("cluster " + target + " is being resynced already");
+    }
+    reconcile();
+    return calls
+        .retrying(
+            Calls.TIMEOUT,
+            _ ->
+                link == null
+                    ? CompletableFuture.completedFuture(true)
+                    : shared.store().save(target, LinkProgress.uncopied(link.target().id())))
+        .thenCompose(_ -> calls.retrying(Calls.TIMEOUT, _ -> deps.timestamp(2)))
+        .thenCompose(now ->
+            calls.retrying(
+                Calls.TIMEOUT,
+                context ->
+                    peer.send(context, new BeginCopy(topology, now.value(), /* discard= */ true))))
+        .whenComplete((_, _) -> {
+          resyncing.remove(target);
+          reconcile();
+        })
+        .thenAccept(_ -> {});
+  }
+}

@@ -1,0 +1,140 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.broadcast.AckCallback.Effect;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Captures the catalog and the data files at a SyncPoint message (rule X-03).
+///
+/// The message holds the exclusive cluster key and is acknowledged by the flushers. When its
+/// callback runs, the catalog therefore has exactly the earlier DDL, and the earlier writes are in
+/// files of their own. Compaction pauses until then, so that it does not mix them with later ones.
+/// Captures exist only in memory; a sync point that nobody expects merely flushes.
+///
+/// Thread-safe.
+final class SyncPoints {
+  /// Bounds the pause of compaction when a primary announces a sync point and then fails.
+  static final Duration MAX_WAIT = Duration.ofMinutes(10);
+
+  /// The state at a sync point. Its files exist until [Expectation#close].
+  ///
+  /// @param copies the message on each PChannel
+  record Capture(
+      CatalogImage image,
+      Map<CollectionId, SnapshotMeta.Contents> files,
+      Map<PChannel, AckedBroadcast.Copy> copies) {
+    SnapshotMeta.Contents filesOf(CollectionMeta collection) {
+      return Objects.requireNonNull(files.get(collection.id()));
+    }
+
+    AckedBroadcast.Copy copyOn(PChannel pchannel) {
+      return Objects.requireNonNull(copies.get(pchannel));
+    }
+  }
+
+  /// The interest in one sync point.
+  final class Expectation implements AutoCloseable {
+    private final long id;
+    private final CompletableFuture<Capture> captured = new CompletableFuture<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    private Expectation(long id) {
+      this.id = id;
+    }
+
+    long id() {
+      return id;
+    }
+
+    CompletableFuture<Capture> captured() {
+      return captured.copy();
+    }
+
+    /// Broadcasts the sync point, which only a primary can do, and returns its capture.
+    CompletableFuture<Capture> broadcast(CallContext context) {
+      return deps.broadcaster()
+          .withResourceKeys(context, List.of(ResourceKey.exclusiveCluster()))
+          .thenCompose(
+              handle -> handle.broadcast(deps.router().route(new Message.SyncPoint(id), List.of())))
+          .thenCompose(_ -> captured);
+    }
+
+    @Override
+    public void close() {
+      if (closed.compareAndSet(false, true)) {
+        captured.completeExceptionally(DbException.invalid("sync point " + id + " was abandoned"));
+        captured.thenAccept(capture -> deps.segments().unpin(capture.files()));
+      }
+    }
+  }
+
+  private final ReplicationDeps deps;
+  private final DataLoop loop;
+  private final Map<Long, Expectation> expected = new ConcurrentSkipListMap<>();
+
+  SyncPoints(ReplicationDeps deps, DataLoop loop) {
+    this.deps = deps;
+    this.loop = loop;
+  }
+
+  /// Prepares for the sync point `id`, which must not be in the log yet.
+  Expectation expect(long id) {
+    Expectation expectation = new Expectation(id);
+    deps.segments().pauseCompaction();
+    expected.put(id, expectation);
+    Timers.Cancellable timeout = loop.schedule(MAX_WAIT, expectation::close);
+    expectation.captured.whenComplete((_, _) -> {
+      timeout.cancel();
+      expected.remove(id, expectation);
+      deps.segments().resumeCompaction();
+    });
+    return expectation;
+  }
+
+  /// The ack callback of the message.
+  Effect onAcked(Message.SyncPoint message, AckedBroadcast acked) {
+    Expectation expectation = expected.get(message.id());
+    return expectation == null
+        ? Effect.none()
+        : new Effect(Txn.builder(), () -> capture(expectation, acked));
+  }
+
+  private CompletableFuture<Void> capture(Expectation expectation, AckedBroadcast acked) {
+    CatalogImage image = CatalogImage.of(deps.catalog());
+    Map<PChannel, AckedBroadcast.Copy> copies = new TreeMap<>();
+    Map<PChannel, HybridTs> ticks = new TreeMap<>();
+    for (AckedBroadcast.Copy copy : acked.copies()) {
+      copies.put(copy.vchannel().pchannel(), copy);
+      ticks.put(copy.vchannel().pchannel(), copy.tick());
+    }
+    return deps.segments()
+        .pin(image.collections(), ticks)
+        .handle((files, failure) -> {
+          if (failure != null) {
+            expectation.captured.completeExceptionally(failure);
+          } else if (!expectation.captured.complete(new Capture(image, files, copies))) {
+            deps.segments().unpin(files);
+          }
+          return null;
+        });
+  }
+}

@@ -1,0 +1,250 @@
+package io.elanus.role.coord.replication;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.DataNodeService.RowChecksum;
+import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
+import io.elanus.wire.service.ReplicationRequest.ComputeChecksums;
+import io.elanus.wire.service.ReplicationRequest.ExpectSyncPoint;
+import io.elanus.wire.service.ReplicationResponse.Checksums;
+import io.elanus.wire.service.ReplicationResponse.LinkState;
+import io.elanus.wire.service.ReplicationResponse.LinkStatus;
+import io.elanus.wire.service.ReplicationResponse.Verification;
+import io.elanus.wire.service.ServiceRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Compares a primary with a secondary at a sync point, while writes continue (rule X-07). Each
+/// cluster computes its checksums from its own catalog and segment files, so collections need not
+/// be loaded.
+///
+/// Confined to the replication loop.
+final class Verifier {
+  private static final int MAX_REPORTED = 100;
+  private static final Duration CHECKSUM_TIMEOUT = Duration.ofHours(6);
+
+  /// How long a secondary keeps a capture whose checksums nobody requests.
+  private static final Duration MAX_UNCLAIMED = SyncPoints.MAX_WAIT.multipliedBy(2);
+
+  private final ReplicationDeps deps;
+  private final DataLoop loop;
+  private final SyncPoints syncPoints;
+  private final Set<String> verifying = new TreeSet<>();
+  private SyncPoints.@Nullable Expectation announced;
+  private int nextNode;
+
+  Verifier(ReplicationDeps deps, DataLoop loop, SyncPoints syncPoints) {
+    this.deps = deps;
+    this.loop = loop;
+    this.syncPoints = syncPoints;
+  }
+
+  // On the primary.
+
+  CompletableFuture<Verification> verify(CallContext context, Link link) {
+    LinkStatus status = link.status();
+    if (status.state() != LinkState.STREAMING) {
+      throw DbException.invalid(
+          "the link to %s is %s, not STREAMING%s"
+              .formatted(
+                  link.id(),
+                  status.state(),
+                  status.detail().isEmpty() ? "" : ": " + status.detail()));
+    }
+    if (!verifying.add(link.id())) {
+      throw DbException.invalid("cluster " + link.id() + " is being verified already");
+    }
+    return Calls.during(
+            loop,
+            context,
+            calls ->
+                calls
+                    .once(Calls.TIMEOUT, _ -> deps.timestamp(1))
+                    .thenCompose(now -> compareAt(calls, link, now.value())))
+        .whenComplete((_, _) -> verifying.remove(link.id()));
+  }
+
+  private CompletableFuture<Verification> compareAt(Calls calls, Link link, long id) {
+    PeerClient peer = link.peer();
+    BroadcastGate gate = link.gate();
+    SyncPoints.Expectation point = syncPoints.expect(id);
+    gate.holdAfter(id);
+    return calls
+        .once(Calls.TIMEOUT, context -> peer.send(context, new ExpectSyncPoint(link.epoch(), id)))
+        .thenCompose(_ -> calls.once(SyncPoints.MAX_WAIT, point::broadcast))
+        .thenCompose(capture ->
+            calls
+                .once(SyncPoints.MAX_WAIT, context -> peer.send(context, new AwaitSyncPoint(id)))
+                .thenApply(_ -> capture))
+        .whenComplete((_, _) -> gate.release())
+        .thenCompose(capture ->
+            calls
+                .once(
+                    CHECKSUM_TIMEOUT,
+                    context -> peer.call(context, new ComputeChecksums(id), Checksums.class))
+                .thenCombine(
+                    checksums(calls, capture, link.mapping()),
+                    (remote, local) -> compare(capture, local, remote, link.id())))
+        .whenComplete((_, _) -> point.close());
+  }
+
+  private Verification compare(
+      SyncPoints.Capture capture, Checksums local, Checksums remote, String target) {
+    CatalogImage image = capture.image();
+    List<String> differences = new ArrayList<>();
+    List<String> inconclusive = new ArrayList<>();
+    local
+        .catalog()
+        .forEach((name, digest) -> {
+          String other = remote.catalog().get(name);
+          if (!digest.equals(other)) {
+            differences.add(name + (other == null ? " is missing on " : " differs on ") + target);
+          }
+        });
+    remote.catalog().keySet().stream()
+        .filter(name -> !local.catalog().containsKey(name))
+        .forEach(name -> differences.add(name + " exists only on " + target));
+    for (CollectionMeta collection : image.collections()) {
+      String name = CatalogImage.nameOf(collection);
+      RowChecksum ours = Objects.requireNonNull(local.rows().get(name));
+      RowChecksum theirs = remote.rows().get(name);
+      if (theirs != null && !theirs.equals(ours)) {
+        boolean expires = mayHaveExpired(collection, capture);
+        (expires ? inconclusive : differences)
+            .add(
+                "the rows of %s differ: %d on %s, %d on %s"
+                    .formatted(name, ours.rows(), deps.clusterId(), theirs.rows(), target));
+      }
+    }
+    return new Verification(
+        local.catalog().size(),
+        image.collections().size(),
+        local.rows().values().stream().mapToLong(RowChecksum::rows).sum(),
+        differences.stream().limit(MAX_REPORTED).toList(),
+        differences.size(),
+        inconclusive.stream().limit(MAX_REPORTED).toList());
+  }
+
+  /// Returns whether a row of the collection can have expired on one cluster but not on the other.
+  private static boolean mayHaveExpired(CollectionMeta collection, SyncPoints.Capture capture) {
+    SnapshotMeta.Contents files = capture.filesOf(collection);
+    HybridTs oldest =
+        files.segments().stream()
+            .map(segment -> segment.stats().minTs())
+            .reduce(collection.createdTs(), HybridTs::min);
+    long ageMs = files.ts().physicalMs() - oldest.physicalMs();
+    return collection.expiryField() != null
+        || (collection.ttlMs() > 0 && ageMs + SyncPoints.MAX_WAIT.toMillis() >= collection.ttlMs());
+  }
+
+  // On the secondary.
+
+  void expect(long id) {
+    if (announced != null && announced.id() >= id) {
+      return; // A duplicate, or a delayed request of an earlier verification.
+    }
+    if (announced != null) {
+      announced.close();
+    }
+    SyncPoints.Expectation point = syncPoints.expect(id);
+    announced = point;
+    loop.schedule(
+        MAX_UNCLAIMED,
+        () -> {
+          if (point.equals(announced)) {
+            announced = null;
+            point.close();
+          }
+        });
+  }
+
+  private SyncPoints.Expectation announced(long id) {
+    if (announced == null || announced.id() != id) {
+      throw DbException.invalid(
+          "cluster "
+              + deps.clusterId()
+              + " has restarted or abandoned the verification; run it again");
+    }
+    return announced;
+  }
+
+  CompletableFuture<?> await(long id) {
+    return announced(id).captured();
+  }
+
+  CompletableFuture<Checksums> checksums(CallContext context, long id) {
+    SyncPoints.Expectation point = announced(id);
+    announced = null;
+    ChannelMapping identity = new ChannelMapping(deps.pchannels(), deps.pchannels());
+    return Calls.during(
+            loop,
+            context,
+            calls ->
+                calls
+                    .once(Calls.TIMEOUT, _ -> point.captured())
+                    .thenCompose(capture -> checksums(calls, capture, identity)))
+        .whenComplete((_, _) -> point.close());
+  }
+
+  // On both.
+
+  private CompletableFuture<Checksums> checksums(
+      Calls calls, SyncPoints.Capture capture, ChannelMapping mapping) {
+    Map<String, RowChecksum> rows = new TreeMap<>();
+    return Calls.forEach(
+            capture.image().collections(),
+            collection -> {
+              String name = CatalogImage.nameOf(collection);
+              rows.put(name, RowChecksum.EMPTY);
+              return Calls.forEach(
+                  capture.filesOf(collection).segments(),
+                  segment ->
+                      checksum(calls, capture, collection, segment)
+                          .thenAccept(sum -> rows.merge(name, sum, RowChecksum::plus)));
+            })
+        .thenCompose(
+            _ -> calls.blocking(() -> new Checksums(capture.image().digests(mapping), rows)));
+  }
+
+  private CompletableFuture<RowChecksum> checksum(
+      Calls calls, SyncPoints.Capture capture, CollectionMeta collection, SegmentMeta segment) {
+    DataNodeService.RestoreSegment.Origin request =
+        new DataNodeService.RestoreSegment.Origin(
+            collection,
+            segment,
+            capture.filesOf(collection).deltas().stream()
+                .filter(delta -> CollectionSegments.mayDeleteFrom(delta, segment))
+                .toList(),
+            capture.copyOn(segment.location().vchannel().pchannel()).tick());
+    ServiceRegistry<DataNodeService> registry = deps.context().deps().nodes().dataNodes();
+    return calls.retrying(
+        CHECKSUM_TIMEOUT,
+        context -> {
+          List<NodeId> nodes = registry.nodes();
+          if (nodes.isEmpty()) {
+            throw DbException.withMessageSuffix(
+                ErrorCode.SERVICE_UNAVAILABLE, "cluster " + deps.clusterId() + " has no DataNode");
+          }
+          return registry
+              .node(nodes.get(Math.floorMod(nextNode++, nodes.size())))
+              .checksumSegment(context, request);
+        });
+  }
+}

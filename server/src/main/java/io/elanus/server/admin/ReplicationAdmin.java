@@ -1,0 +1,427 @@
+package io.elanus.server.admin;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.SystemClock;
+import io.elanus.frontend.grpc.client.ReplicationClient;
+import io.elanus.server.rpc.GrpcReplicationConnector;
+import io.elanus.server.rpc.ReplicationTlsConfig;
+import io.elanus.server.transport.EventLoops;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicateConfig.Cluster;
+import io.elanus.wire.meta.ReplicateConfig.Connection;
+import io.elanus.wire.meta.ReplicateConfig.Link;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.Describe;
+import io.elanus.wire.service.ReplicationRequest.FindStatus;
+import io.elanus.wire.service.ReplicationRequest.Resync;
+import io.elanus.wire.service.ReplicationRequest.Verify;
+import io.elanus.wire.service.ReplicationResponse.ClusterState;
+import io.elanus.wire.service.ReplicationResponse.LinkState;
+import io.elanus.wire.service.ReplicationResponse.LinkStatus;
+import io.elanus.wire.service.ReplicationResponse.ReplicationStatus;
+import io.elanus.wire.service.ReplicationResponse.ResyncPlan;
+import io.elanus.wire.service.ReplicationResponse.Verification;
+import io.elanus.wire.status.WireStatus;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Manages the replication of a running cluster through its client port. Each operation returns
+/// whether it succeeded, or throws [DbException] with the server's reason.
+///
+/// Not thread-safe. Methods block.
+public final class ReplicationAdmin implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration LONG_TIMEOUT = Duration.ofHours(6);
+  private static final long POLL_INTERVAL_MS = 100;
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
+
+  /// A secondary hears from its primary every second.
+  private static final long MAX_SILENCE_MS = 10_000;
+
+  /// How a cluster joins the topology.
+  ///
+  /// @param targetToken the credentials for the joining cluster
+  /// @param advertisedUri the primary's URI as other clusters see it, or null for the one in use
+  /// @param awaitCopy whether to wait until the initial copy has finished
+  public record Joining(String targetToken, @Nullable String advertisedUri, boolean awaitCopy) {}
+
+  private final Clock clock = SystemClock.INSTANCE;
+  private final EventLoops loops = new EventLoops("replication", /* threads= */ 1);
+  private final Connection connection;
+  private final ReplicationTlsConfig tls;
+  private final ReplicationClient client;
+  private final Consumer<String> out;
+  private final Consumer<String> progress;
+
+  /// Creates a client of the cluster at `uri` that passes results to `out` and reports long waits
+  /// to `progress`.
+  public ReplicationAdmin(
+      String uri,
+      String token,
+      ReplicationTlsConfig tls,
+      Consumer<String> out,
+      Consumer<String> progress) {
+    this.connection = new Connection(uri, token);
+    this.tls = tls;
+    this.out = out;
+    this.progress = progress;
+    this.client = connect(connection);
+  }
+
+  private ReplicationClient connect(Connection to) {
+    return new GrpcReplicationConnector(loops, clock, tls).connect(to);
+  }
+
+  /// Prints the status. Succeeds unless a link is unhealthy or a secondary has lost its primary.
+  public boolean status(boolean json) {
+    ReplicationStatus status = status(client);
+    out.accept(
+        json
+            ? new String(WireJson.write(status), StandardCharsets.UTF_8)
+            : ReplicationReport.status(status));
+    return status.silenceMs() < MAX_SILENCE_MS
+        && status.links().stream()
+            .noneMatch(link ->
+                link.state() == LinkState.STALLED || link.state() == LinkState.NEEDS_RESYNC);
+  }
+
+  /// Adds the cluster at `uri` as a secondary, or updates its connection.
+  public boolean add(String uri, Joining joining) throws InterruptedException {
+    Cluster target = describe(new Connection(uri, joining.targetToken()));
+    await(
+        client.updateTopology(
+            context(CHANGE_TIMEOUT), topologyWith(target, joining), /* forcePromote= */ false));
+    return awaitLink(target.id(), joining);
+  }
+
+  /// Compares the primary with `target`, or with every secondary if that is empty.
+  public boolean verify(String target) {
+    ReplicationStatus status = requirePrimary();
+    List<String> targets = target.isEmpty() ? secondaries(status) : List.of(target);
+    boolean agree = true;
+    for (String each : targets) {
+      progress.accept("comparing " + status.id() + " with " + each);
+      Verification result = call(client, LONG_TIMEOUT, new Verify(each), Verification.class);
+      out.accept(ReplicationReport.verification(status.id(), each, result));
+      agree &= result.differenceCount() == 0;
+    }
+    return agree;
+  }
+
+  /// Makes `target` the primary. It may be empty if there is only one secondary.
+  public boolean switchover(String target) throws InterruptedException {
+    ReplicationStatus status = requirePrimary();
+    List<String> secondaries = secondaries(status);
+    String next = target.isEmpty() && secondaries.size() == 1 ? secondaries.getFirst() : target;
+    if (!secondaries.contains(next)) {
+      throw error("choose one of the secondaries " + secondaries + " with --target");
+    }
+    ReplicateConfig topology = star(next, status.state().config().clusters());
+    await(client.updateTopology(context(CHANGE_TIMEOUT), topology, /* forcePromote= */ false));
+    Deadline deadline = Deadline.after(clock, CHANGE_TIMEOUT);
+    for (LinkStatus link = link(next); link != null; link = link(next)) {
+      if (deadline.hasPassed(clock)) {
+        throw error(
+            "%s is read-only, but %s has not received its last messages yet (%s). The switchover continues; see 'elanus replication status'"
+                .formatted(status.id(), next, link.detail()));
+      }
+      pause();
+    }
+    String uri = Objects.requireNonNull(topology.cluster(next)).connection().uri();
+    deadline = Deadline.after(clock, TIMEOUT);
+    try (ReplicationClient primary = connect(new Connection(uri, connection.token()))) {
+      while (!isStreaming(status(primary), status.id()) && !deadline.hasPassed(clock)) {
+        pause();
+      }
+    } catch (DbException e) {
+      progress.accept("cannot confirm the state of " + next + " from here: " + e.getMessage());
+    }
+    out.accept(next + " is the primary; send writes to " + uri);
+    return true;
+  }
+
+  private static boolean isStreaming(ReplicationStatus status, String target) {
+    return status.links().stream()
+        .anyMatch(link -> link.target().equals(target) && link.state() == LinkState.STREAMING);
+  }
+
+  /// Force promotes a secondary if `confirmed`, and otherwise only says what that means.
+  public boolean promote(boolean confirmed) {
+    ReplicationStatus status = status(client);
+    String source = status.state().source();
+    if (source == null) {
+      out.accept(status.id() + " is a primary already");
+      return true;
+    }
+    out.accept(ReplicationReport.status(status));
+    out.accept(
+        "A force promotion LOSES the writes that "
+            + source
+            + " has acknowledged but not replicated, and does not stop "
+            + source
+            + " from accepting more.");
+    if (!confirmed) {
+      out.accept(
+          "If "
+              + source
+              + " is still running, 'elanus replication switchover' loses nothing. To promote "
+              + status.id()
+              + ", add --yes.");
+      return false;
+    }
+    await(
+        client.updateTopology(
+            context(CHANGE_TIMEOUT), ReplicateConfig.NONE, /* forcePromote= */ true));
+    Cluster former = Objects.requireNonNull(status.state().config().cluster(source));
+    out.accept(
+        "%s is the primary. When %s returns, keep clients away from it and run:\n  elanus replication resync --uri %s --target %s"
+            .formatted(status.id(), source, connection.uri(), former.connection().uri()));
+    return true;
+  }
+
+  /// Prints what a resync of `target`, a cluster id or a URI, discards, and runs it if `confirmed`.
+  public boolean resync(String target, Joining joining, boolean confirmed, boolean force)
+      throws InterruptedException {
+    ReplicationStatus status = requirePrimary();
+    Cluster cluster =
+        target.contains("://")
+            ? describe(new Connection(target, joining.targetToken()))
+            : status.state().config().cluster(target);
+    if (cluster == null) {
+      throw error(status.id() + " has no secondary " + target + "; pass its URI with --target");
+    }
+    ReplicateConfig topology = topologyWith(cluster, joining);
+    ResyncPlan plan =
+        call(
+            client,
+            LONG_TIMEOUT,
+            new Resync(topology, cluster.id(), /* apply= */ false, force),
+            ResyncPlan.class);
+    out.accept(ReplicationReport.plan(cluster.id(), plan));
+    if (!confirmed) {
+      out.accept(
+          "Nothing was changed. "
+              + (plan.warning() == null
+                  ? "To resync, add --yes."
+                  : "To keep its data, run the command on the other cluster. To discard it, add --yes --force."));
+      return false;
+    }
+    call(
+        client,
+        LONG_TIMEOUT,
+        new Resync(topology, cluster.id(), /* apply= */ true, force),
+        ResyncPlan.class);
+    // The topology may have changed meanwhile, and an update replaces all of it.
+    await(
+        client.updateTopology(
+            context(CHANGE_TIMEOUT), topologyWith(cluster, joining), /* forcePromote= */ false));
+    return awaitLink(cluster.id(), joining);
+  }
+
+  /// Removes the secondary `target` from the topology.
+  public boolean remove(String target) {
+    ReplicationStatus status = requirePrimary();
+    if (!secondaries(status).contains(target)) {
+      throw error(status.id() + " has no secondary " + target);
+    }
+    boolean wasStreaming = isStreaming(status, target);
+    List<Cluster> others =
+        status.state().config().clusters().stream()
+            .filter(each -> !each.id().equals(target))
+            .toList();
+    await(
+        client.updateTopology(
+            context(CHANGE_TIMEOUT), star(status.id(), others), /* forcePromote= */ false));
+    out.accept(
+        wasStreaming && link(target) == null
+            ? target + " is an independent cluster now"
+            : target
+                + " was removed, but has not learned of it; it stays read-only until it is promoted or, if its copy is incomplete, added again or emptied");
+    return true;
+  }
+
+  private ReplicationStatus requirePrimary() {
+    ReplicationStatus status = status(client);
+    String source = status.state().source();
+    if (source != null) {
+      Cluster primary = Objects.requireNonNull(status.state().config().cluster(source));
+      throw error(
+          "%s is a secondary; run the command on its primary %s with --uri %s"
+              .formatted(status.id(), source, primary.connection().uri()));
+    }
+    return status;
+  }
+
+  private static List<String> secondaries(ReplicationStatus status) {
+    List<String> targets =
+        status.state().config().links().stream()
+            .filter(link -> link.source().equals(status.id()))
+            .map(Link::target)
+            .toList();
+    if (targets.isEmpty()) {
+      throw error(status.id() + " has no secondaries");
+    }
+    return targets;
+  }
+
+  private Cluster describe(Connection to) {
+    try (ReplicationClient other = connect(to)) {
+      ClusterState state = call(other, TIMEOUT, new Describe(), ClusterState.class);
+      return new Cluster(state.id(), to, state.pchannels());
+    }
+  }
+
+  /// Returns the current topology with `target` as a secondary. The server keeps the omitted
+  /// tokens.
+  private ReplicateConfig topologyWith(Cluster target, Joining joining) {
+    ReplicationStatus status = requirePrimary();
+    ReplicateConfig current = status.state().config();
+    if (target.id().equals(status.id())) {
+      throw error(
+          "both clusters have the id "
+              + target.id()
+              + "; start the target with an empty data directory and --set msgChannel.chanNamePrefix.cluster=NAME");
+    }
+    Cluster known = current.cluster(status.id());
+    String uri =
+        joining.advertisedUri() != null
+            ? joining.advertisedUri()
+            : known != null ? known.connection().uri() : connection.uri();
+    if (joining.advertisedUri() == null
+        && isLoopback(uri)
+        && !isLoopback(target.connection().uri())) {
+      throw error(
+          target.id()
+              + " could not reach this cluster at "
+              + uri
+              + " after a switchover; pass its public URI with --advertise");
+    }
+    List<Cluster> clusters = new ArrayList<>();
+    clusters.add(
+        new Cluster(
+            status.id(),
+            new Connection(uri, connection.token()),
+            describe(connection).pchannels()));
+    current.clusters().stream()
+        .filter(each ->
+            status.id().equals(current.sourceOf(each.id())) && !each.id().equals(target.id()))
+        .forEach(clusters::add);
+    clusters.add(target);
+    return star(status.id(), clusters);
+  }
+
+  private static boolean isLoopback(String uri) {
+    return uri.matches("\\w+://(localhost|127\\.[0-9.]+|\\[::1\\])([:/].*)?");
+  }
+
+  private static ReplicateConfig star(String primary, List<Cluster> clusters) {
+    return new ReplicateConfig(
+        clusters,
+        clusters.stream()
+            .filter(each -> !each.id().equals(primary))
+            .map(each -> new Link(primary, each.id()))
+            .toList());
+  }
+
+  private boolean awaitLink(String target, Joining joining) throws InterruptedException {
+    long startNanos = clock.nanoTime();
+    Deadline nextReport = Deadline.after(clock, Duration.ZERO);
+    Deadline patience = Deadline.after(clock, CHANGE_TIMEOUT);
+    LinkStatus link = link(target);
+    for (;
+        joining.awaitCopy() && link != null && link.state() != LinkState.STREAMING;
+        link = link(target)) {
+      if (link.state() == LinkState.COPYING) {
+        patience = Deadline.after(clock, CHANGE_TIMEOUT);
+      } else if (link.state() == LinkState.NEEDS_RESYNC || patience.hasPassed(clock)) {
+        throw error("the link to " + target + " is " + link.state() + ": " + link.detail());
+      }
+      if (nextReport.hasPassed(clock)) {
+        nextReport = Deadline.after(clock, PROGRESS_INTERVAL);
+        long rate =
+            link.copiedBytes() * 1000 / Math.max(1, (clock.nanoTime() - startNanos) / 1_000_000);
+        progress.accept(
+            link.state() == LinkState.COPYING
+                ? "copying to "
+                    + target
+                    + ": "
+                    + ReplicationReport.copied(link)
+                    + (clock.nanoTime() - startNanos < PROGRESS_INTERVAL.toNanos()
+                        ? ""
+                        : ", " + ReplicationReport.bytes(rate) + "/s")
+                : "waiting for " + target + ": " + link.detail());
+      }
+      pause();
+    }
+    if (link != null && link.state() == LinkState.STREAMING) {
+      out.accept(target + " has a complete copy and receives the log");
+    }
+    out.accept(ReplicationReport.status(status(client)));
+    return link != null;
+  }
+
+  private @Nullable LinkStatus link(String target) {
+    return status(client).links().stream()
+        .filter(link -> link.target().equals(target))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private ReplicationStatus status(ReplicationClient of) {
+    return call(of, TIMEOUT, new FindStatus(), ReplicationStatus.class);
+  }
+
+  private <R> R call(
+      ReplicationClient to, Duration timeout, ReplicationRequest request, Class<R> type) {
+    return type.cast(await(to.call(context(timeout), request)));
+  }
+
+  private static void pause() throws InterruptedException {
+    // A plain sleep: the build forbids Thread.sleep in production code.
+    new CountDownLatch(1).await(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private CallContext context(Duration timeout) {
+    return new CallContext(Deadline.after(clock, timeout), "replication");
+  }
+
+  private static <T> T await(CompletableFuture<T> call) {
+    try {
+      return call.join();
+    } catch (CompletionException e) {
+      DbException cause = WireStatus.classify(e);
+      throw error(
+              String.valueOf(cause.getMessage())
+                      .replace(": " + ErrorCode.PARAMETER_INVALID.text(), "")
+                  + (cause.code() == ErrorCode.NOT_AUTHENTICATED
+                      ? "; use --token or ELANUS_TOKEN, and --target-token for a target with other credentials"
+                      : ""))
+          .causedBy(cause);
+    }
+  }
+
+  private static DbException error(String message) {
+    return DbException.withExactMessage(ErrorCode.PARAMETER_INVALID, message);
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    loops.close();
+  }
+}

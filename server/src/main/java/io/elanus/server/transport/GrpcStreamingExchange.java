@@ -1,0 +1,180 @@
+package io.elanus.server.transport;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.memory.Reservation;
+import io.elanus.frontend.grpc.CallResources;
+import io.elanus.frontend.grpc.MethodMessages;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// One gRPC call with a stream of small request messages. It reserves memory for each message until
+/// the service has taken it, and gives the service a reservation that lasts as long as the call.
+///
+/// The flow control window opens only once the service has started, so a client that is not
+/// authenticated cannot send more than the initial window. From then on, the service's protocol
+/// must pace the client: one that runs ahead exhausts its reservation and is disconnected, as is
+/// one that stalls.
+///
+/// Confined to the event loop, except for the methods of [ServerCall].
+final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
+    implements GrpcStream.Receiver {
+  private static final int MAX_MESSAGE_BYTES = 2 << 20;
+  private static final Duration MAX_LIFETIME = Duration.ofDays(1);
+
+  /// A message starts with a compression flag and a 32-bit length.
+  private static final int PREFIX_BYTES = 5;
+
+  /// The estimated size of a call's objects, and of those of a parsed message.
+  private static final int OVERHEAD_BYTES = 4096;
+
+  private final GrpcStream stream;
+  private final Admission admission;
+  private final Reservation heap;
+  private final RequestScope scope;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
+
+  /// The reserved size of each message that has been delivered but not taken, oldest first.
+  private final ArrayDeque<Long> untaken = new ArrayDeque<>();
+
+  private Listener<Q> service = new Listener<>() {};
+  private @Nullable ByteBuffer message;
+  private boolean requested;
+  private long receivedBytes;
+
+  GrpcStreamingExchange(ServerCall<Q, R> call, GrpcStream stream, Admission admission) {
+    super(call);
+    this.stream = stream;
+    this.admission = admission;
+    this.scope =
+        new RequestScope(
+            stream.channel().eventLoop(),
+            admission,
+            CallContextInterceptor.timeout(MAX_LIFETIME),
+            stream::reset);
+    this.heap = scope.heap();
+  }
+
+  /// Takes over the stream's data and starts the service's call.
+  Listener<Q> start(Metadata headers, ServerCallHandler<Q, R> next) {
+    stream.divertTo(this);
+    scope.monitorTransfer(() -> receivedBytes);
+    if (!heap.tryGrow(OVERHEAD_BYTES)) {
+      close(
+          Status.RESOURCE_EXHAUSTED.withDescription("the server is out of request memory"),
+          new Metadata());
+      return service;
+    }
+    Context context =
+        new CallResources(
+                scope.cancellation(), heap, scope.network(), admission.largeRequestExecutor())
+            .bind();
+    service = Contexts.interceptCall(context, this, headers, next);
+    return service;
+  }
+
+  /// A service requests one message when it starts, and another after each one that it has taken.
+  @Override
+  public void request(int count) {
+    super.request(count);
+    scope.execute(() -> {
+      if (requested && !untaken.isEmpty()) {
+        heap.shrink(untaken.removeFirst());
+      }
+      requested = true;
+      stream.openWindow();
+    });
+  }
+
+  @Override
+  @SuppressWarnings("ByteBufferBackingArray") // The buffers are from ByteBuffer.allocate.
+  public void onData(ByteBuf data) {
+    receivedBytes += data.readableBytes();
+    try {
+      while (data.isReadable() && !closed.get()) {
+        ByteBuffer target = message == null ? prefix : message;
+        int length = Math.min(target.remaining(), data.readableBytes());
+        data.readBytes(target.array(), target.position(), length);
+        target.position(target.position() + length);
+        if (message == null && !prefix.hasRemaining()) {
+          message = allocate();
+        }
+        if (message != null && !message.hasRemaining()) {
+          byte[] complete = message.array();
+          message = null;
+          deliver(complete);
+        }
+      }
+    } catch (DbException e) {
+      close(Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage()), new Metadata());
+    } catch (StatusRuntimeException e) {
+      close(e.getStatus(), new Metadata());
+    }
+  }
+
+  private ByteBuffer allocate() {
+    int length = prefix.getInt(1);
+    if (prefix.get(0) != 0) {
+      throw Status.UNIMPLEMENTED
+          .withDescription("streamed requests cannot be compressed")
+          .asRuntimeException();
+    }
+    if (length < 0 || length > MAX_MESSAGE_BYTES) {
+      throw Status.RESOURCE_EXHAUSTED
+          .withDescription("a streamed request has at most " + MAX_MESSAGE_BYTES + " bytes")
+          .asRuntimeException();
+    }
+    prefix.clear();
+    heap.grow(length);
+    return ByteBuffer.allocate(length);
+  }
+
+  private void deliver(byte[] bytes) {
+    long parsed = OVERHEAD_BYTES + MethodMessages.estimateHeapBytes(getMethodDescriptor(), bytes);
+    heap.grow(parsed);
+    untaken.add(bytes.length + parsed);
+    service.onMessage(MethodMessages.parse(getMethodDescriptor(), bytes));
+  }
+
+  /// Ignores all calls but the first: the service and the transport can fail concurrently.
+  @Override
+  public synchronized void close(Status status, Metadata trailers) {
+    if (closed.compareAndSet(false, true)) {
+      super.close(status, trailers);
+    }
+  }
+
+  @Override
+  public synchronized void sendHeaders(Metadata headers) {
+    if (!closed.get()) {
+      super.sendHeaders(headers);
+    }
+  }
+
+  @Override
+  public synchronized void sendMessage(R response) {
+    if (!closed.get()) {
+      super.sendMessage(response);
+    }
+  }
+
+  @Override
+  public void onClosed() {
+    scope.disconnected();
+    untaken.clear();
+    scope.close();
+  }
+}
