@@ -26,10 +26,7 @@ public final class Simulation {
 
   private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration FAULT_DURATION = Duration.ofSeconds(15);
-
-  /// Shorter than a session's TTL, so that an operation that waits for an expiry exceeds it.
-  private static final Duration MAX_HANDOVER_DELAY = Duration.ofMillis(1_800);
-
+  private static final Duration MAX_HANDOVER_DELAY = Duration.ofMillis(1_500);
   private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
 
   /// The result of a run.
