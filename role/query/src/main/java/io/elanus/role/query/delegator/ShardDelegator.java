@@ -78,7 +78,8 @@ final class ShardDelegator implements WalTail.Listener {
   /// The query view updates in arrival order. Only the first can be in progress.
   private final List<PendingUpdate> updates = new ArrayList<>();
 
-  /// The wall-clock time of the watch request. No read runs until ServiceTime reaches it.
+  /// The first time tick after the watch request. No read runs until ServiceTime reaches it. It is
+  /// derived from the log, because this node's clock can be ahead of the timestamp oracle.
   private final HybridTs catchUpTo;
 
   private SealedSegmentSet sealed = SealedSegmentSet.EMPTY;
@@ -137,7 +138,7 @@ final class ShardDelegator implements WalTail.Listener {
       // An earlier load may have included more partitions.
       this.partitionRemovedAt = request.load().createdTs();
     }
-    this.catchUpTo = HybridTs.of(deps.threads().clock().wallMs(), 0);
+    this.catchUpTo = deps.tail().lastTick(vchannel).plus(1);
   }
 
   VChannel vchannel() {

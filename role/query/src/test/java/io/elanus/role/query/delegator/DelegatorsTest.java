@@ -104,6 +104,22 @@ class DelegatorsTest {
   }
 
   @Test
+  void watchWaitsForNextTimeTickEvenIfLocalClockIsAhead() {
+    shard.tail.holdTicks(true);
+    HybridTs written = shard.insert(1, new Row(1, 1, 0));
+    assertThat(written.physicalMs()).isLessThan(threads.clock().wallMs());
+
+    CompletableFuture<?> watched = shard.watch(new MessageId(0));
+    threads.pump();
+    assertThat(watched).isNotDone();
+
+    shard.tail.holdTicks(false);
+    shard.tail.demandTick(TestShard.VCHANNEL, written.plus(1));
+    threads.pump();
+    assertThat(watched).isCompleted();
+  }
+
+  @Test
   void latestReadWaitsForAcknowledgedWritesWithoutTimeTick() {
     watch();
     shard.tail.holdTicks(true);
