@@ -140,8 +140,6 @@ class LogStreamIT {
     east.restore("a", "early", "restored");
 
     assertThat(east.assertAgreesWith(west).rows()).isEqualTo(5);
-    // A secondary serves imported segments once it has loaded them, which no read waits for.
-    Site.await(() -> west.keys("restored").size() == 3);
     assertThat(west.keys("restored")).containsExactly(1L, 2L, 3L);
     west.promote();
     west.restore("a", "early", "again");

@@ -344,6 +344,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     return holds.unreadySegments();
   }
 
+  /// Returns whether rows of a committed import are still missing from the collection's segments.
+  public boolean isRegisteringImport(CollectionId id) {
+    return holds.isRegistering(id);
+  }
+
   /// Returns the segment with its finished indexes, including those that need no file.
   public SegmentMeta withFinishedIndexes(SegmentRecord record) {
     return queries.withFinishedIndexes(record);

@@ -88,7 +88,12 @@ public final class SegmentTransfer {
   public CompletableFuture<Map<CollectionId, SnapshotMeta.Contents>> pin(
       List<CollectionMeta> collections, Map<PChannel, HybridTs> ticks) {
     return poll(
-            "an import is still committing", MAX_IMPORT_WAIT, () -> !imports.get().isRegistering())
+            "an import is still committing",
+            MAX_IMPORT_WAIT,
+            () ->
+                collections.stream()
+                    .map(CollectionMeta::id)
+                    .noneMatch(imports.get()::isRegistering))
         .thenCompose(_ ->
             loop.submit(() -> {
               Map<CollectionId, SnapshotMeta.Contents> contents = new TreeMap<>();

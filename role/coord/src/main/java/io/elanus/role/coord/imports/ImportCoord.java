@@ -534,8 +534,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
 
     @Override
-    public boolean isRegistering() {
-      return runs.values().stream().anyMatch(ImportRun::isRegistering);
+    public boolean isRegistering(CollectionId collection) {
+      return active.stream()
+          .map(runs::get)
+          .anyMatch(run -> run.collection().equals(collection) && run.isRegistering());
     }
   }
 

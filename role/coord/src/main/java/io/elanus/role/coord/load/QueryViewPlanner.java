@@ -148,7 +148,7 @@ final class QueryViewPlanner {
 
   /// Returns the view closest to `target` that a watched shard can serve with the ready copies.
   ///
-  /// @param waitingForImport imported segments that must not enter a view yet
+  /// @param waitingForImport imported segments that must not join a served partition yet
   /// @param serviceTime the tick up to which the delegator is known to have consumed the WAL
   PlannedView nextView(
       Target target,
@@ -162,10 +162,9 @@ final class QueryViewPlanner {
       SegmentId id = record.id();
       SortedSet<NodeId> current = views.nodesOf(id);
       SortedSet<NodeId> ready = availability.readyNodes(record);
-      boolean joins =
-          servable.contains(partitionOf(record))
-              && !ready.isEmpty()
-              && (current != null || !waitingForImport.contains(id));
+      boolean isHeldBack =
+          current == null && waitingForImport.contains(id) && views.serves(partitionOf(record));
+      boolean joins = servable.contains(partitionOf(record)) && !ready.isEmpty() && !isHeldBack;
       if (joins) {
         next.put(id, ready);
       } else if (current != null) {

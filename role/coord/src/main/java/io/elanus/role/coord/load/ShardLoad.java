@@ -116,6 +116,14 @@ final class ShardLoad {
     return served;
   }
 
+  /// Returns whether partitions are being loaded while a committed import has yet to register its
+  /// segments. The load must wait for them: on a secondary cluster it can follow the commit
+  /// immediately, although the import had completed on the primary.
+  boolean awaitsImport() {
+    return context.dataCoord.isRegisteringImport(load.id())
+        && !replicated.containsAll(load.partitions());
+  }
+
   /// Returns whether the partition is served and has been fully replicated at least once.
   boolean isLoaded(PartitionId partition) {
     return serves(partition) && replicated.contains(partition);

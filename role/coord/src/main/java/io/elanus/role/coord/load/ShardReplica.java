@@ -37,13 +37,14 @@ import org.jspecify.annotations.Nullable;
 /// | phase | condition | action |
 /// | --- | --- | --- |
 /// | not discovered | the channel has an owner | `status` |
+/// | loading | a committed import is registering its segments | wait |
 /// | wanted, not watched | all live segments loaded, collection not being altered | `watch` |
 /// | watched | segments, partitions or indexes changed | `updateView` |
 /// | not wanted | another replica serves, or this one cannot | `unwatch` |
 ///
 /// Confined to the coordinator's data loop.
 final class ShardReplica implements QueryViewPlanner.Availability {
-  private static final Duration ALTER_RETRY_DELAY = Duration.ofMillis(50);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(50);
   private static final Target NO_TARGET =
       new Target(Collections.emptySortedSet(), List.of(), /* reliesOnGrowingCopies= */ false);
 
@@ -252,6 +253,9 @@ final class ShardReplica implements QueryViewPlanner.Availability {
         if (tryUnwatch(owner, /* allReplicas= */ false)) {
           shard.notifyUsageChanged();
         }
+      } else if (shard.awaitsImport()) {
+        session.deferWatch("an import is being committed");
+        shard.scheduleStep(RETRY_DELAY);
       } else if (session.isWatched()) {
         tryUpdateView();
       } else if (isWanted()) {
@@ -298,7 +302,7 @@ final class ShardReplica implements QueryViewPlanner.Availability {
       // The alter message may precede the checkpoint while the catalog still has the old schema.
       // The delegator would then never see the change.
       session.deferWatch("the collection is being altered");
-      shard.scheduleStep(ALTER_RETRY_DELAY);
+      shard.scheduleStep(RETRY_DELAY);
       return;
     }
     QueryViewPlanner planner = planner();

@@ -42,8 +42,9 @@ public interface ImportHolds {
     return Set.of();
   }
 
-  /// Returns whether a job has been committed but has not registered all its segments.
-  default boolean isRegistering() {
+  /// Returns whether a job of `collection` has been committed but has not registered all its
+  /// segments.
+  default boolean isRegistering(CollectionId collection) {
     return false;
   }
 }

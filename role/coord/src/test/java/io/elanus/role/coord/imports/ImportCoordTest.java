@@ -27,6 +27,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DataCoordService.FindChannelRecovery;
+import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +38,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests the life cycle of import jobs against fake nodes, including crash recovery.
 ///
@@ -429,6 +432,30 @@ class ImportCoordTest {
     fixture.threads.advance(Duration.ofSeconds(1));
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
+    assertThat(fixture.idsInView(SHARD_0)).hasSize(1);
+    assertThat(fixture.idsInView(SHARD_1)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void loadAfterCommitIncludesTheImportedRows(boolean otherPartitionIsLoaded) {
+    fixture.createIndex(3, VECTOR_FIELD, "HNSW");
+    if (otherPartitionIsLoaded) {
+      fixture.load(PARTITION_2);
+    }
+    fixture.dataNode.fileRows = 10_000;
+    startManual();
+    fixture.dataNode.autoComplete = false; // The indexes are never built.
+    fixture.dataNode.stamping = new CompletableFuture<>();
+    end(/* commit= */ true);
+
+    fixture.load(PARTITION_1, PARTITION_2);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(fixture.loadStatus(PARTITION_1).state()).isEqualTo(LoadState.LOADING);
+
+    fixture.dataNode.stamping.complete(null);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(fixture.loadStatus(PARTITION_1).state()).isEqualTo(LoadState.LOADED);
     assertThat(fixture.idsInView(SHARD_0)).hasSize(1);
     assertThat(fixture.idsInView(SHARD_1)).hasSize(1);
   }
