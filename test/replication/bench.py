@@ -5,8 +5,9 @@ Each phase writes random vectors into a new, loaded collection with one shard an
 
   lag         From the primary's response to an insert until a query on the secondary returns the batch's last row. The
               probe repeats a query by primary key, so a sample is too high by at most two probes, whose time is printed.
-  CPU         The primary's user and system time per row, after a warm-up. It is measured without a link both before and
-              after the linked phase, which cancels the drift from JIT compilation.
+  CPU         The primary's user and system time per row. After a warm-up of both kinds, each round measures it with a link
+              and then without one, so that remaining JIT compilation counts against the link. The result is the ratio of
+              the sums.
   catch-up    The rows written while the secondary was stopped, divided by the time from the opening of its port until
               the last of them is visible. No rows are written meanwhile.
   switchover  The longest time between two acknowledged inserts of a client that tries the other cluster when rejected.
@@ -100,6 +101,7 @@ class Probe:
             self.lags += [now - self.pending.pop(key) for key in found]
             time.sleep(PROBE_PAUSE_SECONDS)
             self.durations.append(time.monotonic() - start)
+        self.is_finishing = False
 
 
 class Bench:
@@ -147,10 +149,6 @@ class Bench:
                 self.route.on_error(server, error)
                 time.sleep(RETRY_SECONDS)
 
-    def warm_up(self, is_linked):
-        with self.collection(is_linked):
-            self.measure(self.options.warm_up, Probe(self.secondary, self.options.consistency) if is_linked else None)
-
     def measure(self, seconds, probe):
         """Returns the primary's CPU seconds per row, and the achieved rate."""
         with ThreadPoolExecutor(1) as pool:
@@ -169,6 +167,14 @@ class Bench:
             cpu, rate = self.measure(self.options.seconds, probe)
         print(f"{label}: {rate:.0f} rows/s, {cpu * 1e6:.1f} us of the primary's CPU per row", flush=True)
         return cpu, rate
+
+    def round(self, label, probe):
+        """Returns the CPU seconds per row with and without a link, and the rate with it."""
+        self.primary.add(self.secondary)
+        linked, rate = self.steady(f"{label}, with a link", probe)
+        self.primary.command("remove", "--target", self.secondary.name)
+        unlinked, _ = self.steady(f"{label}, without a link")
+        return linked, unlinked, rate
 
     def catch_up(self):
         def is_listening():
@@ -209,19 +215,15 @@ class Bench:
 
     def run(self):
         """Returns each result with whether it meets its target."""
-        self.warm_up(is_linked=False)
-        before, _ = self.steady("without a link")
-        self.primary.add(self.secondary)
-        self.warm_up(is_linked=True)
+        for _ in range(self.options.warm_up):
+            self.round("warm-up", Probe(self.secondary, self.options.consistency))
         probe = Probe(self.secondary, self.options.consistency)
-        linked, rate = self.steady("with a link", probe)
-        self.primary.command("remove", "--target", self.secondary.name)
-        after, _ = self.steady("without a link again")
+        linked, unlinked, rates = zip(*(self.round(f"round {i + 1}", probe) for i in range(self.options.rounds)))
         self.primary.add(self.secondary)
         catch_up, pause = self.catch_up(), self.switchovers()
         p50, p99, longest = numpy.percentile(probe.lags, [50, 99, 100]) * 1000
         probe_p50, probe_p99 = numpy.percentile(probe.durations, [50, 99]) * 1000
-        ratio, wanted = linked / ((before + after) / 2), self.options.rate
+        ratio, rate, wanted = sum(linked) / sum(unlinked), min(rates), self.options.rate
         return [(f"rate with a link: {rate:.0f} rows/s (target {wanted})", rate >= 0.98 * wanted),
                 (f"lag: p50 {p50:.0f} ms, p99 {p99:.0f} ms, max {longest:.0f} ms over {len(probe.lags)} batches (target p99 <= {MAX_LAG_P99_MS}); "
                  f"one {self.options.consistency} probe takes p50 {probe_p50:.0f} ms, p99 {probe_p99:.0f} ms", p99 <= MAX_LAG_P99_MS),
@@ -235,7 +237,8 @@ def main():
     parser.add_argument("--rate", type=int, default=2000, help="rows per second (default: 2000)")
     parser.add_argument("--batch", type=int, default=100, help="rows per insert (default: 100)")
     parser.add_argument("--seconds", type=float, default=30, help="the length of each measured phase (default: 30)")
-    parser.add_argument("--warm-up", type=float, default=20, metavar="SECONDS", help="the length of each warm-up (default: 20)")
+    parser.add_argument("--rounds", type=int, default=3, help="measured rounds (default: 3)")
+    parser.add_argument("--warm-up", type=int, default=2, metavar="ROUNDS", help="rounds before those (default: 2)")
     parser.add_argument("--consistency", choices=["Strong", "Bounded", "Eventually"], default="Strong", help="the probe's level")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for both servers")
     parser.add_argument("--keep", action="store_true", help="keep the data and the logs even on success")

@@ -219,7 +219,12 @@ final class Link implements LogSession.Owner {
         IntStream.range(0, positions.size())
             .mapToObj(i ->
                 new LogFollower(
-                    deps, epochCalls, deps.pchannels().get(i), positions.get(i), this::step))
+                    deps,
+                    epochCalls,
+                    deps.pchannels().get(i),
+                    positions.get(i),
+                    shared.config().linger(),
+                    this::step))
             .toList();
     health.observe(logs);
   }

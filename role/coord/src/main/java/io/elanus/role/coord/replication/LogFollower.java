@@ -17,13 +17,10 @@ final class LogFollower {
   private static final long POLL_WAIT_MS = 5_000;
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-  /// The minimum time between two polls of a busy channel. It batches small writes, at the price of
-  /// this much lag.
-  private static final Duration LINGER = Duration.ofMillis(10);
-
   private final ReplicationDeps deps;
   private final Calls calls;
   private final PChannel pchannel;
+  private final Duration linger;
   private final Runnable onChange;
   private MessageId next;
   private HybridTs tick;
@@ -35,15 +32,19 @@ final class LogFollower {
   private volatile long confirmedUntilMs;
 
   /// Starts following the log until `calls` is cancelled.
+  ///
+  /// @param linger the minimum time between two polls, in which writes accumulate
   LogFollower(
       ReplicationDeps deps,
       Calls calls,
       PChannel pchannel,
       LinkProgress.Position start,
+      Duration linger,
       Runnable onChange) {
     this.deps = deps;
     this.calls = calls;
     this.pchannel = pchannel;
+    this.linger = linger;
     this.onChange = onChange;
     this.next = start.next();
     this.tick = start.tick();
@@ -57,7 +58,7 @@ final class LogFollower {
   private void follow(long waitMs) {
     poll(waitMs)
         .whenComplete((_, failure) ->
-            calls.schedule(failure == null ? LINGER : RETRY_DELAY, () -> follow(POLL_WAIT_MS)));
+            calls.schedule(failure == null ? linger : RETRY_DELAY, () -> follow(POLL_WAIT_MS)));
   }
 
   /// Updates the end of the log to include every append that has been acknowledged so far.
