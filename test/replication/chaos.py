@@ -112,6 +112,10 @@ class Run:
             relay.reset()
         else:
             relay.black_hole(responses_only=fault == "lost-responses")
+        # In a cluster, the coordinator exports the lag, on a port of its own.
+        if self.primary.mode != "cluster":
+            wait_for("the metrics to show the lag",
+                     lambda: all(max(self.primary.metric(f"elanus_replication_lag_{unit}")) > 0 for unit in ("bytes", "seconds")))
         time.sleep(LONG_CUT_SECONDS if self.rng.random() < 0.1 else seconds)
         # The secondary has then applied messages that the primary must send again.
         if fault == "lost-responses":

@@ -16,6 +16,7 @@ import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.Resync;
@@ -103,9 +104,7 @@ public final class ReplicationAdmin implements AutoCloseable {
   /// Adds the cluster at `uri` as a secondary, or updates its connection.
   public boolean add(String uri, Joining joining) throws InterruptedException {
     Cluster target = describe(new Connection(uri, joining.targetToken()));
-    await(
-        client.updateTopology(
-            context(CHANGE_TIMEOUT), topologyWith(target, joining), /* forcePromote= */ false));
+    join(target, joining);
     return awaitLink(target.id(), joining);
   }
 
@@ -132,7 +131,7 @@ public final class ReplicationAdmin implements AutoCloseable {
       throw error("choose one of the secondaries " + secondaries + " with --target");
     }
     ReplicateConfig topology = star(next, status.state().config().clusters());
-    await(client.updateTopology(context(CHANGE_TIMEOUT), topology, /* forcePromote= */ false));
+    change(status, topology);
     Deadline deadline = Deadline.after(clock, CHANGE_TIMEOUT);
     for (LinkStatus link = link(next); link != null; link = link(next)) {
       if (deadline.hasPassed(clock)) {
@@ -205,7 +204,7 @@ public final class ReplicationAdmin implements AutoCloseable {
     if (cluster == null) {
       throw error(status.id() + " has no secondary " + target + "; pass its URI with --target");
     }
-    ReplicateConfig topology = topologyWith(cluster, joining);
+    ReplicateConfig topology = topologyWith(status, cluster, joining);
     ResyncPlan plan =
         call(
             client,
@@ -226,10 +225,7 @@ public final class ReplicationAdmin implements AutoCloseable {
         LONG_TIMEOUT,
         new Resync(topology, cluster.id(), /* apply= */ true, force),
         ResyncPlan.class);
-    // The topology may have changed meanwhile, and an update replaces all of it.
-    await(
-        client.updateTopology(
-            context(CHANGE_TIMEOUT), topologyWith(cluster, joining), /* forcePromote= */ false));
+    join(cluster, joining);
     return awaitLink(cluster.id(), joining);
   }
 
@@ -244,9 +240,7 @@ public final class ReplicationAdmin implements AutoCloseable {
         status.state().config().clusters().stream()
             .filter(each -> !each.id().equals(target))
             .toList();
-    await(
-        client.updateTopology(
-            context(CHANGE_TIMEOUT), star(status.id(), others), /* forcePromote= */ false));
+    change(status, star(status.id(), others));
     out.accept(
         wasStreaming && link(target) == null
             ? target + " is an independent cluster now"
@@ -286,10 +280,20 @@ public final class ReplicationAdmin implements AutoCloseable {
     }
   }
 
-  /// Returns the current topology with `target` as a secondary. The server keeps the omitted
-  /// tokens.
-  private ReplicateConfig topologyWith(Cluster target, Joining joining) {
+  private void join(Cluster target, Joining joining) {
     ReplicationStatus status = requirePrimary();
+    change(status, topologyWith(status, target, joining));
+  }
+
+  /// Applies `topology`, unless another client has changed the topology since `seen`.
+  private void change(ReplicationStatus seen, ReplicateConfig topology) {
+    await(
+        client.call(context(CHANGE_TIMEOUT), new ChangeTopology(seen.state().config(), topology)));
+  }
+
+  /// Returns the topology of `status` with `target` as a secondary. The server keeps the omitted
+  /// tokens.
+  private ReplicateConfig topologyWith(ReplicationStatus status, Cluster target, Joining joining) {
     ReplicateConfig current = status.state().config();
     if (target.id().equals(status.id())) {
       throw error(

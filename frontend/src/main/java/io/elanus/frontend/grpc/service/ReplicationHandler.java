@@ -8,9 +8,15 @@ import io.elanus.wire.proto.replication.ManageRequest;
 import io.elanus.wire.proto.replication.ManageResponse;
 import io.elanus.wire.proto.replication.ReplicationGrpc;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReplicationCodec;
+import io.elanus.wire.service.ReplicationRequest;
+import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
+import io.elanus.wire.service.ReplicationResponse;
+import io.elanus.wire.service.ReplicationResponse.Accepted;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /// Serves the replication calls that Milvus's protocol lacks, as declared in `replication.proto`.
 ///
@@ -29,8 +35,7 @@ public final class ReplicationHandler extends ReplicationGrpc.ReplicationImplBas
         observer,
         () -> {
           checkVersion(Integer.toString(request.getVersion()));
-          return proxy.replicate(
-              context, ReplicationCodec.decodeRequest(request.getBody().toByteArray()));
+          return serve(context, ReplicationCodec.decodeRequest(request.getBody().toByteArray()));
         },
         response ->
             ManageResponse.newBuilder()
@@ -38,6 +43,18 @@ public final class ReplicationHandler extends ReplicationGrpc.ReplicationImplBas
                 .setBody(UnsafeByteOperations.unsafeWrap(ReplicationCodec.encode(response)))
                 .build(),
         status -> ManageResponse.newBuilder().setStatus(status).build());
+  }
+
+  private CompletableFuture<ReplicationResponse> serve(
+      CallContext context, ReplicationRequest request) {
+    if (request instanceof ChangeTopology(var expected, var topology)) {
+      return proxy
+          .ddl(
+              context,
+              new DdlRequest.AlterReplication(topology, /* forcePromote= */ false, expected))
+          .thenApply(_ -> Accepted.INSTANCE);
+    }
+    return proxy.replicate(context, request);
   }
 
   static void checkVersion(String version) {

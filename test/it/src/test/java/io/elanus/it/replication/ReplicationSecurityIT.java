@@ -15,6 +15,7 @@ import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.ReplicateHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.proto.common.MessageID;
 import io.elanus.wire.proto.milvus.CreateCredentialRequest;
 import io.elanus.wire.proto.milvus.GetReplicateConfigurationRequest;
@@ -22,8 +23,10 @@ import io.elanus.wire.proto.milvus.GetReplicateInfoRequest;
 import io.elanus.wire.proto.milvus.GetVersionRequest;
 import io.elanus.wire.proto.milvus.OperateUserRoleRequest;
 import io.elanus.wire.service.ReplicationCodec;
+import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.Replicate;
+import io.elanus.wire.service.ReplicationRequest.Resync;
 import io.elanus.wire.service.StreamingService.LogEntry;
 import io.elanus.wire.service.StreamingService.ReplicateEntries;
 import java.nio.file.Path;
@@ -44,6 +47,10 @@ class ReplicationSecurityIT {
 
   /// Starts a cluster whose root password is its id followed by `-secret`.
   private static Site secured(String id) {
+    return secured(id, id + "-secret");
+  }
+
+  private static Site secured(String id, String password) {
     Site site =
         new Site(
             id,
@@ -52,8 +59,8 @@ class ReplicationSecurityIT {
                 "common.security.authorizationEnabled",
                 "true",
                 "common.security.defaultRootPassword",
-                id + "-secret"));
-    site.useToken("root:" + id + "-secret");
+                password));
+    site.useToken("root:" + password);
     return site;
   }
 
@@ -100,6 +107,7 @@ class ReplicationSecurityIT {
           List.of(
               east::status,
               () -> east.update(alone),
+              () -> east.call(new ChangeTopology(alone.withoutTokens(), alone)),
               () -> east.dump(pchannel, OLDEST),
               () ->
                   east.stub("ann:ann-secret")
@@ -224,6 +232,61 @@ class ReplicationSecurityIT {
       east.insert("a", 1, 2);
 
       assertThat(east.assertAgreesWith(west).rows()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void linkPresentsItsClientCertificateForMutualTls() {
+    Certificates certificates = new Certificates(directory);
+    Pair server = certificates.issue("server", "EC");
+    Pair client = certificates.issue("client", "EC");
+    ReplicationTlsConfig tls =
+        new ReplicationTlsConfig(
+            certificates.authority().toString(),
+            client.certificate().toString(),
+            client.key().toString());
+    Map<String, String> serverSettings =
+        Map.of(
+            "common.security.tlsMode", "2",
+            "tls.caPemPath", tls.authorities(),
+            "tls.serverPemPath", server.certificate().toString(),
+            "tls.serverKeyPath", server.key().toString());
+    Map<String, String> linkSettings =
+        Map.of(
+            "elanus.replication.tls.caPemPath", tls.authorities(),
+            "elanus.replication.tls.clientPemPath", tls.certificate(),
+            "elanus.replication.tls.clientKeyPath", tls.key());
+    try (Site west = new Site("west", /* directory= */ null, serverSettings);
+        Site anonymous =
+            new Site(
+                "north",
+                /* directory= */ null,
+                Map.of("elanus.replication.tls.caPemPath", tls.authorities()));
+        Site east = new Site("east", /* directory= */ null, linkSettings)) {
+      assertThatThrownBy(() -> anonymous.update(anonymous.topologyWith(west.cluster())))
+          .hasMessageContaining("cannot reach " + west.uri());
+
+      east.useTls(tls);
+      east.add(west);
+      east.create("a", 2);
+      east.insert("a", 1, 2);
+
+      assertThat(east.assertAgreesWith(west).rows()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void resyncPlanSendsNoTokenToAnUnconfirmedTarget() {
+    try (Site east = secured("east");
+        Site stranger = secured("west", "east-secret")) {
+      // The stranger would accept east's own token, if east tried it.
+      Cluster target = Site.cluster("west", stranger.uri(), Site.CHANNELS);
+      Resync plan =
+          new Resync(
+              east.topologyWith(target), target.id(), /* apply= */ false, /* force= */ false);
+
+      assertThatThrownBy(() -> east.call(plan))
+          .hasMessageContaining(stranger.uri() + " requires the token of an administrator");
     }
   }
 }

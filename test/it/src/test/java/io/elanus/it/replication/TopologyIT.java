@@ -14,6 +14,8 @@ import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.ReplicateMessage;
 import io.elanus.wire.proto.milvus.ReplicateRequest;
 import io.elanus.wire.proto.milvus.ReplicateResponse;
+import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
+import io.elanus.wire.service.ReplicationResponse.LinkStatus;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -189,5 +191,32 @@ class TopologyIT {
             .build());
 
     assertThat(outcome.get()).contains("INVALID_ARGUMENT", "the sender is Milvus");
+  }
+
+  @Test
+  void changeOfAnOutdatedTopologyIsRejected() {
+    try (Site north = Site.inMemory("north")) {
+      ChangeTopology addNorth =
+          new ChangeTopology(east.status().state().config(), east.topologyWith(north.cluster()));
+      east.add(west);
+
+      assertThatThrownBy(() -> east.call(addNorth)).hasMessageContaining("changed concurrently");
+
+      assertThat(east.status().links()).extracting(LinkStatus::target).containsExactly("west");
+      assertThat(north.status().state()).isEqualTo(ReplicationState.NONE);
+    }
+  }
+
+  @Test
+  void anotherPrimaryWithTheSameIdCannotTakeOverAnEmptySecondary() {
+    east.add(west);
+    try (Site namesake = Site.inMemory("east")) {
+      assertThatThrownBy(() -> namesake.add(west))
+          .hasMessageContaining("is a secondary of another cluster named east");
+    }
+
+    east.create("a", 2);
+    east.insert("a", 1);
+    assertThat(east.assertAgreesWith(west).rows()).isEqualTo(1);
   }
 }

@@ -346,7 +346,15 @@ public sealed interface DdlRequest {
   /// @param config the complete new topology
   /// @param forcePromote makes this secondary cluster primary without the cooperation of its
   ///   source; `config` must then list only this cluster
-  record AlterReplication(ReplicateConfig config, boolean forcePromote) implements DdlRequest {}
+  /// @param expected the topology, without tokens, that must still be in effect; null for any
+  record AlterReplication(
+      ReplicateConfig config, boolean forcePromote, @Nullable ReplicateConfig expected)
+      implements DdlRequest {
+    /// Replaces whichever topology is in effect.
+    public AlterReplication(ReplicateConfig config, boolean forcePromote) {
+      this(config, forcePromote, /* expected= */ null);
+    }
+  }
 
   /// Starts an asynchronous import job.
   ///

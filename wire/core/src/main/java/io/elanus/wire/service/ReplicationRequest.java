@@ -24,6 +24,11 @@ public sealed interface ReplicationRequest {
   /// Returns the cluster's [ReplicationResponse.ReplicationStatus].
   record FindStatus() implements ReplicationRequest {}
 
+  /// Applies `topology` as UpdateReplicateConfiguration does, unless the topology in effect differs
+  /// from `expected` in more than its tokens.
+  record ChangeTopology(ReplicateConfig expected, ReplicateConfig topology)
+      implements ReplicationRequest {}
+
   /// Compares a primary with its secondary `target`. Returns a [ReplicationResponse.Verification].
   record Verify(String target) implements ReplicationRequest {}
 

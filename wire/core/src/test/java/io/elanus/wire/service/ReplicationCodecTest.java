@@ -22,6 +22,7 @@ import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.service.DataNodeService.RowChecksum;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
+import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.FindStatus;
 import io.elanus.wire.service.ReplicationRequest.FindUnreplicated;
@@ -121,6 +122,7 @@ class ReplicationCodecTest {
                 new Heartbeat(/* epoch= */ 3, new HybridTs(Long.MAX_VALUE), /* advanceIds= */ true),
                 new BeginCopy(TOPOLOGY, /* copyId= */ 5, /* discard= */ true),
                 new Resync(TOPOLOGY, "west", /* apply= */ true, /* force= */ false),
+                new ChangeTopology(ReplicateConfig.NONE, TOPOLOGY),
                 new FindUnreplicated("west", List.of(CHECKPOINT))))
         .allSatisfy(request -> assertThat(roundTrip(request)).isEqualTo(request));
   }

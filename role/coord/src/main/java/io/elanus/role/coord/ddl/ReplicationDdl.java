@@ -76,6 +76,9 @@ final class ReplicationDdl {
 
   private CompletableFuture<DdlResponse> change(CallContext context, AlterReplication request) {
     ReplicateConfig before = catalog.replication();
+    if (request.expected() != null && !request.expected().isEquivalent(before.withoutTokens())) {
+      return CompletableFuture.failedFuture(changedConcurrently());
+    }
     ReplicateConfig after = request.config().withTokensOf(before);
     return checks
         .prepare(context, after)
@@ -86,11 +89,15 @@ final class ReplicationDdl {
                 request,
                 () -> {
                   if (!catalog.replication().equals(before)) {
-                    throw DbException.invalid("the topology was changed concurrently");
+                    throw changedConcurrently();
                   }
                   return DdlPlan.change(runner.route(checks.change(after, now.first())));
                 }))
         .thenCompose(response -> checks.awaitLinks(context).thenApply(_ -> response));
+  }
+
+  private static DbException changedConcurrently() {
+    return DbException.invalid("the topology was changed concurrently; check it and try again");
   }
 
   private CompletableFuture<DdlResponse> run(

@@ -18,6 +18,7 @@ import io.elanus.wire.service.ReplicationRequest;
 import io.elanus.wire.service.ReplicationRequest.AllocateIds;
 import io.elanus.wire.service.ReplicationRequest.AwaitSyncPoint;
 import io.elanus.wire.service.ReplicationRequest.BeginCopy;
+import io.elanus.wire.service.ReplicationRequest.ChangeTopology;
 import io.elanus.wire.service.ReplicationRequest.ComputeChecksums;
 import io.elanus.wire.service.ReplicationRequest.Describe;
 import io.elanus.wire.service.ReplicationRequest.Dump;
@@ -269,6 +270,7 @@ public final class Replicator implements ReplicationService, WalRetention, SubCo
               context,
               calls ->
                   new UnreplicatedWrites(deps, calls).find(progressOf(r.target()), r.salvage()));
+      case ChangeTopology _ -> throw DbException.invalid("a topology is changed through DDL");
       case Replicate _, Dump _ -> throw DbException.invalid("a coordinator does not serve the log");
     };
   }
