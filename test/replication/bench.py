@@ -5,9 +5,8 @@ Each phase writes random vectors into a new, loaded collection with one shard an
 
   lag         From the primary's response to an insert until a query on the secondary returns the batch's last row. The
               probe repeats a query by primary key, so a sample is too high by at most two probes, whose time is printed.
-  CPU         The primary's user and system time per row. After a warm-up of both kinds, each round measures it with a link
-              and then without one, so that remaining JIT compilation counts against the link. The result is the ratio of
-              the sums.
+  CPU         User and system time per row. Each round measures the primary and then a third server without a link, so both
+              are equally warm and see the same changes in the machine's speed. The result is the ratio of the sums.
   catch-up    The rows written while the secondary was stopped, divided by the time from the opening of its port until
               the last of them is visible. No rows are written meanwhile.
   switchover  The longest time between two acknowledged inserts of a client that tries the other cluster when rejected.
@@ -107,20 +106,23 @@ class Probe:
 class Bench:
     def __init__(self, servers, options):
         self.options, self.batches = options, Batches(options.batch)
-        self.primary, self.secondary = (servers.create(name, settings=options.set, java_options="") for name in ("east", "west"))
-        self.route = Route(self.primary, self.secondary)
-        start_all(self.primary, self.secondary)
+        self.primary, self.secondary, self.alone = (
+            servers.create(name, settings=options.set, java_options="") for name in ("east", "west", "alone"))
+        start_all(self.primary, self.secondary, self.alone)
+        self.primary.add(self.secondary)
 
     @contextlib.contextmanager
     def collection(self, is_linked):
-        self.primary.rest("collections/create", collectionName=COLLECTION, dimension=DIMENSION, params={"enableDynamicField": False})
-        for server in [self.primary, self.secondary][:1 + is_linked]:
+        servers = [self.primary, self.secondary] if is_linked else [self.alone]
+        self.route = Route(*servers) if is_linked else Route(self.alone, self.alone)
+        servers[0].rest("collections/create", collectionName=COLLECTION, dimension=DIMENSION, params={"enableDynamicField": False})
+        for server in servers:
             wait_for(f"{server.name} to load the collection", lambda: server.client().is_loaded(COLLECTION))
         yield
-        for server in [self.primary, self.secondary][:1 + is_linked]:
+        for server in servers:
             wait_for(f"{server.name} to have {self.written} rows", lambda: self.count(server) == self.written)
-        self.primary.client().drop(COLLECTION)
-        for server in [self.primary, self.secondary][:1 + is_linked]:
+        (self.primary if is_linked else self.alone).client().drop(COLLECTION)
+        for server in servers:
             wait_for(f"{server.name} to drop the collection", lambda: COLLECTION not in server.client().collections())
 
     def count(self, server):
@@ -150,9 +152,9 @@ class Bench:
                 time.sleep(RETRY_SECONDS)
 
     def measure(self, seconds, probe):
-        """Returns the primary's CPU seconds per row, and the achieved rate."""
+        """Returns the written server's CPU seconds per row, and the achieved rate."""
         with ThreadPoolExecutor(1) as pool:
-            probing, before = probe and pool.submit(probe.run), self.primary.cpu_seconds()
+            probing, before = probe and pool.submit(probe.run), self.route.server.cpu_seconds()
             try:
                 rate = self.write(seconds, probe.on_ack) if probe else self.write(seconds)
             finally:
@@ -160,19 +162,17 @@ class Bench:
                     probe.finish()
             if probe:
                 probing.result()
-        return (self.primary.cpu_seconds() - before) / self.written, rate
+        return (self.route.server.cpu_seconds() - before) / self.written, rate
 
     def steady(self, label, probe=None):
         with self.collection(is_linked=probe is not None):
             cpu, rate = self.measure(self.options.seconds, probe)
-        print(f"{label}: {rate:.0f} rows/s, {cpu * 1e6:.1f} us of the primary's CPU per row", flush=True)
+        print(f"{label}: {rate:.0f} rows/s, {cpu * 1e6:.1f} us of CPU per row", flush=True)
         return cpu, rate
 
     def round(self, label, probe):
         """Returns the CPU seconds per row with and without a link, and the rate with it."""
-        self.primary.add(self.secondary)
         linked, rate = self.steady(f"{label}, with a link", probe)
-        self.primary.command("remove", "--target", self.secondary.name)
         unlinked, _ = self.steady(f"{label}, without a link")
         return linked, unlinked, rate
 
@@ -219,7 +219,6 @@ class Bench:
             self.round("warm-up", Probe(self.secondary, self.options.consistency))
         probe = Probe(self.secondary, self.options.consistency)
         linked, unlinked, rates = zip(*(self.round(f"round {i + 1}", probe) for i in range(self.options.rounds)))
-        self.primary.add(self.secondary)
         catch_up, pause = self.catch_up(), self.switchovers()
         p50, p99, longest = numpy.percentile(probe.lags, [50, 99, 100]) * 1000
         probe_p50, probe_p99 = numpy.percentile(probe.durations, [50, 99]) * 1000
