@@ -90,8 +90,14 @@
     <lz4.version>1.10.2</lz4.version>
     <snappy.version>1.1.10.7</snappy.version>
     <zstd.version>1.5.7-9</zstd.version>
+    <!-- Writes Parquet for `elanus export`; earlier versions only read. -->
+    <hardwood.version>1.1.0.Beta3</hardwood.version>
     <awssdk.version>2.59.1</awssdk.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
+    <!-- The web console's libraries. -->
+    <preact.version>10.28.0</preact.version>
+    <htm.version>3.1.1</htm.version>
+    <uplot.version>1.6.30</uplot.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>
     <test.jvm.flags>--add-modules jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>
@@ -156,6 +162,10 @@
       <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka.version}</version></dependency>
+      <dependency>
+        <groupId>dev.hardwood</groupId><artifactId>hardwood-core</artifactId><version>${hardwood.version}</version>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      </dependency>
       <dependency><groupId>org.brotli</groupId><artifactId>dec</artifactId><version>${brotli.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version></dependency>
@@ -250,6 +260,29 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Adds the source and Javadoc jars. Used by dist/release.sh. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId><version>3.3.1</version>
+            <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version>
+            <configuration>
+              <!-- The compiler has already checked the comments. -->
+              <doclint>none</doclint>
+              <quiet>true</quiet>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <additionalOptions>--add-modules jdk.incubator.vector --no-fonts</additionalOptions>
+            </configuration>
+            <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
         </plugins>
       </build>

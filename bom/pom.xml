@@ -48,6 +48,7 @@
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-proxy</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-frontend</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.elanus</groupId><artifactId>elanus-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-dist</artifactId><version>${project.version}</version></dependency>
     </dependencies>
   </dependencyManagement>

@@ -46,7 +46,7 @@ final class ClusterStorage {
     this.s3 = ConfigBinder.bind(S3Config.class, settings);
   }
 
-  /// Describes the stores for logs and the status page, without credentials.
+  /// Describes the stores for logs and the web console, without credentials.
   String description() {
     return etcd
         + ", "

@@ -13,6 +13,7 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.FilterReply;
 import ch.qos.logback.core.util.FileSize;
+import io.elanus.server.management.LogLevel;
 import io.elanus.server.node.StandbyWarmup;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +93,26 @@ final class Logging {
   static void toFile(Path data) {
     LoggerContext context = context();
     root(context).addAppender(file(context, data.resolve("logs")));
+  }
+
+  /// Returns the control of the root logger's level.
+  static LogLevel level() {
+    return new LogLevel() {
+      @Override
+      public String get() {
+        return root(context()).getLevel().toString().toLowerCase(Locale.ROOT);
+      }
+
+      @Override
+      public boolean set(String level) {
+        boolean isKnown =
+            List.of("debug", "info", "warn", "error").contains(level.toLowerCase(Locale.ROOT));
+        if (isKnown) {
+          root(context()).setLevel(Level.toLevel(level));
+        }
+        return isKnown;
+      }
+    };
   }
 
   private static LoggerContext context() {

@@ -47,12 +47,15 @@ final class RoleCommand {
     }
     settings.logIgnored();
     ClusterStorage storage = new ClusterStorage(settings.settings());
-    return ClusterNode.start(
-        kind.roles(),
-        settings.settings(),
-        settings.tracer(kind),
-        storage.description(),
-        storage::open);
+    ClusterNode node =
+        ClusterNode.start(
+            kind.roles(),
+            settings.settings(),
+            settings.tracer(kind),
+            storage.description(),
+            storage::open);
+    node.serveLogLevel(Logging.level());
+    return node;
   }
 
   private static String readyLine(ServerKind kind, ClusterNode node) {

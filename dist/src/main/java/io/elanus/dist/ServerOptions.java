@@ -97,7 +97,7 @@ record ServerOptions(
             option(
                 "management-port",
                 "N",
-                "Health, metrics and status page (default: 9091; 0: a free one; -1: none)."))
+                "Health, metrics and web console (default: 9091; 0: a free one; -1: none)."))
         .addOption(
             option(
                 "management-bind",

@@ -36,16 +36,19 @@ final class StandaloneCommand {
   static StandaloneNode start(ServerOptions options) throws StartupException {
     Logging.toConsole();
     UserSettings settings = UserSettings.read(options, List.of());
-    return StandaloneNode.start(
-        options.data(),
-        settings.settings(),
-        settings.tracer(ServerKind.STANDALONE),
-        () -> {
-          Logging.toFile(options.data());
-          settings.warnIfExposed("proxy.bind");
-          settings.warnIfExposed("elanus.management.bind");
-          settings.logIgnored();
-        });
+    StandaloneNode node =
+        StandaloneNode.start(
+            options.data(),
+            settings.settings(),
+            settings.tracer(ServerKind.STANDALONE),
+            () -> {
+              Logging.toFile(options.data());
+              settings.warnIfExposed("proxy.bind");
+              settings.warnIfExposed("elanus.management.bind");
+              settings.logIgnored();
+            });
+    node.serveLogLevel(Logging.level());
+    return node;
   }
 
   private static String readyLine(StandaloneNode node) {

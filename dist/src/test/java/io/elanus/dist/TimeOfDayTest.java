@@ -34,7 +34,6 @@ class TimeOfDayTest {
             Map.entry("CollectionCalls", 2L), // created_utc_timestamp(s)
             Map.entry("PartitionCalls", 1L), // created_utc_timestamps
             Map.entry("FlushCalls", 1L), // coll_seal_times
-            Map.entry("ExplainPage", 2L), // ServiceTime lag
             Map.entry("ClusterView", 1L)); // ServiceTime lag
   }
 }

@@ -51,6 +51,11 @@ public final class RestHandler implements HttpHandler {
   private static final String PREFIX = "/v2/vectordb";
   private static final String OPEN_API_PATH = "/openapi.json";
   private static final String CONTENT_TYPE = "application/json; charset=utf-8";
+  private static final String INDEX =
+      """
+      Elanus serves Milvus's gRPC and REST APIs on this port. /openapi.json describes the REST API.
+      The web console is on the management port, 9091 by default.
+      """;
   private static final int INLINE_BYTES = 64 * 1024;
 
   private static final Map<String, String> FIXED_HEADERS =
@@ -116,6 +121,9 @@ public final class RestHandler implements HttpHandler {
     }
     if (call.path().equals(OPEN_API_PATH) && call.method().equals("GET")) {
       return CompletableFuture.completedFuture(json(200, openApiDocument));
+    }
+    if (call.path().equals("/") && call.method().equals("GET")) {
+      return CompletableFuture.completedFuture(HttpReply.text(200, INDEX));
     }
     RouteHandler handler = findHandler(call.method(), call.path());
     if (handler == null) {

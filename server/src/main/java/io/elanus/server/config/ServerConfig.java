@@ -12,7 +12,7 @@ public record ServerConfig(
             max = "65535",
             defaultValue = "9091",
             doc =
-                "Port for health checks, metrics and the status page. 0 selects a free port;"
+                "Port for health checks, metrics and the web console. 0 selects a free port;"
                     + " -1 disables it.")
         int managementPort,
     @Key(

@@ -12,14 +12,21 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Protects the management port when authorization is enabled. Health and metrics are open.
-/// `/explain` needs any user, because its read is authorized like any other. Every other path,
-/// including any added later, needs a user who may see all collections of all databases.
+/// Protects the management port when authorization is enabled. Health and metrics are open. Every
+/// other path, including any added later, needs a user who may see all collections of all
+/// databases. The [Console] precedes this handler.
 ///
 /// Thread-safe.
 public final class ManagementAuthentication implements HttpHandler {
   private static final Set<String> OPEN_PATHS =
-      Set.of("/healthz", "/livez", "/readyz", "/metrics", "/metrics_default");
+      Set.of(
+          "/healthz",
+          "/livez",
+          "/readyz",
+          "/api/v1/health",
+          "/management/check/ready",
+          "/metrics",
+          "/metrics_default");
 
   /// The challenge makes a browser prompt for a user name and password.
   private static final HttpReply UNAUTHENTICATED =
@@ -47,10 +54,7 @@ public final class ManagementAuthentication implements HttpHandler {
     }
     return restAuthenticator
         .authenticate(call)
-        .thenCompose(user ->
-            call.path().equals("/explain")
-                ? CompletableFuture.completedFuture(true)
-                : authenticator.canSeeAllCollections(call.context(), user))
+        .thenCompose(user -> authenticator.canSeeAllCollections(call.context(), user))
         .handle((permitted, failure) -> {
           if (failure != null) {
             return CompletableFuture.completedFuture(rejection(WireStatus.classify(failure)));

@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.server.management.NodeState.Broadcast;
 import io.elanus.server.management.NodeState.Channel;
 import io.elanus.server.management.NodeState.Lock;
@@ -9,7 +10,7 @@ import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.NodeService.NodeReport;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -28,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// | `/readyz` | whether it should receive requests |
 /// | `/healthz` | whether it is ready and the roles that it depends on are running |
 /// | `/metrics` | Prometheus metrics |
-/// | `/`, `/webui/` | status page |
-/// | `/explain` | execution steps of a read |
+/// | `/log/level` | the log level, which PUT changes |
+/// | `/api/v1/_cluster/slow_query` | the recent slow reads of this proxy |
+/// | `/api/v1/_console/views/*` | cluster-wide state for the [Console] |
 /// | `/api/v1/_cluster/info` | [NodeState] as JSON |
 /// | `/api/v1/_cluster/nodes` | every process, with its problems (rule R-24) |
 /// | `/api/v1/_cluster/{broadcasts,locks,channels}` | DDL diagnostics (rule B-42) |
@@ -64,6 +66,18 @@ public final class ManagementHandler implements HttpHandler {
     /// Asks every process of the deployment for its report, without blocking.
     CompletableFuture<List<NodeReport>> nodes();
 
+    /// Returns the log level, or null if the server is embedded.
+    @Nullable LogLevel logLevel();
+
+    /// Returns the current node id.
+    long nodeId();
+
+    /// Returns the recent slow reads of this process's proxy, newest first.
+    List<SlowQuery> slowQueries();
+
+    /// Asks the active coordinator, in whichever process, for the JSON of a console view.
+    CompletableFuture<String> inspect(String view);
+
     /// Returns the cluster-wide state, or null unless this process is the active coordinator.
     @Nullable Cluster cluster();
   }
@@ -86,43 +100,45 @@ public final class ManagementHandler implements HttpHandler {
   private static final String NOT_LEADER =
       "available only on the active coordinator, which is the leader in /api/v1/_cluster/nodes";
 
+  private static final String VIEWS = "/api/v1/_console/views/";
+
   private final Sources sources;
-  private final PrometheusMeterRegistry metrics;
-  private final JvmMeters jvm;
-  private final @Nullable ExplainPage explain;
+  private final MetricsExporter metrics;
   private final Executor blocking;
 
   /// Creates the handler.
   ///
-  /// @param rest the REST handler for `/explain`, or null if this process has no proxy
   /// @param blocking renders metrics and collects state off the event loop
-  public ManagementHandler(
-      Sources sources,
-      @Nullable HttpHandler rest,
-      PrometheusMeterRegistry metrics,
-      Executor blocking) {
+  public ManagementHandler(Sources sources, MetricsExporter metrics, Executor blocking) {
     this.sources = sources;
-    this.explain = rest == null ? null : new ExplainPage(rest);
     this.metrics = metrics;
-    this.jvm = new JvmMeters(metrics);
     this.blocking = blocking;
   }
 
   @Override
   public CompletableFuture<HttpReply> handle(HttpCall call) {
+    if (call.path().equals("/log/level")) {
+      return completed(() -> logLevel(call));
+    }
     if (!call.method().equals("GET") && !call.method().equals("HEAD")) {
       return completed(() -> HttpReply.text(405, "method not allowed"));
     }
+    if (call.path().startsWith(VIEWS)) {
+      return sources
+          .inspect(call.path().substring(VIEWS.length()))
+          .handle((json, failure) ->
+              failure == null
+                  ? HttpReply.json(200, json.getBytes(StandardCharsets.UTF_8))
+                  : Console.error(WireStatus.classify(failure)));
+    }
     return switch (call.path()) {
       case "/healthz" -> completed(() -> health(call));
-      case "/readyz" -> completed(this::readiness);
+      case "/readyz", "/management/check/ready" -> completed(this::readiness);
+      case "/api/v1/health" -> completed(this::apiHealth);
       case "/livez" -> completed(() -> HttpReply.text(200, "OK"));
       case "/metrics", "/metrics_default" -> CompletableFuture.supplyAsync(this::scrape, blocking);
-      case "/", "/webui", "/webui/" -> status().thenApply(StatusPage::render);
-      case "/explain" ->
-          explain == null
-              ? completed(() -> HttpReply.text(503, "this process serves no clients"))
-              : explain.handle(call);
+      case "/api/v1/_cluster/slow_query" ->
+          completed(() -> HttpReply.json(200, WireJson.write(sources.slowQueries())));
       case "/api/v1/_cluster/info" ->
           status().thenApply(state -> HttpReply.json(200, WireJson.write(state)));
       case "/api/v1/_cluster/nodes" ->
@@ -154,6 +170,42 @@ public final class ManagementHandler implements HttpHandler {
         : HttpReply.text(503, "not ready: " + String.join("; ", problems));
   }
 
+  private record Level(@Nullable String level) {}
+
+  private HttpReply logLevel(HttpCall call) {
+    LogLevel level = sources.logLevel();
+    if (level == null) {
+      return HttpReply.text(404, "the application that embeds the server controls the log level");
+    }
+    if (call.method().equals("PUT")) {
+      if (!level.set(requestedLevel(call))) {
+        return HttpReply.text(400, "expected {\"level\": LEVEL} with debug, info, warn or error");
+      }
+    } else if (!call.method().equals("GET")) {
+      return HttpReply.text(405, "method not allowed");
+    }
+    return HttpReply.json(200, WireJson.write(new Level(level.get())));
+  }
+
+  /// Like Milvus, accepts JSON and the form `level=LEVEL`.
+  private static String requestedLevel(HttpCall call) {
+    String body = new String(call.body(), StandardCharsets.UTF_8).strip();
+    try {
+      return body.startsWith("level=")
+          ? body.substring("level=".length())
+          : String.valueOf(WireJson.read(call.body(), Level.class).level());
+    } catch (RuntimeException e) {
+      return "";
+    }
+  }
+
+  /// Milvus's health check for REST clients.
+  private HttpReply apiHealth() {
+    boolean ready = sources.readinessProblems().isEmpty();
+    return HttpReply.json(
+        ready ? 200 : 503, WireJson.write(Map.of("status", ready ? "ok" : "not ready")));
+  }
+
   private HttpReply health(HttpCall call) {
     List<ComponentHealth> components = sources.health();
     boolean healthy = components.stream().allMatch(ComponentHealth::isHealthy);
@@ -171,12 +223,12 @@ public final class ManagementHandler implements HttpHandler {
   }
 
   private HttpReply scrape() {
-    jvm.bindOnce();
+
     return new HttpReply(
         200,
         "text/plain; version=0.0.4; charset=utf-8",
         Map.of(),
-        metrics.scrape().getBytes(StandardCharsets.UTF_8));
+        metrics.scrape(sources.nodeId()).getBytes(StandardCharsets.UTF_8));
   }
 
   /// Runs off the event loop because it visits every collection.

@@ -4,9 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A snapshot of a process's state. It is rendered as the status page and serialized at
-/// `/api/v1/_cluster/info`, so the component names are part of that API. The lists are empty except
-/// on the active coordinator.
+/// A snapshot of a process's state. It is serialized at `/api/v1/_cluster/info`, so the component
+/// names are part of that API. The lists are empty except on the active coordinator.
 ///
 /// Immutable.
 public record NodeState(
@@ -103,7 +102,15 @@ public record NodeState(
   }
 
   /// The ServiceTime of a loaded shard and its lag behind the wall clock.
-  public record Shard(String name, String serviceTime, long lagMs) {}
+  ///
+  /// @param waitingReads the number of reads that wait for their guarantee timestamp
+  /// @param highestGuarantee the highest of those timestamps, or null
+  public record Shard(
+      String name,
+      String serviceTime,
+      long lagMs,
+      int waitingReads,
+      @Nullable String highestGuarantee) {}
 
   /// A broadcast in progress (rule B-42).
   ///

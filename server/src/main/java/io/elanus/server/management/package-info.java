@@ -1,4 +1,4 @@
-/// The management port: health checks, Prometheus metrics, the status page and explain.
+/// The management port: health checks, Prometheus metrics, diagnostics and the web console.
 ///
 /// [ManagementHandler] dispatches requests, and [ManagementAuthentication] wraps it.
 ///

@@ -13,6 +13,7 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.config.ClusterConfig;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.management.LogLevel;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
 import io.elanus.server.rpc.InternalServer;
@@ -73,7 +74,7 @@ public final class ClusterNode implements AutoCloseable {
   /// standby.
   ///
   /// @param tracer closed together with the node
-  /// @param stores a description of the storage backends, for logs and the status page
+  /// @param stores a description of the storage backends, for logs and the web console
   /// @throws StartupException if startup fails; all resources have been released
   public static ClusterNode start(
       List<Role> roles, Settings settings, Tracer tracer, String stores, StorageOpener storage)
@@ -99,6 +100,7 @@ public final class ClusterNode implements AutoCloseable {
     SystemThreads threads = runtime.threads();
     StorageBackends storage = runtime.register(opener.open(threads));
     storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
+    storage.spillDirectory().ifPresent(path -> ProcessMeters.registerDisk(runtime.metrics(), path));
     NodeId id = await(Session.newNodeId(storage.meta()), "the metadata store");
     GrpcConnector connector =
         runtime.register(
@@ -125,7 +127,12 @@ public final class ClusterNode implements AutoCloseable {
     Map<Class<?>, Object> services = new HashMap<>(process.services());
     services.put(
         NodeService.class,
-        new NodeReporter(status, roles, this::internalAddress, threads.blocking("server/report")));
+        new NodeReporter(
+            status,
+            roles,
+            this::internalAddress,
+            threads.blocking("server/report"),
+            threads.clock()));
     connector.setLocalServices(process::id, services);
     internalAddress = cluster.advertisedHost() + ":" + openInternalPort(cluster, auth, services);
     runtime.register(this::leave);
@@ -145,10 +152,12 @@ public final class ClusterNode implements AutoCloseable {
     }
     runtime.openManagementPort(
         new NodeStateCollector(
-            new NodeStateCollector.NodeDescriptor(runtime, roles, stores),
+            new NodeStateCollector.NodeDescriptor(
+                runtime, roles, stores, proxy, process.leader().client(NodeService.class)),
             status,
             survey::run,
             threads.clock()),
+        status,
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
   }
 
@@ -323,5 +332,10 @@ public final class ClusterNode implements AutoCloseable {
   @Override
   public void close() {
     runtime.close();
+  }
+
+  /// Lets the management port read and change the log level.
+  public void serveLogLevel(LogLevel level) {
+    runtime.logLevel = level;
   }
 }

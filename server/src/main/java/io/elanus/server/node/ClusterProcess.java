@@ -190,7 +190,7 @@ public final class ClusterProcess implements AutoCloseable {
       DataNode node =
           register(
               StandaloneRoles.dataNode(
-                  threads, storage.objects(), settings, models, host.memory()));
+                  threads, storage.objects(), settings, models, host.memory(), host.metrics()));
       serve(DataNodeService.class, node);
     }
     this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;

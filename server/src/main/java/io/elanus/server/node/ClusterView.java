@@ -23,6 +23,7 @@ import io.elanus.server.management.NodeState.Waiting;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
+import io.elanus.wire.service.DelegatorService.WaitingReads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -79,7 +80,7 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
     return keys.stream().map(ClusterView::name).toList();
   }
 
-  private static String name(ResourceKey key) {
+  static String name(ResourceKey key) {
     return key.domain() + ":" + key.key();
   }
 
@@ -118,8 +119,13 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
   private static Shard shard(ShardStatus status, long now) {
     HybridTs serviceTime = status.serviceTime();
     VChannel vchannel = status.vchannel();
+    WaitingReads waiting = status.waiting();
     return new Shard(
-        vchannel.name(), serviceTime.toString(), Math.max(0, now - serviceTime.physicalMs()));
+        vchannel.name(),
+        serviceTime.toString(),
+        Math.max(0, now - serviceTime.physicalMs()),
+        waiting == null ? 0 : waiting.count(),
+        waiting == null ? null : waiting.highestGuarantee().toString());
   }
 
   private static Channel channel(ChannelView view, List<Shard> shards) {

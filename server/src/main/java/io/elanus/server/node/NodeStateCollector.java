@@ -6,7 +6,10 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.Coordinator;
+import io.elanus.role.proxy.api.SlowQuery;
+import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.management.LogLevel;
 import io.elanus.server.management.ManagementHandler;
 import io.elanus.server.management.ManagementHandler.Broadcasts;
 import io.elanus.server.management.ManagementHandler.ComponentHealth;
@@ -21,6 +24,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
+import io.elanus.wire.service.NodeService;
 import io.elanus.wire.service.NodeService.NodeReport;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.QueryCoordService.LoadStatus;
@@ -53,7 +57,14 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   /// Identifies the process.
   ///
   /// @param data a description of the storage location
-  record NodeDescriptor(ServerRuntime runtime, List<Role> roles, String data) {
+  /// @param proxy the process's proxy, or null
+  /// @param coordinator reaches the process of the active coordinator
+  record NodeDescriptor(
+      ServerRuntime runtime,
+      List<Role> roles,
+      String data,
+      @Nullable ProxyNode proxy,
+      NodeService coordinator) {
     NodeDescriptor {
       roles = List.copyOf(roles);
     }
@@ -123,13 +134,38 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   }
 
   private CompletableFuture<List<Collection>> collections(Coordinator active) {
-    CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "status page");
+    CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "node state");
     List<CompletableFuture<Optional<Collection>>> futures =
         active.catalogView().collections().stream()
             .map(meta -> collection(active, context, meta))
             .toList();
     return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
         .thenApply(_ -> futures.stream().flatMap(future -> future.join().stream()).toList());
+  }
+
+  @Override
+  public @Nullable LogLevel logLevel() {
+    return node.runtime().logLevel;
+  }
+
+  @Override
+  public long nodeId() {
+    return status.id().value();
+  }
+
+  @Override
+  public List<SlowQuery> slowQueries() {
+    ProxyNode proxy = node.proxy();
+    return proxy == null ? List.of() : proxy.slowQueries();
+  }
+
+  @Override
+  public CompletableFuture<String> inspect(String view) {
+    return node.coordinator()
+        .inspect(
+            new CallContext(Deadline.after(clock, TIMEOUT), "console"),
+            new NodeService.Inspect(view))
+        .thenApply(NodeService.Inspection::json);
   }
 
   @Override

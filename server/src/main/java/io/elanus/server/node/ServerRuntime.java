@@ -21,8 +21,11 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.management.Console;
+import io.elanus.server.management.LogLevel;
 import io.elanus.server.management.ManagementAuthentication;
 import io.elanus.server.management.ManagementHandler;
+import io.elanus.server.management.MetricsExporter;
 import io.elanus.server.rpc.GrpcReplicationConnector;
 import io.elanus.server.transport.Admission;
 import io.elanus.server.transport.BrowserGuard;
@@ -40,8 +43,6 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,12 +86,12 @@ final class ServerRuntime implements AutoCloseable {
   private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
 
   private volatile @Nullable Throwable walFailure;
+  volatile @Nullable LogLevel logLevel;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final Rng rng =
       new Rng(SystemClock.INSTANCE.nanoTime() ^ SystemClock.INSTANCE.wallMs() << 20);
-  private final PrometheusMeterRegistry metrics =
-      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final MetricsExporter metrics = new MetricsExporter();
   private @Nullable SystemThreads threads;
   private @Nullable EventLoops loops;
   private @Nullable RestHandler rest;
@@ -106,7 +107,8 @@ final class ServerRuntime implements AutoCloseable {
     this.settings = settings;
     this.tracer = register(tracer);
     this.memory = settings.memory().newBudget();
-    MemoryMetrics.register(settings.memory(), memory, metrics);
+    MemoryMetrics.register(settings.memory(), memory, metrics.registry());
+    ProcessMeters.register(metrics.registry());
     PortConfig config = settings.frontend().port();
     this.clients = new ListenAddress("client", config.bind(), config.port(), "--port", "--bind");
     this.management =
@@ -204,7 +206,7 @@ final class ServerRuntime implements AutoCloseable {
   }
 
   MeterRegistry metrics() {
-    return metrics;
+    return metrics.registry();
   }
 
   private AccessLog accessLog() throws StartupException {
@@ -280,7 +282,7 @@ final class ServerRuntime implements AutoCloseable {
                   identity,
                   network,
                   services,
-                  withBrowserGuard(clients, restHandler),
+                  browserGuard(clients, restHandler),
                   admission(largeRequestExecutor),
                   settings.frontend().proxy().timing().defaultTimeout()));
       port = server.port();
@@ -318,17 +320,29 @@ final class ServerRuntime implements AutoCloseable {
   }
 
   /// Opens the management port unless it is disabled. Call this after [#openClientPort], whose REST
-  /// handler serves `/explain`.
-  void openManagementPort(ManagementHandler.Sources sources, Authenticator authenticator)
+  /// handler the console uses.
+  void openManagementPort(
+      ManagementHandler.Sources sources, NodeStatus status, Authenticator authenticator)
       throws StartupException {
     if (management.port() < 0) {
       return;
     }
     EventLoops network = loops();
-    ManagementHandler pages =
-        new ManagementHandler(sources, rest, metrics, threads().blocking("server/management"));
+    metrics.beforeScrape(new CoordinatorMeters(status, metrics(), threads().clock())::refresh);
+    Executor blocking = threads().blocking("server/management");
+    HttpHandler pages =
+        new ManagementAuthentication(
+            authenticator, new ManagementHandler(sources, metrics, blocking));
     HttpHandler handler =
-        withBrowserGuard(management, new ManagementAuthentication(authenticator, pages));
+        browserGuard(
+                management,
+                new Console(
+                    authenticator,
+                    consoleData(),
+                    BuildVersion.PRODUCT,
+                    blocking,
+                    pages))
+            .acceptingOwnOrigin();
     try {
       HttpPort http =
           register(
@@ -344,7 +358,21 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  private HttpHandler withBrowserGuard(ListenAddress address, HttpHandler handler)
+  /// The management port must not expose rows that the client port protects by its address or by
+  /// TLS.
+  private Console.Data consoleData() throws StartupException {
+    if (rest == null) {
+      return new Console.Data.Unavailable(
+          "This process serves no clients. Open the console of a proxy.");
+    }
+    boolean clientPortIsOpen = !clients.isLoopback() && tls == null;
+    return management.isLoopback() || clientPortIsOpen
+        ? new Console.Data.Available(rest)
+        : new Console.Data.Unavailable(
+            "The management port is less protected than the client port, so it serves no data. Bind it to a loopback address and reach it through a tunnel.");
+  }
+
+  private BrowserGuard browserGuard(ListenAddress address, HttpHandler handler)
       throws StartupException {
     return new BrowserGuard(
         settings.frontend().security().browsers(), address.host(), address.isLoopback(), handler);

@@ -10,12 +10,14 @@ import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.management.LogLevel;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeService.DescribeNode;
 import io.elanus.wire.service.NodeService.NodeReport;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class StandaloneNode implements AutoCloseable {
   private static final long STARTUP_TIMEOUT_SECONDS = 600;
+  private static final String MODEL_FOLDER = "elanus.model.folder";
 
   /// The path of the data directory, or `memory`.
   private final String data;
@@ -57,8 +60,13 @@ public final class StandaloneNode implements AutoCloseable {
   /// @throws StartupException if startup fails; all resources have been released
   public static StandaloneNode start(
       Path directory, Settings settings, Tracer tracer, Runnable onLocked) throws StartupException {
+    String models = settings.get(MODEL_FOLDER);
+    Settings complete =
+        models == null || models.isEmpty()
+            ? settings.with(Map.of(MODEL_FOLDER, directory.resolve("models").toString()))
+            : settings;
     StandaloneNode node =
-        new StandaloneNode(directory.toString(), NodeSettings.bind(settings), tracer);
+        new StandaloneNode(directory.toString(), NodeSettings.bind(complete), tracer);
     node.startOrClose(directory, onLocked);
     return node;
   }
@@ -99,6 +107,7 @@ public final class StandaloneNode implements AutoCloseable {
     Threads threads = runtime.threads();
     if (directory != null) {
       runtime.memory().spillTo(directory.spill());
+      ProcessMeters.registerDisk(runtime.metrics(), directory.root());
     }
     OpenStorageBackends storage =
         runtime.register(
@@ -125,7 +134,8 @@ public final class StandaloneNode implements AutoCloseable {
             status,
             List.of(Role.values()),
             () -> address() + ":" + port(),
-            threads.blocking("server/report"));
+            threads.blocking("server/report"),
+            threads.clock());
     Supplier<CompletableFuture<List<NodeReport>>> reports =
         () ->
             reporter
@@ -134,10 +144,12 @@ public final class StandaloneNode implements AutoCloseable {
     runtime.openClientPort(roles.proxy().clientApi(), "STANDALONE", status, reports);
     runtime.openManagementPort(
         new NodeStateCollector(
-            new NodeStateCollector.NodeDescriptor(runtime, List.of(Role.values()), data),
+            new NodeStateCollector.NodeDescriptor(
+                runtime, List.of(Role.values()), data, roles.proxy(), reporter),
             status,
             reports,
             threads.clock()),
+        status,
         roles.proxy().authenticator());
   }
 
@@ -229,5 +241,10 @@ public final class StandaloneNode implements AutoCloseable {
   /// Returns the memory budget that this server reserves from.
   public MemoryBudget memory() {
     return runtime.memory();
+  }
+
+  /// Lets the management port read and change the log level.
+  public void serveLogLevel(LogLevel level) {
+    runtime.logLevel = level;
   }
 }

@@ -139,7 +139,8 @@ public final class StandaloneRoles implements AutoCloseable {
     delegatorRegistry.add(NODE, delegators);
 
     models = InferenceRuntime.create(settings.frontend().proxy().models(), threads);
-    dataNode = dataNode(threads, storage.objects(), settings, models, host.memory());
+    dataNode =
+        dataNode(threads, storage.objects(), settings, models, host.memory(), host.metrics());
     dataRegistry.add(NODE, dataNode);
 
     proxy = proxyNode(host, delegatorRegistry, settings);
@@ -188,9 +189,15 @@ public final class StandaloneRoles implements AutoCloseable {
       ObjectStore objects,
       NodeSettings settings,
       InferenceRuntime models,
-      MemoryBudget memory) {
+      MemoryBudget memory,
+      MeterRegistry metrics) {
     return new DataNode(
-        threads, objects, settings.workers().data(), models.embeddings()::completeImported, memory);
+        threads,
+        objects,
+        settings.workers().data(),
+        models.embeddings()::completeImported,
+        memory,
+        metrics);
   }
 
   private static FairPool searchPool(Threads threads) {

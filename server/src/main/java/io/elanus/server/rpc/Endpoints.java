@@ -291,6 +291,11 @@ final class Endpoints {
               Done.class,
               DataNodeService::stopImport),
           new Endpoint<>(
+              "DataNodeService/fileProgress",
+              DataNodeService.FindFileProgress.class,
+              DataNodeService.FileProgress.class,
+              DataNodeService::fileProgress),
+          new Endpoint<>(
               "DataNodeService/restoreSegment",
               DataNodeService.RestoreSegment.class,
               DataNodeService.FileImported.class,
@@ -426,7 +431,12 @@ final class Endpoints {
               "NodeService/describe",
               NodeService.DescribeNode.class,
               NodeService.NodeReport.class,
-              NodeService::describe));
+              NodeService::describe),
+          new Endpoint<>(
+              "NodeService/inspect",
+              NodeService.Inspect.class,
+              NodeService.Inspection.class,
+              NodeService::inspect));
 
   /// The endpoints of each `wire.service` interface.
   static final Map<Class<?>, List<? extends Endpoint<?, ?, ?>>> ALL =

@@ -25,6 +25,7 @@ public final class BrowserGuard implements HttpHandler {
   private final Set<String> hosts = new HashSet<>();
   private final boolean checksHost;
   private final HttpHandler next;
+  private volatile boolean acceptsOwnOrigin;
 
   /// Creates a guard that passes accepted requests to `next`.
   ///
@@ -41,6 +42,12 @@ public final class BrowserGuard implements HttpHandler {
     hosts.add(bind.toLowerCase(Locale.ROOT));
   }
 
+  /// Also accepts requests from the port's own pages, if they were loaded from a trusted host name.
+  public BrowserGuard acceptingOwnOrigin() {
+    acceptsOwnOrigin = true;
+    return this;
+  }
+
   @Override
   public CompletableFuture<HttpReply> handle(HttpCall call) {
     String host = call.header("host");
@@ -53,7 +60,14 @@ public final class BrowserGuard implements HttpHandler {
           ? reject("cross-site requests need an Origin listed in elanus.http.allowedOrigins")
           : next.handle(call);
     }
-    // An origin equal to Host is no exception: that is what a DNS rebinding attack looks like.
+    // An origin equal to Host is also what a DNS rebinding attack looks like.
+    if (acceptsOwnOrigin
+        && host != null
+        && (origin.equals("http://" + host) || origin.equals("https://" + host))) {
+      return isAllowed(hostName(host))
+          ? next.handle(call)
+          : reject("the Host header is not listed in the setting elanus.http.allowedHosts");
+    }
     if (!origins.contains(origin)) {
       return reject("the Origin header is not listed in the setting elanus.http.allowedOrigins");
     }

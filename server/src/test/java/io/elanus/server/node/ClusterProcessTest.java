@@ -97,7 +97,7 @@ final class ClusterProcessTest {
   }
 
   private double grantedTimestamps() {
-    return metrics.get("milvus_rootcoord_timestamp_granted").functionCounter().count();
+    return metrics.get("elanus_rootcoord_timestamp_granted").functionCounter().count();
   }
 
   /// Wraps `meta` so that the responses to keepalives are lost while `losesResponses` is set.

@@ -117,4 +117,31 @@ class BrowserGuardTest {
     assertThatThrownBy(() -> new BrowserConfig("app.example", ""))
         .hasMessageContaining("elanus.http.allowedOrigins");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "localhost:1, http://localhost:1, 200",
+    "10.0.0.1:1, https://10.0.0.1:1, 200",
+    "localhost:1, http://localhost:2, 403",
+    "rebound.example:1, http://rebound.example:1, 403"
+  })
+  void acceptsItsOwnOriginOnlyUnderATrustedName(String host, String origin, int status) {
+    HttpHandler guard =
+        new BrowserGuard(
+                new BrowserConfig("", ""),
+                "0.0.0.0",
+                /* isLoopback= */ false,
+                _ -> CompletableFuture.completedFuture(HttpReply.text(200, "")))
+            .acceptingOwnOrigin();
+    HttpCall call =
+        new HttpCall(
+            "POST",
+            "/",
+            Map.of(),
+            Map.of("host", host, "origin", origin),
+            new byte[0],
+            CallContext.background("test"));
+
+    assertThat(guard.handle(call).join().status()).isEqualTo(status);
+  }
 }

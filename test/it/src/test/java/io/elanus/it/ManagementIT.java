@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/// Tests the health, metrics, status and explain endpoints of the management port.
+/// Tests the health, metrics, status and console endpoints of the management port.
 class ManagementIT {
   private static StandaloneNode node;
   private static HttpClient client;
@@ -72,11 +72,11 @@ class ManagementIT {
     assertThat(second.statusCode()).isEqualTo(200);
     assertThat(second.body())
         .contains("milvus_wal_append_message_total")
-        .contains("milvus_wal_sync_time_tick_interval_seconds_count")
-        .contains("milvus_querynode_sq_wait_tsafe_latency_seconds_count")
-        .contains("milvus_proxy_timestamp_batch_size_count")
+        .contains("elanus_wal_sync_time_tick_interval_seconds_count")
+        .contains("milvus_querynode_sq_wait_tsafe_latency_bucket")
+        .contains("elanus_proxy_timestamp_batch_size_count")
         .contains("milvus_streamingcoord_broadcaster_task{state=\"pending\"}")
-        .contains("milvus_streamingcoord_broadcaster_task_ack_callback_retry_total")
+        .contains("elanus_broadcaster_ack_callback_retry_total")
         .contains("jvm_memory_used_bytes")
         .contains("jvm_threads_live_threads")
         .contains("jvm_gc_collection_seconds_total")
@@ -116,8 +116,7 @@ class ManagementIT {
   }
 
   @Test
-  void statusPageShowsServerAndChannels() throws Exception {
-    assertThat(get("/").body()).contains("healthy").contains("by-dev-rootcoord-dml_15");
+  void statusShowsServerAndChannels() throws Exception {
     assertThat(get("/api/v1/_cluster/info").body())
         .contains("\"state\":\"healthy\"")
         .contains("{\"name\":\"by-dev-rootcoord-dml_0\",\"open\":true,\"node\":1,\"term\":1,");
@@ -134,7 +133,7 @@ class ManagementIT {
   }
 
   @Test
-  void statusPageShowsRowsLoadsAndIndexes() throws Exception {
+  void statusShowsRowsLoadsAndIndexes() throws Exception {
     try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
       SdkCalls.createAndLoadCollection(client.client(), "seen", /* dim= */ 2);
 
@@ -142,28 +141,20 @@ class ManagementIT {
       assertThat(json)
           .contains("\"name\":\"seen\",\"load\":\"loaded\",\"loadedPercent\":100,\"rows\":0")
           .contains("\"state\":\"finished\"");
-      assertThat(get("/").body()).contains("default.seen").contains("loaded").contains("finished");
 
       client.client().dropCollection(DropCollectionReq.builder().collectionName("seen").build());
-      assertThat(get("/").body()).doesNotContain("default.seen");
+      assertThat(get("/api/v1/_cluster/info").body()).doesNotContain("\"seen\"");
     }
   }
 
   @Test
-  void explainPageProfilesReadsAndEscapesInput() throws Exception {
-    try (SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {
-      SdkCalls.createAndLoadCollection(client.client(), "explained", /* dim= */ 2);
-
-      assertThat(get("/explain").body()).contains("<form").doesNotContain(">total<");
-      assertThat(get("/explain?collection=explained&filter=id+%3E+1&consistency=Strong").body())
-          .contains("0 rows in")
-          .contains(">total<")
-          .contains("filter id &gt; 1")
-          .contains("shard by-dev-rootcoord-dml");
-      assertThat(get("/explain?collection=%3Cscript%3E").body())
-          .contains("Rejected")
-          .contains("value=\"&lt;script&gt;\"")
-          .doesNotContain("<script>");
+  void consoleServesOnlyItsOwnFiles() throws Exception {
+    assertThat(get("/").headers().firstValue("Content-Security-Policy").orElse(""))
+        .startsWith("default-src 'self'");
+    assertThat(get("/webui/app.js").statusCode()).isEqualTo(200);
+    for (String path :
+        List.of("../Console.class", "%2e%2e/console/app.js", "lib/../app.js", "absent.js")) {
+      assertThat(get("/webui/" + path).statusCode()).as(path).isEqualTo(404);
     }
   }
 

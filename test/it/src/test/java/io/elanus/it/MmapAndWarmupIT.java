@@ -56,7 +56,7 @@ class MmapAndWarmupIT {
 
   /// Returns the bytes of loaded data that are `mapped`, or `held` as copies in memory.
   private static long metric(StandaloneNode node, String name) throws Exception {
-    return gauge(node, "milvus_querynode_loaded_" + name + "_bytes");
+    return gauge(node, "elanus_querynode_loaded_" + name + "_bytes");
   }
 
   private static long gauge(StandaloneNode node, String name) throws Exception {

@@ -322,7 +322,7 @@ class RestIT {
   }
 
   @Test
-  void unknownRoutesAre404() throws Exception {
+  void unknownRoutesAre404AndTheRootExplainsThePort() throws Exception {
     assertThat(send("nothing/here", "{}").statusCode()).isEqualTo(404);
     HttpResponse<String> root =
         http.send(
@@ -330,7 +330,7 @@ class RestIT {
                 .timeout(Duration.ofSeconds(10))
                 .build(),
             HttpResponse.BodyHandlers.ofString());
-    assertThat(root.statusCode()).isEqualTo(404);
+    assertThat(root.body()).contains("/openapi.json", "management port");
   }
 
   @Test

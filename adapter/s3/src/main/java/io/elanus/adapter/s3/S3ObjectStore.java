@@ -335,6 +335,11 @@ public final class S3ObjectStore implements ObjectStore {
   }
 
   @Override
+  public ObjectStore bucket() {
+    return new S3ObjectStore(config.withLocation(config.address(), ""), temp, client);
+  }
+
+  @Override
   public List<ObjectStat> list(String prefix) {
     String s3Key = root + ObjectKeys.validatePrefix(prefix);
     List<ObjectStat> found = new ArrayList<>();

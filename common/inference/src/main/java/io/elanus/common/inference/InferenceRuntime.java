@@ -6,7 +6,8 @@ import io.elanus.engine.model.LocalModels;
 /// The embedding and reranking services of a process, and the local models that they share.
 ///
 /// Thread-safe.
-public record InferenceRuntime(TextEmbeddings embeddings, TextReranker reranker, LocalModels local)
+public record InferenceRuntime(
+    TextEmbeddings embeddings, TextReranker reranker, LocalModels local, ModelInstaller installer)
     implements AutoCloseable {
   /// Creates the runtime, which the caller must close. Models and HTTP clients are initialized
   /// lazily.
@@ -15,11 +16,13 @@ public record InferenceRuntime(TextEmbeddings embeddings, TextReranker reranker,
     return new InferenceRuntime(
         new TextEmbeddings(config, threads, local),
         new TextReranker(config, threads, local),
-        local);
+        local,
+        new ModelInstaller(config, local, threads));
   }
 
   @Override
   public void close() {
+    installer.close();
     embeddings.close();
     reranker.close();
     local.close();

@@ -53,8 +53,20 @@ public record ModelConfig(
             doc =
                 "Directory of the models of the onnx provider, with one subdirectory per"
                     + " model in Hugging Face layout. Proxies run them, as do DataNodes during"
-                    + " imports. If empty, local models are disabled.")
+                    + " imports. If empty, a standalone server uses `models` in its data directory, and other servers have no local models.")
         String localDirectory,
+    @Key(
+            value = "elanus.model.hub",
+            defaultValue = "https://huggingface.co",
+            doc =
+                "Model hub from which an administrator can install models by name. If empty, installing is disabled.")
+        String hub,
+    @Key(
+            value = "elanus.model.hubRedirectDomains",
+            defaultValue = "huggingface.co,hf.co",
+            doc =
+                "Comma-separated domains to which, or to whose subdomains, the model hub may redirect a download over HTTPS.")
+        String hubRedirectDomains,
     @Key(
             value = "elanus.model.threads",
             min = "0",

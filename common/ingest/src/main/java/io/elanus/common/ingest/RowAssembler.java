@@ -14,6 +14,7 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.wire.meta.CollectionMeta;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,18 @@ public final class RowAssembler {
             Booleans.isTrue(collection.options().properties().get(ALLOW_FUNCTION_OUTPUTS))),
         columns,
         rows);
+  }
+
+  /// Throws what an insert of `columns` would, except that it accepts the outputs of functions.
+  public static void validate(CollectionSchema schema, List<NamedColumn> columns, int rows) {
+    RowAssembler assembler =
+        new RowAssembler(
+            schema, new Rules(ZoneOffset.UTC, /* allowOutputs= */ true), columns, rows);
+    FieldSchema key = schema.primaryKey();
+    if (key.isAutoId() && !assembler.has(key)) {
+      assembler.put(key, RowPartitioner.autoIdColumn(key, 1, rows));
+    }
+    assembler.build();
   }
 
   RowAssembler(CollectionSchema schema, ZoneId zone, List<NamedColumn> columns, int rows) {

@@ -30,6 +30,7 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles the RPCs for resource groups, replica transfer and load balancing.
 ///
@@ -187,12 +188,16 @@ final class ResourceGroupCalls {
     GrpcResponses.respondWithStatus(
         observer,
         () ->
-            proxy.balanceSegments(
-                context,
-                database,
-                request.getCollectionName(),
-                new NodeId(request.getSrcNodeID()),
-                request.getDstNodeIDsList().stream().map(NodeId::new).toList(),
-                request.getSealedSegmentIDsList().stream().map(SegmentId::new).toList()));
+            request.getCollectionName().isEmpty()
+                // Milvus looks the empty name up instead of validating it.
+                ? CompletableFuture.failedFuture(
+                    DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", ""))
+                : proxy.balanceSegments(
+                    context,
+                    database,
+                    request.getCollectionName(),
+                    new NodeId(request.getSrcNodeID()),
+                    request.getDstNodeIDsList().stream().map(NodeId::new).toList(),
+                    request.getSealedSegmentIDsList().stream().map(SegmentId::new).toList()));
   }
 }

@@ -26,6 +26,7 @@ public final class RestV2Routes {
     routes.addAll(new ImportRoutes(proxy).routes());
     routes.addAll(new IndexRoutes(proxy).routes());
     routes.addAll(new LoadRoutes(proxy).routes());
+    routes.addAll(new ModelRoutes(proxy).routes());
     routes.addAll(new PartitionRoutes(proxy).routes());
     routes.addAll(new PrivilegeGroupRoutes(proxy).routes());
     routes.addAll(new QueryRoutes(proxy, clock).routes());

@@ -38,7 +38,7 @@ public record DataConfig(
             defaultValue = "",
             doc =
                 "Directory on the DataNode's machine from which files are imported. If empty,"
-                    + " files are read from import/ in the object store.")
+                    + " files are read from the object store.")
         String importDirectory) {
   public static final DataConfig DEFAULT = ConfigBinder.defaults(DataConfig.class);
 

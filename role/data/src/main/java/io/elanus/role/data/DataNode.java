@@ -20,7 +20,9 @@ import io.elanus.role.data.indexbuild.IndexBuildTask;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.Done;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -62,6 +64,10 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private final WorkPool compactions;
   private final WorkPool imports;
   private final FileImporter importer;
+  private final TaskMetrics buildMetrics;
+  private final TaskMetrics compactionMetrics;
+  private final TaskMetrics importMetrics;
+  private final TaskMetrics checksumMetrics;
 
   /// Creates the node and its thread pools, which [#close] shuts down.
   public DataNode(
@@ -69,8 +75,15 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       ObjectStore store,
       DataConfig config,
       ImportEmbedder embedder,
-      MemoryBudget memory) {
+      MemoryBudget memory,
+      MeterRegistry registry) {
     this.memory = memory;
+    this.buildMetrics = new TaskMetrics(registry, "index", "milvus_indexnode_build_index_latency");
+    this.compactionMetrics =
+        new TaskMetrics(registry, "compaction", "milvus_datanode_compaction_latency");
+    this.importMetrics = new TaskMetrics(registry, "import", "elanus_datanode_import_duration");
+    this.checksumMetrics =
+        new TaskMetrics(registry, "checksum", "elanus_datanode_checksum_duration");
     this.clock = threads.clock();
     this.store = store;
     this.buildThreads = config.threadsForBuilds();
@@ -97,6 +110,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   public CompletableFuture<IndexBuilt> buildIndex(CallContext context, BuildIndex request) {
     return run(
         builds,
+        buildMetrics,
         context,
         workspace ->
             new IndexBuilt(
@@ -107,21 +121,30 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   public CompletableFuture<Compacted> compact(CallContext context, Compact request) {
     return run(
         compactions,
+        compactionMetrics,
         context,
         workspace -> new Compacted(new Compactor(store, workspace).run(request)));
   }
 
   @Override
   public CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request) {
-    return run(imports, context, workspace -> importer.check(request, workspace));
+    return run(imports, importMetrics, context, workspace -> importer.check(request, workspace));
   }
 
   @Override
   public CompletableFuture<FileImported> importFile(CallContext context, ImportFile request) {
     return run(
         imports,
+        importMetrics,
         context,
         workspace -> new FileImported(importer.write(request, context.deadline(), workspace)));
+  }
+
+  @Override
+  public CompletableFuture<FileProgress> fileProgress(
+      CallContext context, FindFileProgress request) {
+    return CompletableFuture.completedFuture(
+        new FileProgress(importer.progress(request.collectionId(), request.file())));
   }
 
   @Override
@@ -132,7 +155,11 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<FileImported> stampSegments(CallContext context, StampSegments request) {
-    return run(imports, context, workspace -> new FileImported(importer.stamp(request, workspace)));
+    return run(
+        imports,
+        importMetrics,
+        context,
+        workspace -> new FileImported(importer.stamp(request, workspace)));
   }
 
   @Override
@@ -140,6 +167,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       CallContext context, RestoreSegment request) {
     return run(
         imports,
+        importMetrics,
         context,
         workspace -> new FileImported(new SegmentRestorer(store, workspace).run(request)));
   }
@@ -147,11 +175,15 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   @Override
   public CompletableFuture<RowChecksum> checksumSegment(
       CallContext context, RestoreSegment.Origin request) {
-    return run(compactions, context, workspace -> SegmentChecksum.of(store, workspace, request));
+    return run(
+        compactions,
+        checksumMetrics,
+        context,
+        workspace -> SegmentChecksum.of(store, workspace, request));
   }
 
   private <T> CompletableFuture<T> run(
-      WorkPool pool, CallContext context, Function<Workspace, T> task) {
+      WorkPool pool, TaskMetrics metrics, CallContext context, Function<Workspace, T> task) {
     CompletableFuture<T> response = new CompletableFuture<>();
     try {
       pool.execute(() -> {
@@ -160,7 +192,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
               DbException.withMessageSuffix(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
           return;
         }
-        execute(context, task, response);
+        execute(context, task, metrics, response);
       });
     } catch (RejectedExecutionException e) {
       response.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
@@ -170,10 +202,14 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   /// Runs a task on the current thread. Its memory is released before `response` completes.
   private <T> void execute(
-      CallContext context, Function<Workspace, T> task, CompletableFuture<T> response) {
+      CallContext context,
+      Function<Workspace, T> task,
+      TaskMetrics metrics,
+      CompletableFuture<T> response) {
     long startNanos = clock.nanoTime();
     Cancellation cancellation = new Cancellation();
     T value;
+    metrics.onStarted();
     try (var _ = context.cancellation().onCancel(cancellation::cancel);
         var _ = stopping.onCancel(cancellation::cancel);
         Workspace workspace =
@@ -181,17 +217,21 @@ public final class DataNode implements DataNodeService, AutoCloseable {
       workspace.checkCancelled();
       value = task.apply(workspace);
     } catch (DbException e) {
+      metrics.onFailed(cancellation.isCancelled());
       response.completeExceptionally(e);
       return;
     } catch (RuntimeException | Error e) {
       // Tasks share no state, so even an Error fails only the task and leaves the process healthy.
       log.atError().addKeyValue("task", context.requestId()).setCause(e).log("task failed");
+      metrics.onFailed(/* wasCancelled= */ false);
       response.completeExceptionally(DbException.unexpected(e.toString(), e));
       return;
     }
+    Duration elapsed = Duration.ofNanos(clock.nanoTime() - startNanos);
+    metrics.onSucceeded(elapsed);
     log.atInfo()
         .addKeyValue("task", context.requestId())
-        .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
+        .addKeyValue("ms", elapsed.toMillis())
         .log("task done");
     response.complete(value);
   }

@@ -34,6 +34,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService.BuildIndex;
 import io.elanus.wire.service.DataNodeService.Compact;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -58,7 +59,13 @@ class DataNodeTest {
   private final TestThreads threads = new TestThreads();
   private final SegmentFixture segments = new SegmentFixture(store, new Rng(42));
   private final DataNode node =
-      new DataNode(threads, store, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
+      new DataNode(
+          threads,
+          store,
+          DataConfig.DEFAULT,
+          NO_MODELS,
+          MemoryBudget.unlimited(),
+          new SimpleMeterRegistry());
 
   private static IndexMeta index(Map<String, String> params) {
     return new IndexMeta(
@@ -330,7 +337,13 @@ class DataNodeTest {
       int readTs = rng.nextInt(60);
       rows.removeIf(row -> isDeleted(row, keys, ticks, readTs));
       DataNode seedNode =
-          new DataNode(threads, seedStore, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
+          new DataNode(
+              threads,
+              seedStore,
+              DataConfig.DEFAULT,
+              NO_MODELS,
+              MemoryBudget.unlimited(),
+              new SimpleMeterRegistry());
       CompletableFuture<List<SegmentMeta>> done =
           seedNode
               .compact(
@@ -373,7 +386,8 @@ class DataNodeTest {
                 /* maxImportFileGb= */ 16,
                 /* importDirectory= */ ""),
             NO_MODELS,
-            MemoryBudget.unlimited());
+            MemoryBudget.unlimited(),
+            new SimpleMeterRegistry());
     Compact request =
         new Compact(
             SegmentFixture.collection(),

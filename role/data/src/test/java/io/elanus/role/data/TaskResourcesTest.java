@@ -30,6 +30,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService.BuildIndex;
 import io.elanus.wire.service.DataNodeService.Compact;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -107,7 +108,8 @@ class TaskResourcesTest {
                 /* maxImportFileGb= */ 16,
                 /* importDirectory= */ ""),
             (_, rows, _) -> CompletableFuture.completedFuture(rows),
-            budget)) {
+            budget,
+            new SimpleMeterRegistry())) {
       if (task.equals("merge") || task.equals("clustering")) {
         var output = new Compact.Output(new SegmentId(99), OUTPUT, new HybridTs(300));
         threads.await(

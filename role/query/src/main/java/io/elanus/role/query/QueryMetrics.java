@@ -11,8 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/// The `milvus_querynode_*` metrics of delegators and QueryNodes. Latencies are exported in
-/// seconds.
+/// The `milvus_querynode_*` metrics of delegators and QueryNodes.
 ///
 /// ServiceTime (Milvus's tSafe) is the time tick up to which the shard has applied its WAL. In
 /// metric names, `sq` stands for search and query.
@@ -77,9 +76,9 @@ public final class QueryMetrics {
         .register(registry);
   }
 
-  /// Registers a gauge that samples `state`. The common prefix is prepended to `name`.
+  /// Registers a gauge that samples `state`.
   public <T> void gauge(String name, T state, ToDoubleFunction<T> value) {
-    registry.gauge(PREFIX + name, state, value);
+    registry.gauge(name, state, value);
   }
 
   /// Registers the gauge for the lag of a PChannel's slowest shard, in milliseconds. One gauge per

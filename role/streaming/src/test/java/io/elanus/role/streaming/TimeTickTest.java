@@ -59,7 +59,7 @@ final class TimeTickTest {
   void measuresTickIntervalWhileSubscribed() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
       harness.createCollection(1);
-      Timer interval = harness.meters.get("milvus_wal_sync_time_tick_interval").timer();
+      Timer interval = harness.meters.get("elanus_wal_sync_time_tick_interval").timer();
       harness.threads.advance(Duration.ofHours(1));
       harness.readAll(1);
       long before = interval.count();

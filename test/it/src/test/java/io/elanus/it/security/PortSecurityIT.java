@@ -25,6 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class PortSecurityIT {
   private static final String ROOT = "root:Milvus";
+  private static final String INFO = "/api/v1/_cluster/info";
+  private static final String SESSION = "/api/v1/_console/session";
 
   private static StandaloneNode node;
   private static HttpClient client;
@@ -76,8 +78,8 @@ class PortSecurityIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "/",
-        "/webui/",
+        "/log/level",
+        "/api/v1/_cluster/slow_query",
         "/api/v1/_cluster/info",
         "/api/v1/_cluster/broadcasts",
         "/api/v1/_cluster/locks",
@@ -103,12 +105,22 @@ class PortSecurityIT {
         "{'roleName': '%s', 'privilege': 'Query', 'dbName': '%s', 'collectionName': '*'}"
             .formatted(name, database));
 
-    assertThat(page("/", name + ":secret").statusCode()).isEqualTo(status);
+    assertThat(page(INFO, name + ":secret").statusCode()).isEqualTo(status);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/healthz", "/livez", "/readyz", "/metrics", "/metrics_default"})
-  void healthAndMetricsArePublicAndLeakNoNames(String path) throws Exception {
+  @ValueSource(
+      strings = {
+        "/",
+        "/webui/",
+        SESSION,
+        "/healthz",
+        "/livez",
+        "/readyz",
+        "/metrics",
+        "/metrics_default"
+      })
+  void publicPathsLeakNoNames(String path) throws Exception {
     HttpResponse<String> response = page(path, "");
 
     assertThat(response.statusCode()).isEqualTo(200);
@@ -116,10 +128,22 @@ class PortSecurityIT {
   }
 
   @Test
-  void explainIsAuthorizedAsARead() throws Exception {
-    assertThat(page("/explain", "").statusCode()).isEqualTo(401);
-    assertThat(page("/explain?collection=payroll&limit=1", "nobody:secret").body())
-        .contains("permission deny");
+  void consoleReadsAreAuthorizedAsOnTheClientPort() throws Exception {
+    assertThat(console("entities/query", "").body()).contains("\"code\":1800");
+    assertThat(console("entities/query", "nobody:secret").body()).contains("permission deny");
+    assertThat(console("entities/query", ROOT).body()).contains("\"code\":0");
+  }
+
+  @Test
+  void consoleCannotWrite() throws Exception {
+    assertThat(console("collections/drop", ROOT).statusCode()).isIn(404, 405);
+    assertThat(console("collections/describe", ROOT).body()).contains("\"code\":0");
+  }
+
+  private static HttpResponse<String> console(String route, String login) throws Exception {
+    return send(
+        request(node.managementPort(), "/api/v1/_console/rest/" + route, login)
+            .POST(HttpRequest.BodyPublishers.ofString("{\"collectionName\": \"payroll\"}")));
   }
 
   @Test
@@ -135,20 +159,29 @@ class PortSecurityIT {
   @Test
   void guessesAreThrottledButAnAuthenticatedConnectionIsNot() throws Exception {
     post("users/create", "{'userName': 'victim', 'password': 'secret'}");
-    assertThat(page("/explain", "victim:secret").statusCode()).isEqualTo(200);
+    assertThat(page(SESSION, "victim:secret").body()).contains("\"user\":\"victim\"");
 
     try (HttpClient attacker = HttpClient.newHttpClient()) {
       int throttled = 0;
       for (int i = 0; i < 100; i++) {
-        HttpRequest guess = request(node.managementPort(), "/", "victim:guess" + i).build();
+        HttpRequest guess = request(node.managementPort(), INFO, "victim:guess" + i).build();
         if (attacker.send(guess, HttpResponse.BodyHandlers.discarding()).statusCode() == 429) {
           throttled++;
         }
-        assertThat(page("/explain", "victim:secret").statusCode()).isEqualTo(200);
+        assertThat(page(SESSION, "victim:secret").body()).contains("\"user\":\"victim\"");
       }
       assertThat(throttled).isPositive();
     }
     assertThat(page("/metrics", "").body())
         .containsPattern("elanus_login_failures_total\\{reason=\"throttled\"} [1-9]");
+  }
+
+  @Test
+  void exposedConsoleServesNoRowsOfALoopbackClientPort() throws Exception {
+    Map<String, String> settings = Map.of("proxy.port", "0", "common.http.managementPort", "0", "elanus.management.bind", "0.0.0.0");
+    try (StandaloneNode exposed = StandaloneNode.startInMemory(Settings.of(settings))) {
+      HttpRequest.Builder list = request(exposed.managementPort(), "/api/v1/_console/rest/collections/list", "").POST(HttpRequest.BodyPublishers.ofString("{}"));
+      assertThat(send(list).body()).contains("less protected than the client port");
+    }
   }
 }

@@ -163,6 +163,8 @@ public enum Operation {
   LIST_RESOURCE_GROUPS("ListResourceGroups", "ListResourceGroups"),
   LOAD_BALANCE("LoadBalance", "LoadBalance"),
   MANAGE_REPLICATION("ManageReplication"),
+  DESCRIBE_MODEL("DescribeModel", Policy.AUTHENTICATED),
+  INSTALL_MODEL("InstallModel"),
   REGISTER_LINK("RegisterLink", Policy.AUTHENTICATED),
   REMOVE_FILE_RESOURCE("RemoveFileResource", "RemoveFileResource"),
   REPLICATE_MESSAGE("ReplicateMessage", Policy.AUTHENTICATED),

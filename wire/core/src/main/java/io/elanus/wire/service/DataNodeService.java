@@ -1,6 +1,7 @@
 package io.elanus.wire.service;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
@@ -47,6 +48,15 @@ public interface DataNodeService {
   ///
   /// @return no segment if no row is visible
   CompletableFuture<FileImported> restoreSegment(CallContext context, RestoreSegment request);
+
+  /// Returns how far the node has come with the validation or the import of a file.
+  CompletableFuture<FileProgress> fileProgress(CallContext context, FindFileProgress request);
+
+  /// Identifies a task by the collection `collectionId` and the name of its `file`.
+  record FindFileProgress(CollectionId collectionId, String file) {}
+
+  /// The `fraction` of the file that has been read, from 0 to 1; 0 if no task is reading it.
+  record FileProgress(double fraction) {}
 
   /// Computes the checksum of the rows of a segment that are visible at a timestamp.
   CompletableFuture<RowChecksum> checksumSegment(

@@ -130,13 +130,18 @@ public interface DelegatorService {
   /// @param shortOfMemory requests that flushed segments replace their growing copies without
   ///   waiting for their indexes
   /// @param serving what the current view covers; null if the node is of an earlier build
+  /// @param waiting the reads that wait for their guarantee timestamp; null if there are none
   record ShardStatus(
       VChannel vchannel,
       HybridTs serviceTime,
       long viewVersion,
       List<GrowingStatus> growing,
       boolean shortOfMemory,
-      @Nullable Serving serving) {}
+      @Nullable Serving serving,
+      @Nullable WaitingReads waiting) {}
+
+  /// The `count` of reads that wait for ServiceTime, and the `highestGuarantee` among them.
+  record WaitingReads(int count, HybridTs highestGuarantee) {}
 
   /// The partitions that a delegator serves, as those of `load`, and the QueryNodes that it reads.
   record Serving(LoadMeta load, List<NodeId> nodes) {}

@@ -11,6 +11,16 @@ public interface NodeService {
   /// Describes the process. Responds even while the process is fenced.
   CompletableFuture<NodeReport> describe(CallContext context, DescribeNode request);
 
+  /// Returns cluster-wide state for the console. Fails with `SERVICE_NOT_READY` unless the process
+  /// is the active coordinator, and with `PARAMETER_INVALID` for an unknown view.
+  CompletableFuture<Inspection> inspect(CallContext context, Inspect request);
+
+  /// Requests the state that the console's `view` shows.
+  record Inspect(String view) {}
+
+  /// The state of a view, as `json` that only the console of the same version interprets.
+  record Inspection(String json) {}
+
   /// Requests a [NodeReport].
   record DescribeNode() {}
 

@@ -3,6 +3,7 @@ package io.elanus.engine.storage.object;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /// Validates object keys and creates the exceptions shared by [ObjectStore] implementations.
 ///
@@ -16,6 +17,13 @@ public final class ObjectKeys {
   static final String TEMP_DIRECTORY = ".tmp";
   private static final int MAX_BYTES = 1024;
   private static final int MAX_NAME_BYTES = 255;
+
+  /// The top-level directories that the server manages and garbage collects.
+  public static final List<String> SERVER_DIRECTORIES =
+      List.of("segments", "indexes", "deltas", "file-resources");
+
+  /// The name of the manifest in the directory of an exported snapshot.
+  public static final String SNAPSHOT_MANIFEST = "snapshot.json";
 
   private ObjectKeys() {}
 

@@ -115,6 +115,12 @@ public interface ObjectStore extends AutoCloseable {
     return size(key).isPresent();
   }
 
+  /// Returns a view of the whole bucket if this store is a directory in one, and otherwise this
+  /// store. The view shares this store's connections and must not be closed.
+  default ObjectStore bucket() {
+    return this;
+  }
+
   /// Releases the store's connections and locks. Existing mappings remain valid. Idempotent.
   @Override
   void close();

@@ -84,6 +84,9 @@ final class BroadcastTask {
   /// Monotonic time at which this coordinator created or recovered the task.
   long startNanos;
 
+  /// Replaced when the task is added to the [BroadcastTaskTable].
+  BroadcastTimeline timeline = new BroadcastTimeline(0);
+
   /// The locks of the Lock phase; null for replicated tasks.
   ResourceLockTable.@Nullable Request guard;
 

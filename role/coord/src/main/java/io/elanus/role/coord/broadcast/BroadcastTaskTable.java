@@ -4,6 +4,7 @@ import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.Clock;
 import io.elanus.wire.message.Message;
+import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The unfinished broadcast tasks, by id. Adding a task also registers its idempotency key and
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the broadcaster's event loop, except for [#isChanging].
 final class BroadcastTaskTable {
+  private static final int MAX_FINISHED_TRACES = 200;
+
   private final Clock clock;
   private final IdempotencyIndex idempotency;
   private final BroadcasterMetrics metrics;
@@ -25,6 +29,8 @@ final class BroadcastTaskTable {
   private final Map<BroadcastId, CollectionId> changingCollections = new ConcurrentSkipListMap<>();
 
   private final Set<BroadcastId> topologyChanges = new ConcurrentSkipListSet<>();
+
+  private final ArrayDeque<BroadcastTrace> finished = new ArrayDeque<>();
 
   BroadcastTaskTable(Clock clock, IdempotencyIndex idempotency, BroadcasterMetrics metrics) {
     this.clock = clock;
@@ -42,6 +48,10 @@ final class BroadcastTaskTable {
       topologyChanges.add(task.id());
     }
     task.startNanos = clock.nanoTime();
+    Long requestedNanos = task.guard == null ? null : task.guard.requestedNanos;
+    task.timeline =
+        new BroadcastTimeline(requestedNanos == null ? task.startNanos : requestedNanos);
+    task.timeline.complete(BroadcastTimeline.Phase.LOCK, task.startNanos);
     idempotency.add(task);
     metrics.trackTask(task, clock);
   }
@@ -51,6 +61,26 @@ final class BroadcastTaskTable {
     changingCollections.remove(task.id());
     topologyChanges.remove(task.id());
     idempotency.remove(task);
+  }
+
+  /// Records the end of a phase. After the last one, the task's trace is retained for a while.
+  void completePhase(BroadcastTask task, BroadcastTimeline.Phase phase) {
+    task.timeline.complete(phase, clock.nanoTime());
+    if (phase == BroadcastTimeline.Phase.TOMBSTONE) {
+      finished.addLast(BroadcastTrace.of(task));
+      if (finished.size() > MAX_FINISHED_TRACES) {
+        finished.removeFirst();
+      }
+    }
+  }
+
+  /// Returns the traces of the recently finished tasks, followed by those of the oldest running
+  /// ones.
+  List<BroadcastTrace> traces() {
+    return Stream.concat(
+            finished.stream(),
+            tasks.values().stream().limit(MAX_FINISHED_TRACES).map(BroadcastTrace::of))
+        .toList();
   }
 
   @Nullable BroadcastTask get(BroadcastId id) {

@@ -92,7 +92,7 @@ public final class Broadcaster implements AutoCloseable {
     this.locks = new LockAcquirer(deps.threads(), loop, deps.role(), metrics);
     this.tombstones = new TombstoneKeeper(deps, config, loop, idempotency::removeTombstone);
     this.acks = new AckTracker(deps.store(), loop, tasks, tombstones::isReplicated, this::onAcked);
-    this.appends = new AppendScheduler(deps, loop, parallelAppends, acks::fastAck);
+    this.appends = new AppendScheduler(deps, loop, parallelAppends, this::onAppended);
     this.callbacks = new CallbackScheduler(deps, loop, registry, this::onFinished, this::onDeposed);
     this.promotion = new ForcePromotion(appends, callbacks, loop);
   }
@@ -267,6 +267,7 @@ public final class Broadcaster implements AutoCloseable {
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure == null) {
+                tasks.completePhase(task, BroadcastTimeline.Phase.PERSIST);
                 appends.submit(task);
               } else {
                 onPersistFailed(task, encoded, attempt, Futures.unwrap(failure));
@@ -346,9 +347,17 @@ public final class Broadcaster implements AutoCloseable {
     return response;
   }
 
+  private void onAppended(BroadcastTask task) {
+    tasks.completePhase(task, BroadcastTimeline.Phase.APPEND);
+    acks.fastAck(task);
+  }
+
   /// Passes a task with new acknowledgments to the callback scheduler. A force promotion first
   /// completes the partially replicated broadcasts.
   private void onAcked(BroadcastTask task) {
+    if (task.isAcked()) {
+      tasks.completePhase(task, BroadcastTimeline.Phase.FAST_ACK);
+    }
     if (!task.isPromotion()) {
       callbacks.onAcked(task);
     } else if (task.isAcked()) {
@@ -357,6 +366,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private void onFinished(BroadcastTask task) {
+    tasks.completePhase(task, BroadcastTimeline.Phase.ACK_CALLBACK);
     tasks.remove(task);
     String key = task.idempotencyKey();
     if (key != null) {
@@ -366,6 +376,7 @@ public final class Broadcaster implements AutoCloseable {
     task.releaseLocks();
     tombstones.add(task.id(), task.tombstoneKind(), key);
     appends.forget(task.id(), task.header().targets());
+    tasks.completePhase(task, BroadcastTimeline.Phase.TOMBSTONE);
   }
 
   /// Loads the stored tasks and resumes the unfinished ones in the background (rule B-30).
@@ -421,6 +432,11 @@ public final class Broadcaster implements AutoCloseable {
   /// Returns the unfinished tasks in id order (rule B-42).
   public CompletableFuture<List<BroadcastTaskView>> tasks() {
     return readOnLoop(tasks::views);
+  }
+
+  /// Returns the phases of the recently finished and the running broadcasts.
+  public CompletableFuture<List<BroadcastTrace>> traces() {
+    return readOnLoop(tasks::traces);
   }
 
   /// Returns the requests that are blocked on resource keys, longest wait first.

@@ -25,11 +25,11 @@ public final class BroadcasterMetrics {
     registerStateGauge(registry, "pending", pending);
     registerStateGauge(registry, "tombstone", tombstones);
     this.appendRetries =
-        Counter.builder(NAME + "_append_retry")
+        Counter.builder("elanus_broadcaster_append_retry")
             .description("Number of retried broadcast appends.")
             .register(registry);
     this.callbackRetries =
-        Counter.builder(NAME + "_ack_callback_retry")
+        Counter.builder("elanus_broadcaster_ack_callback_retry")
             .description("Number of retried ack callbacks.")
             .register(registry);
     this.execution =

@@ -80,6 +80,7 @@ final class LockAcquirer {
               }
             });
     waiter.request = request;
+    request.requestedNanos = waiter.startNanos;
     if (request.holdsAll()) {
       onGranted(waiter, request);
       return waiter.result;

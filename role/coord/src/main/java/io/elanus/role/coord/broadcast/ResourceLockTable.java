@@ -40,6 +40,9 @@ final class ResourceLockTable {
 
     private boolean released;
 
+    /// The monotonic time of the request, if a [LockAcquirer] has made it.
+    @Nullable Long requestedNanos;
+
     private Request(List<ResourceKey> keys, String owner, Runnable onGranted) {
       this.keys = keys;
       this.owner = owner;

@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.codec.WireJson;
@@ -18,13 +19,9 @@ import java.util.OptionalLong;
 ///
 /// Not thread-safe. Reading and writing block on I/O.
 final class SnapshotDirectory {
-  private static final String MANIFEST = "/snapshot.json";
+  private static final String MANIFEST = "/" + ObjectKeys.SNAPSHOT_MANIFEST;
   private static final int VERSION = 1;
   private static final int CHUNK_BYTES = 8 << 20;
-
-  /// Top-level directories that the server manages and garbage collects.
-  private static final List<String> RESERVED_DIRECTORIES =
-      List.of("segments", "indexes", "deltas", "file-resources");
 
   private static final String IMPORT_DIRECTORY = "import";
 
@@ -58,7 +55,7 @@ final class SnapshotDirectory {
 
   /// Returns whether `path` is in a directory that the server manages.
   static boolean isReserved(String path) {
-    return RESERVED_DIRECTORIES.contains(topDirectory(path));
+    return ObjectKeys.SERVER_DIRECTORIES.contains(topDirectory(path));
   }
 
   private static String topDirectory(String path) {

@@ -18,6 +18,8 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DataNodeService.CheckFile;
 import io.elanus.wire.service.DataNodeService.FileChecked;
 import io.elanus.wire.service.DataNodeService.FileImported;
+import io.elanus.wire.service.DataNodeService.FileProgress;
+import io.elanus.wire.service.DataNodeService.FindFileProgress;
 import io.elanus.wire.service.DataNodeService.ImportFile;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
 import io.elanus.wire.service.DataNodeService.StampSegments;
@@ -50,6 +52,7 @@ final class ImportFileScheduler {
   private static final Logger log = LoggerFactory.getLogger(ImportFileScheduler.class);
   private static final Duration TASK_TIMEOUT = Duration.ofHours(3);
   private static final Duration ID_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
   /// The number of segment ids reserved for one attempt to write a file.
   private static final int SEGMENTS_PER_FILE = 4096;
@@ -300,6 +303,8 @@ final class ImportFileScheduler {
         };
     Cancellation attempt = new Cancellation();
     Cancellation.Registration link = cancellation.onCancel(attempt::cancel);
+    Cancellation polling = new Cancellation();
+    pollProgress(index, node, polling);
     deps.loop()
         .callTask(
             description,
@@ -308,6 +313,7 @@ final class ImportFileScheduler {
             markAndSend,
             (CallOutcome<T> outcome) -> {
               link.close();
+              polling.cancel(DbException.of(ErrorCode.CANCELED));
               slots.release(node);
               switch (outcome) {
                 case CallOutcome.Success<T>(var value) -> onSuccess.accept(value);
@@ -318,6 +324,33 @@ final class ImportFileScheduler {
                         error.code() == ErrorCode.DEADLINE_EXCEEDED
                             ? FileAttempts.TIMEOUT_WEIGHT
                             : 1);
+              }
+            });
+  }
+
+  /// Asks `node` for the progress of its task until `polling` is cancelled.
+  private void pollProgress(int index, NodeId node, Cancellation polling) {
+    FindFileProgress request =
+        new FindFileProgress(job.get().request().target().collectionId(), nameOf(index));
+    Consumer<CallOutcome<FileProgress>> onResponse =
+        outcome -> {
+          if (outcome instanceof CallOutcome.Success<FileProgress>(var read)
+              && !polling.isCancelled()) {
+            progress.advance(index, read.fraction());
+          }
+          pollProgress(index, node, polling);
+        };
+    deps.loop()
+        .schedule(
+            PROGRESS_INTERVAL,
+            () -> {
+              if (!polling.isCancelled() && !cancellation.isCancelled()) {
+                deps.loop()
+                    .call(
+                        "import progress",
+                        ID_TIMEOUT,
+                        context -> deps.nodes().node(node).fileProgress(context, request),
+                        onResponse);
               }
             });
   }

@@ -13,10 +13,29 @@ import java.util.function.Predicate;
 ///
 /// Not thread-safe.
 final class ImportProgress {
+  private static final double MAX_FRACTION = 0.99;
+
   /// The results by the file's index in the request.
   private final TreeMap<Integer, ImportedFile> files = new TreeMap<>();
 
+  /// The share of each file that its current task has read. It is not persisted.
+  private final TreeMap<Integer, Double> fractions = new TreeMap<>();
+
+  /// Records the progress of a file's task. A retry does not move it back, and only the task's
+  /// result completes it.
+  void advance(int index, double fraction) {
+    fractions.merge(index, Math.min(fraction, MAX_FRACTION), Math::max);
+  }
+
+  /// Returns the number of rows that are written, or an estimate while the file's task is running.
+  private long writtenRows(ImportedFile file) {
+    return file.written()
+        ? file.rows()
+        : (long) (file.rows() * fractions.getOrDefault(file.index(), 0.0));
+  }
+
   void put(ImportedFile file) {
+    fractions.remove(file.index());
     files.put(file.index(), file);
   }
 
@@ -64,7 +83,10 @@ final class ImportProgress {
               ? new ImportStatus.File(
                   name, /* sizeBytes= */ 0, /* totalRows= */ 0, /* importedRows= */ 0)
               : new ImportStatus.File(
-                  name, file.sizeBytes(), file.rows(), file.written() ? file.rows() : 0));
+                  name,
+                  file.sizeBytes(),
+                  file.rows(),
+                  job.phase() == ImportPhase.FAILED && !file.written() ? 0 : writtenRows(file)));
     }
     return new ImportStatus(
         job.id(),
@@ -88,14 +110,14 @@ final class ImportProgress {
   private int percent(ImportJob job, Predicate<SegmentMeta> isReady) {
     return switch (reportedPhase(job)) {
       case PENDING, FAILED -> 0;
-      case PRE_IMPORTING -> 10 + 30 * files.size() / Math.max(1, job.fileCount());
+      case PRE_IMPORTING -> {
+        double validated =
+            files.size() + fractions.values().stream().mapToDouble(Double::doubleValue).sum();
+        yield (int) (10 + 30 * validated / Math.max(1, job.fileCount()));
+      }
       case IMPORTING -> {
         long total = files.values().stream().mapToLong(ImportedFile::rows).sum();
-        long written =
-            files.values().stream()
-                .filter(ImportedFile::written)
-                .mapToLong(ImportedFile::rows)
-                .sum();
+        long written = files.values().stream().mapToLong(this::writtenRows).sum();
         yield (int) (40 + 30 * written / Math.max(1, total));
       }
       case UNCOMMITTED, COMMITTING -> 99;

@@ -84,10 +84,10 @@ public final class Tso implements TsoService, AutoCloseable {
         new PersistedBound(
             TIMESTAMP_KEY, store, threads, loop, needed -> Math.max(needed, now()) + WINDOW);
     this.idBound = new PersistedBound(ID_KEY, store, threads, loop, needed -> needed + ID_RANGE);
-    FunctionCounter.builder("milvus_rootcoord_timestamp_calls", calls, LongAdder::sum)
+    FunctionCounter.builder("elanus_rootcoord_timestamp_calls", calls, LongAdder::sum)
         .description("Number of successful timestamp allocation calls.")
         .register(metrics);
-    FunctionCounter.builder("milvus_rootcoord_timestamp_granted", granted, LongAdder::sum)
+    FunctionCounter.builder("elanus_rootcoord_timestamp_granted", granted, LongAdder::sum)
         .description("Number of allocated timestamps.")
         .register(metrics);
   }

@@ -139,7 +139,7 @@ class BroadcasterTest {
     String tasks = "milvus_streamingcoord_broadcaster_task";
     assertThat(fixture.metrics.get(tasks).tag("state", "pending").gauge().value()).isEqualTo(1);
     assertThat(fixture.metrics.get(tasks).tag("state", "tombstone").gauge().value()).isEqualTo(1);
-    String retries = "milvus_streamingcoord_broadcaster_task_ack_callback_retry";
+    String retries = "elanus_broadcaster_ack_callback_retry";
     assertThat(fixture.metrics.get(retries).counter().count()).isGreaterThan(3);
 
     instance.failingCallback = "";

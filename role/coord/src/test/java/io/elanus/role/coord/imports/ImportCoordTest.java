@@ -122,6 +122,23 @@ class ImportCoordTest {
   }
 
   @Test
+  void reportsProgressWithinAFile() {
+    fixture.dataNode.autoComplete = false;
+    fixture.dataNode.fileFraction = 0.5;
+    start("import/a.json");
+
+    fixture.threads.advance(Duration.ofSeconds(2));
+    assertThat(status().progress()).isEqualTo(25);
+
+    finishNextFileTask();
+    assertThat(status().progress()).isEqualTo(40);
+
+    fixture.threads.advance(Duration.ofSeconds(2));
+    assertThat(status().progress()).isEqualTo(55);
+    assertThat(status().importedRows()).isEqualTo(50);
+  }
+
+  @Test
   void resumesAfterRestartAtAnyStepAndImportsEachRowOnce() {
     for (int steps = 0; steps <= 4; steps++) {
       fixture = new DataCoordFixture(/* shards= */ 2);

@@ -668,7 +668,8 @@ class LoadSimulationTest {
                     Seeds.oneIn(rng, 4),
                     new Serving(
                         shard.load(),
-                        shard.view().segments().stream().map(ViewSegment::node).toList())));
+                        shard.view().segments().stream().map(ViewSegment::node).toList()),
+                    /* waiting= */ null));
       }
     }
   }

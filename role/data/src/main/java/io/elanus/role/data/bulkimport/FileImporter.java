@@ -3,6 +3,7 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Workspace;
@@ -10,6 +11,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.CheckFile;
 import io.elanus.wire.service.DataNodeService.FileChecked;
@@ -18,8 +20,11 @@ import io.elanus.wire.service.DataNodeService.ImportFile;
 import io.elanus.wire.service.DataNodeService.StampSegments;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 
 /// Validates import files and writes their rows as segments.
 ///
@@ -35,6 +40,11 @@ public final class FileImporter {
 
   /// The timestamps of stopped jobs, in the order in which they were stopped.
   private final Queue<HybridTs> stopped = new ConcurrentLinkedQueue<>();
+
+  /// The reads of the running tasks, by the identity of their input.
+  private final Map<Task, CountingImportFiles> running = new ConcurrentHashMap<>();
+
+  private record Task(CollectionId collection, String file) {}
 
   /// The size limits of one import task.
   ///
@@ -59,6 +69,24 @@ public final class FileImporter {
     this.limits = limits;
   }
 
+  /// Returns the share of a file that a running task has read, or 0 if no task is reading it.
+  public double progress(CollectionId collection, String file) {
+    CountingImportFiles reads = running.get(new Task(collection, file));
+    return reads == null ? 0 : reads.fraction();
+  }
+
+  private <T> T withProgress(
+      CollectionMeta collection, FileUnit unit, Function<ImportFiles, T> task) {
+    Task key = new Task(collection.id(), unit.name());
+    CountingImportFiles counted = new CountingImportFiles(files, sizeBytes(unit));
+    running.put(key, counted);
+    try {
+      return task.apply(counted);
+    } finally {
+      running.remove(key, counted);
+    }
+  }
+
   private long sizeBytes(FileUnit unit) {
     return unit.paths().stream().mapToLong(files::sizeBytes).sum();
   }
@@ -68,6 +96,11 @@ public final class FileImporter {
   /// @throws DbException IMPORT_FAILED if the file is missing, too large or malformed, or has a row
   ///   that an insert would reject
   public FileChecked check(CheckFile request, Workspace workspace) {
+    return withProgress(
+        request.collection(), request.files(), input -> check(request, input, workspace));
+  }
+
+  private FileChecked check(CheckFile request, ImportFiles input, Workspace workspace) {
     long size = sizeBytes(request.files());
     if (size > limits.maxFileBytes()) {
       throw DbException.withMessagePrefix(
@@ -80,7 +113,7 @@ public final class FileImporter {
               + limits.maxFileBytes());
     }
     try (ImportBatchReader rows =
-        new ImportBatchReader(files, request.collection(), request.files(), workspace)) {
+        new ImportBatchReader(input, request.collection(), request.files(), workspace)) {
       // Reading a batch validates it, so the result is discarded.
       ColumnBatch batch = rows.next(/* firstKey= */ 0);
       while (batch != null) {
@@ -96,6 +129,12 @@ public final class FileImporter {
   /// @throws DbException IMPORT_FAILED if the file is invalid or has changed since [#check];
   ///   CANCELED after [#stop]
   public List<SegmentMeta> write(ImportFile request, Deadline deadline, Workspace workspace) {
+    return withProgress(
+        request.collection(), request.files(), input -> write(request, input, deadline, workspace));
+  }
+
+  private List<SegmentMeta> write(
+      ImportFile request, ImportFiles input, Deadline deadline, Workspace workspace) {
     EmbeddingFiller vectors =
         new EmbeddingFiller(
             embedder, request.collection().schema(), request.files().name(), deadline, workspace);
@@ -104,7 +143,7 @@ public final class FileImporter {
     ImportSegmentWriter segments = new ImportSegmentWriter(store, request, limits, workspace);
     try (segments;
         ImportBatchReader rows =
-            new ImportBatchReader(files, request.collection(), request.files(), workspace)) {
+            new ImportBatchReader(input, request.collection(), request.files(), workspace)) {
       for (ColumnBatch batch = rows.next(request.output().firstKey());
           batch != null;
           batch = rows.next(request.output().firstKey())) {

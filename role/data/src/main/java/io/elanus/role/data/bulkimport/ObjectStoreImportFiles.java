@@ -5,14 +5,23 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.io.InputStream;
+import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
-/// Reads import files from the object store. Only keys under `import/` are allowed, so that clients
-/// cannot read the server's own objects.
+/// Reads import files from the object store, except for the server's own objects and exported
+/// snapshots.
+///
+/// Milvus's bulk writers upload to `PREFIX/UUID/N.parquet`, relative to the bucket and not to
+/// `minio.rootPath`. Such a path is therefore also looked up in the whole bucket. Other paths are
+/// not, because they could belong to another cluster.
 ///
 /// Thread-safe.
 public final class ObjectStoreImportFiles implements ImportFiles {
-  private static final String PREFIX = "import/";
+  private static final String IMPORT_DIRECTORY = "import/";
+  private static final Pattern BULK_WRITER_PATH =
+      Pattern.compile("bulk_data/.*|(.*/)?\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}/.*");
   static final int BUFFER_BYTES = 2 << 20;
 
   private final ObjectStore store;
@@ -21,14 +30,37 @@ public final class ObjectStoreImportFiles implements ImportFiles {
     this.store = store;
   }
 
+  private record Location(ObjectStore store, String key, long sizeBytes) {}
+
+  private Location locate(String path) {
+    String key = key(path);
+    for (ObjectStore candidate :
+        BULK_WRITER_PATH.matcher(key).matches() ? List.of(store, store.bucket()) : List.of(store)) {
+      OptionalLong size = candidate.size(key);
+      if (size.isPresent()) {
+        return new Location(candidate, key, size.getAsLong());
+      }
+    }
+    throw DbException.withMessagePrefix(
+        ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
+  }
+
   private static String key(String path) {
-    if (!path.startsWith(PREFIX)) {
+    String key = path.startsWith("/") ? path.substring(1) : path;
+    // In lower case, because some file systems ignore it.
+    List<String> names = List.of(key.toLowerCase(Locale.ROOT).split("/", -1));
+    if (!key.startsWith(IMPORT_DIRECTORY)
+        && (names.getLast().equals(ObjectKeys.SNAPSHOT_MANIFEST)
+            || names.stream().anyMatch(ObjectKeys.SERVER_DIRECTORIES::contains))) {
       throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_FAILED,
-          "import files must be under " + PREFIX + " in the object store, got " + path);
+          "file "
+              + path
+              + " has a path that is reserved for the server; put it under "
+              + IMPORT_DIRECTORY);
     }
     try {
-      return ObjectKeys.validate(path);
+      return ObjectKeys.validate(key);
     } catch (DbException e) {
       throw DbException.withMessagePrefix(ErrorCode.IMPORT_FAILED, String.valueOf(e.getMessage()))
           .causedBy(e);
@@ -37,35 +69,34 @@ public final class ObjectStoreImportFiles implements ImportFiles {
 
   @Override
   public long sizeBytes(String path) {
-    OptionalLong size = store.size(key(path));
-    if (size.isEmpty()) {
-      throw DbException.withMessagePrefix(
-          ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
-    }
-    return size.getAsLong();
+    return locate(path).sizeBytes();
   }
 
   @Override
   public InputStream open(String path) {
-    return new ObjectInput(key(path), sizeBytes(path));
+    return new ObjectInput(locate(path));
   }
 
   @Override
   public byte[] range(String path, long offset, int length) {
-    return store.getRange(key(path), offset, length);
+    String key = key(path);
+    ObjectStore source = BULK_WRITER_PATH.matcher(key).matches() ? locate(path).store() : store;
+    return source.getRange(key, offset, length);
   }
 
   /// Streams an object through ranged reads.
-  private final class ObjectInput extends InputStream {
+  private static final class ObjectInput extends InputStream {
+    private final ObjectStore store;
     private final String key;
     private final long size;
     private long nextOffset;
     private byte[] buffer = new byte[0];
     private int position;
 
-    ObjectInput(String key, long size) {
-      this.key = key;
-      this.size = size;
+    ObjectInput(Location location) {
+      this.store = location.store();
+      this.key = location.key();
+      this.size = location.sizeBytes();
     }
 
     /// Refills the buffer if it is used up, and returns whether no bytes remain.

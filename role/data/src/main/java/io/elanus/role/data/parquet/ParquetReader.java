@@ -1,7 +1,10 @@
 package io.elanus.role.data.parquet;
 
 import io.elanus.base.memory.Workspace;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -43,7 +46,11 @@ public final class ParquetReader implements AutoCloseable {
 
   // Field ids of FileMetaData, RowGroup and ColumnChunk.
   private static final int SCHEMA = 2;
+  private static final int TOTAL_ROWS = 3;
   private static final int ROW_GROUPS = 4;
+  private static final int METADATA = 5;
+  private static final int METADATA_KEY = 1;
+  private static final int METADATA_VALUE = 2;
   private static final int GROUP_CHUNKS = 1;
   private static final int GROUP_ROWS = 3;
   private static final int CHUNK_FILE = 1;
@@ -54,6 +61,7 @@ public final class ParquetReader implements AutoCloseable {
   private final LongConsumer reserve;
   private final FileBuffers buffers;
   private final FileBuffers.Buffer scratch;
+  private final ThriftStruct footer;
   private final SchemaNode root;
   private final Iterator<ThriftStruct> rowGroups;
   private final List<SchemaNode> selected = new ArrayList<>();
@@ -75,7 +83,7 @@ public final class ParquetReader implements AutoCloseable {
     this.buffers = new FileBuffers(source, sizeBytes, workspace);
     this.scratch = buffers.newBuffer();
     try {
-      ThriftStruct footer = footer(buffers.newBuffer(), sizeBytes);
+      this.footer = footer(buffers.newBuffer(), sizeBytes);
       this.root = SchemaNode.root(footer.structs(SCHEMA), workspace);
       this.rowGroups = footer.structs(ROW_GROUPS);
       this.leaves = new @Nullable ColumnChunkReader[root.endLeaf];
@@ -103,6 +111,28 @@ public final class ParquetReader implements AutoCloseable {
           new ParquetException(where + ": the data is truncated", e);
       default -> error;
     };
+  }
+
+  /// Returns the number of rows that the footer declares.
+  public long declaredRows() {
+    return footer.number(TOTAL_ROWS);
+  }
+
+  /// Returns the value of `key` in the file's metadata, or null.
+  public @Nullable String metadata(String key) {
+    Iterator<ThriftStruct> entries =
+        footer.has(METADATA) ? footer.structs(METADATA) : Collections.emptyIterator();
+    while (entries.hasNext()) {
+      ThriftStruct entry = entries.next();
+      if (entry.has(METADATA_VALUE) && text(entry, METADATA_KEY).equals(key)) {
+        return text(entry, METADATA_VALUE);
+      }
+    }
+    return null;
+  }
+
+  private static String text(ThriftStruct struct, int id) {
+    return new String(struct.binary(id).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
   }
 
   /// Returns the top-level columns.

@@ -245,6 +245,16 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
+  public CompletableFuture<LocalModel> describeModel(CallContext context, String name) {
+    return delegate.describeModel(context, name);
+  }
+
+  @Override
+  public CompletableFuture<LocalModel> installModel(CallContext context, String name) {
+    return authorizer.requireAdmin(context).thenCompose(_ -> delegate.installModel(context, name));
+  }
+
+  @Override
   public CompletableFuture<CatalogService.FileResourceList> listFileResources(CallContext context) {
     return authorizer.requireCluster(context).thenCompose(_ -> delegate.listFileResources(context));
   }

@@ -74,6 +74,17 @@ public interface AdminApi {
     return CompletableFuture.completedFuture(null);
   }
 
+  /// Returns the state of the local model `name` on this proxy.
+  CompletableFuture<LocalModel> describeModel(CallContext context, String name);
+
+  /// Starts to download the model `name` to this proxy. Requires an administrator.
+  CompletableFuture<LocalModel> installModel(CallContext context, String name);
+
+  /// A local model whose `state` is `NotInstalled`, `Downloading` or `Ready`. A download has
+  /// received `downloadedBytes` of `totalBytes`, and a ready model returns vectors of length
+  /// `dimension`.
+  record LocalModel(String state, long downloadedBytes, long totalBytes, int dimension) {}
+
   /// Returns the cross-cluster replication topology without its access tokens.
   CompletableFuture<ReplicateConfig> describeReplication(CallContext context);
 

@@ -75,11 +75,11 @@ public final class LookupLimiter implements AutoCloseable {
     this.executor = threads.blocking("proxy/lookups");
     this.nextSendNanos = threads.clock().nanoTime() - BURST_NANOS;
     this.waits =
-        Timer.builder("milvus_proxy_lookup_wait")
+        Timer.builder("elanus_proxy_lookup_wait")
             .description("Time that a cache's call to the coordinator waited for the budget.")
             .register(metrics);
     this.rejections =
-        Counter.builder("milvus_proxy_lookup_rejected_count")
+        Counter.builder("elanus_proxy_lookup_rejected")
             .description("Calls of the caches that were rejected because too many were waiting.")
             .register(metrics);
   }

@@ -3,6 +3,9 @@ package io.elanus.role.proxy.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SlowQuery;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
@@ -11,26 +14,28 @@ import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /// Records the `milvus_proxy_*` request metrics and writes the slow query log. Meters are
 /// registered once per operation and then looked up without locking.
 ///
 /// Thread-safe.
 final class ProxyMetrics {
-  private static final Logger log = LoggerFactory.getLogger(ProxyMetrics.class);
 
   private final MeterRegistry registry;
   private final Clock clock;
   private final Duration slowThreshold;
+  private final SlowQueryLog slowQueries;
+  private final Map<Operation, Timer> successLatencies = new EnumMap<>(Operation.class);
   private final ConcurrentMap<String, Meters> operations = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> rowCounters = new ConcurrentHashMap<>();
   private final Counter cacheHits;
@@ -42,6 +47,38 @@ final class ProxyMetrics {
     this.slowThreshold = slowThreshold;
     this.cacheHits = cacheCounter("hit");
     this.cacheMisses = cacheCounter("miss");
+    this.slowQueries = new SlowQueryLog(clock);
+    for (Operation read : List.of(Operation.SEARCH, Operation.HYBRID_SEARCH, Operation.QUERY)) {
+      registerSuccessLatency(read, "milvus_proxy_sq_latency", "query_type");
+      slowCounter(read);
+    }
+    for (Operation write : List.of(Operation.INSERT, Operation.UPSERT, Operation.DELETE)) {
+      registerSuccessLatency(write, "milvus_proxy_mutation_latency", "msg_type");
+    }
+  }
+
+  private void registerSuccessLatency(Operation operation, String name, String label) {
+    successLatencies.put(
+        operation,
+        Timer.builder(name)
+            .description("Latency of successful requests.")
+            .tag(label, typeOf(operation))
+            .register(registry));
+    // A series that starts at zero lets `rate` and `increase` see its first requests.
+    meters(operation.wireName());
+  }
+
+  /// Returns Milvus's label value for a read or write, such as `hybrid_search`.
+  private static String typeOf(Operation operation) {
+    return operation.name().toLowerCase(Locale.ROOT);
+  }
+
+  private Counter slowCounter(Operation operation) {
+    return registry.counter("milvus_proxy_slow_query_count", "msg_type", typeOf(operation));
+  }
+
+  List<SlowQuery> slowQueries() {
+    return slowQueries.recent();
   }
 
   private Counter cacheCounter(String state) {
@@ -58,14 +95,14 @@ final class ProxyMetrics {
 
   /// Returns the counter of cached routes that a read found outdated.
   Counter staleRoutes() {
-    return Counter.builder("milvus_proxy_stale_route_count")
+    return Counter.builder("elanus_proxy_stale_route")
         .description("Cached routes that a read found outdated.")
         .register(registry);
   }
 
   /// Returns the distribution of the number of requests per timestamp allocation.
   DistributionSummary timestampBatches() {
-    return DistributionSummary.builder("milvus_proxy_timestamp_batch_size")
+    return DistributionSummary.builder("elanus_proxy_timestamp_batch_size")
         .description("Number of requests served by one timestamp allocation.")
         .register(registry);
   }
@@ -117,26 +154,48 @@ final class ProxyMetrics {
     return measure(operation, context, work, (_, _, _) -> {});
   }
 
-  /// Measures a read, and logs it with its longest shard wait if it is slow.
+  /// Measures an insert, upsert or delete.
+  <T> CompletableFuture<T> measureWrite(
+      Operation operation, CallContext context, Supplier<CompletableFuture<T>> work) {
+    return measure(
+        operation.wireName(),
+        context,
+        work,
+        (elapsed, _, failure) -> recordSuccess(operation, elapsed, failure));
+  }
+
+  /// Measures a read of `nq` query vectors, and logs it with its longest shard wait if it is slow.
   <T> CompletableFuture<T> measureRead(
-      String operation,
+      Operation operation,
       CallContext context,
+      ReadTarget target,
+      int nq,
       Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
     return measure(
-        operation,
+        operation.wireName(),
         context,
         work,
         (elapsed, response, failure) -> {
+          recordSuccess(operation, elapsed, failure);
           if (elapsed.compareTo(slowThreshold) > 0) {
-            logSlowRequest(
-                operation,
+            slowCounter(operation).increment();
+            slowQueries.add(
+                operation.wireName(),
                 context,
+                SlowQueryLog.targetOf(target, nq),
                 elapsed,
                 response == null ? null : longestWait.apply(response),
                 failure);
           }
         });
+  }
+
+  private void recordSuccess(Operation operation, Duration elapsed, @Nullable Throwable failure) {
+    Timer latency = successLatencies.get(operation);
+    if (latency != null && failure == null) {
+      latency.record(elapsed);
+    }
   }
 
   /// Receives the outcome of an operation.
@@ -172,31 +231,5 @@ final class ProxyMetrics {
       (error.type() == ErrorType.INPUT ? meters.rejected() : meters.fail()).increment();
       throw error;
     });
-  }
-
-  /// Logs the latency and the part of it spent waiting for the guarantee timestamp. If the read
-  /// timed out, its error message contains that timestamp.
-  private void logSlowRequest(
-      String operation,
-      CallContext context,
-      Duration elapsed,
-      ReadResponse.@Nullable Wait longestWait,
-      @Nullable Throwable failure) {
-    registry.counter("milvus_proxy_slow_query_count", "function_name", operation).increment();
-    LoggingEventBuilder line =
-        log.atWarn()
-            .addKeyValue("operation", operation)
-            .addKeyValue("request", context.requestId())
-            .addKeyValue("tookMs", elapsed.toMillis());
-    if (longestWait != null) {
-      line =
-          line.addKeyValue("waitedMs", longestWait.us() / 1000)
-              .addKeyValue("vchannel", longestWait.vchannel())
-              .addKeyValue("forTick", longestWait.tick());
-    }
-    if (failure != null) {
-      line = line.addKeyValue("error", WireStatus.classify(failure).getMessage());
-    }
-    line.log("slow request");
   }
 }

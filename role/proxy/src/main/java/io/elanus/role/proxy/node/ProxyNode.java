@@ -11,6 +11,7 @@ import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.proxy.access.AccessManager;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.LookupLimiter;
 import io.elanus.role.proxy.cache.RouteCache;
@@ -43,6 +44,7 @@ import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
 import io.elanus.wire.service.QueryCoordService;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Assembles the proxy role and owns its caches and thread pools. A proxy has no persistent state,
@@ -54,6 +56,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   private static final int CONVERSION_QUEUE_CAPACITY = 1024;
 
   private final LookupLimiter lookups;
+  private final ProxyMetrics metrics;
   private final ProxyDeps deps;
   private final ReadStepRunner readSteps;
   private final AccessManager access;
@@ -83,7 +86,7 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   /// Creates a proxy that is ready to serve. Its caches are filled on demand.
   public ProxyNode(ProxyServices services, Environment environment, ProxyConfig config) {
     Threads threads = environment.threads();
-    ProxyMetrics metrics =
+    this.metrics =
         new ProxyMetrics(environment.metrics(), threads.clock(), config.timing().slowQuery());
     FairPool conversionPool =
         new FairPool(threads, "proxy/convert", CONVERSION_THREADS, CONVERSION_QUEUE_CAPACITY);
@@ -167,6 +170,11 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
   /// Returns the authenticator, whose cache the coordinator invalidates through this node.
   public Authenticator authenticator() {
     return access;
+  }
+
+  /// Returns the most recent slow reads of this proxy, newest first.
+  public List<SlowQuery> slowQueries() {
+    return metrics.slowQueries();
   }
 
   @Override

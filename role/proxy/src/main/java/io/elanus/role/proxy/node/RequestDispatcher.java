@@ -5,6 +5,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.inference.ModelStatus;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.access.AccessManager;
 import io.elanus.role.proxy.api.AnalyzerRequest;
@@ -214,6 +215,36 @@ final class RequestDispatcher implements ProxyApi {
             services
                 .catalog()
                 .resourceGroups(context, new CatalogService.FindResourceGroups(name)));
+  }
+
+  @Override
+  public CompletableFuture<LocalModel> describeModel(CallContext context, String name) {
+    return pipeline
+        .run(
+            Operation.DESCRIBE_MODEL,
+            context,
+            () -> deps.models().installer().describe(name, context.deadline()))
+        .thenApply(RequestDispatcher::toLocalModel);
+  }
+
+  @Override
+  public CompletableFuture<LocalModel> installModel(CallContext context, String name) {
+    return pipeline
+        .run(
+            Operation.INSTALL_MODEL,
+            context,
+            () -> deps.models().installer().install(name, context.deadline()))
+        .thenApply(RequestDispatcher::toLocalModel);
+  }
+
+  private static LocalModel toLocalModel(ModelStatus status) {
+    String state =
+        switch (status.state()) {
+          case NOT_INSTALLED -> "NotInstalled";
+          case DOWNLOADING -> "Downloading";
+          case READY -> "Ready";
+        };
+    return new LocalModel(state, status.downloadedBytes(), status.totalBytes(), status.dimension());
   }
 
   @Override

@@ -66,7 +66,7 @@ final class RequestPipeline {
       WriteRequest request,
       long bytes,
       Supplier<CompletableFuture<WriteResponse>> work) {
-    return run(
+    return metrics.measureWrite(
         operation,
         context,
         () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work));
@@ -84,8 +84,10 @@ final class RequestPipeline {
       Function<T, ReadResponse.Wait> longestWait,
       Supplier<CompletableFuture<T>> work) {
     return metrics.measureRead(
-        operation.wireName(),
+        operation,
         context,
+        target,
+        cost,
         longestWait,
         () ->
             admit(

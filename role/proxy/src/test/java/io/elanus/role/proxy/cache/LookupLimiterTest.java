@@ -105,7 +105,7 @@ class LookupLimiterTest {
 
     // The reads would cause 80,000 calls. The burst adds a tenth of a second's budget.
     assertThat(calls).isBetween(2 * RATE, 2 * RATE + RATE / 10 + 1);
-    assertThat(metrics.get("milvus_proxy_lookup_rejected_count").counter().count()).isZero();
+    assertThat(metrics.get("elanus_proxy_lookup_rejected").counter().count()).isZero();
   }
 
   @Test

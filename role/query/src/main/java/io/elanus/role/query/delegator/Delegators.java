@@ -59,8 +59,10 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
     this.encoder = new GrowingEncoder(deps.threads());
     this.warmer = new KernelWarmer(deps.threads());
-    deps.metrics().gauge("read_task_ready_len", deps.pool(), pool -> pool.queued());
-    deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
+    deps.metrics()
+        .gauge("milvus_querynode_read_task_ready_len", deps.pool(), pool -> pool.queued());
+    deps.metrics()
+        .gauge("milvus_querynode_read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
   }
 
   private void addToLagGauge(ShardDelegator shard) {

@@ -10,6 +10,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.query.QueryMetrics;
+import io.elanus.wire.service.DelegatorService.WaitingReads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -196,6 +197,15 @@ final class GuaranteeWaitQueue {
     metrics.addWaitingReads(-expired.size());
     for (Waiter waiter : expired) {
       waiter.onFailure(notReached(waiter, reached));
+    }
+  }
+
+  /// Describes the waiters, or returns null if there are none.
+  @Nullable WaitingReads summary() {
+    synchronized (lock) {
+      return queue.isEmpty()
+          ? null
+          : new WaitingReads(queue.size(), queue.last().waiter.requiredTs());
     }
   }
 

@@ -618,7 +618,8 @@ final class ShardDelegator implements WalTail.Listener {
           current.version(),
           status,
           isUnderMemoryPressure(status),
-          new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())));
+          new Serving(current.schema().load(), List.copyOf(current.remote().copies().keySet())),
+          waiters.summary());
     } finally {
       current.unpin();
     }

@@ -21,8 +21,8 @@ public final class LoadedDataMemory {
   public LoadedDataMemory(MemoryBudget budget, QueryMetrics metrics) {
     this.budget = budget;
     this.resident = budget.pool(MemoryUse.SEGMENTS).open("loaded data");
-    metrics.gauge("loaded_held_bytes", resident, Reservation::bytes);
-    metrics.gauge("loaded_mapped_bytes", mapped, AtomicLong::get);
+    metrics.gauge("elanus_querynode_loaded_held_bytes", resident, Reservation::bytes);
+    metrics.gauge("elanus_querynode_loaded_mapped_bytes", mapped, AtomicLong::get);
   }
 
   /// Throws `MEMORY_LIMIT_EXCEEDED` if the heap objects of another segment could exhaust the heap.

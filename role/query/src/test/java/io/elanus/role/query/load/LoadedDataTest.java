@@ -61,11 +61,11 @@ class LoadedDataTest {
   }
 
   private static long residentBytes(QueryNodeFixture fixture) {
-    return (long) fixture.meters.get("milvus_querynode_loaded_held_bytes").gauge().value();
+    return (long) fixture.meters.get("elanus_querynode_loaded_held_bytes").gauge().value();
   }
 
   private static long mappedBytes(QueryNodeFixture fixture) {
-    return (long) fixture.meters.get("milvus_querynode_loaded_mapped_bytes").gauge().value();
+    return (long) fixture.meters.get("elanus_querynode_loaded_mapped_bytes").gauge().value();
   }
 
   private static long storedBytes(QueryNodeFixture fixture) {

@@ -58,7 +58,7 @@ class SealedSegmentManagerTest {
   }
 
   private double mappedBytes() {
-    return meters.get("milvus_querynode_loaded_mapped_bytes").gauge().value();
+    return meters.get("elanus_querynode_loaded_mapped_bytes").gauge().value();
   }
 
   @Test

@@ -22,13 +22,13 @@ public final class FlushMetrics {
 
   public FlushMetrics(MeterRegistry registry, WalMemory memory) {
     this.registry = registry;
-    this.segments = counter("milvus_streamingnode_flush_segment", "Segments flushed");
-    this.rows = counter("milvus_streamingnode_flush_rows", "Rows flushed");
-    this.bytes = counter("milvus_streamingnode_flush_bytes", "Bytes of flushed segments");
-    this.deltas = counter("milvus_streamingnode_flush_delta", "Deletes flushed to delta logs");
+    this.segments = counter("elanus_streamingnode_flush_segment", "Segments flushed");
+    this.rows = counter("elanus_streamingnode_flush_rows", "Rows flushed");
+    this.bytes = counter("elanus_streamingnode_flush_bytes", "Bytes of flushed segments");
+    this.deltas = counter("elanus_streamingnode_flush_delta", "Deletes flushed to delta logs");
     this.retries =
         counter(
-            "milvus_streamingnode_flush_retry", "Flush operations that failed and were retried");
+            "elanus_streamingnode_flush_retry", "Flush operations that failed and were retried");
     Gauge.builder("milvus_wal_growing_segment_bytes", memory.bufferedRowBytes(), AtomicLong::get)
         .description("Bytes of buffered rows in unflushed segments")
         .register(registry);
@@ -39,8 +39,8 @@ public final class FlushMetrics {
   }
 
   Meter registerGauge(PChannel pchannel, Supplier<Number> tickMs) {
-    return Gauge.builder("milvus_wal_flusher_time_tick", tickMs)
-        .description("Physical time in milliseconds of the last tick that the flusher consumed")
+    return Gauge.builder("milvus_wal_flusher_time_tick", () -> tickMs.get().doubleValue() / 1000)
+        .description("Physical time in Unix seconds of the last tick that the flusher consumed")
         .tag("channel_name", pchannel.name())
         .register(registry);
   }

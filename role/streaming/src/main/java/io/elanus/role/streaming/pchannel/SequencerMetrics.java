@@ -31,18 +31,17 @@ public final class SequencerMetrics {
   public SequencerMetrics(MeterRegistry registry) {
     this.registry = registry;
     this.messages = counter("milvus_wal_append_message", "Messages appended to WALs");
-    this.bytes = counter("milvus_wal_append_message_bytes", "Encoded bytes appended to WALs");
-    this.failures = counter("milvus_wal_append_failure", "WAL batches that failed");
-    this.insertRows = counter("milvus_wal_insert_rows", "Rows inserted");
-    this.deleteRows = counter("milvus_wal_delete_rows", "Keys deleted");
-    this.segments = counter("milvus_wal_segment_assign_segment_alloc", "Growing segments created");
+    this.bytes = counter("elanus_wal_append_message_bytes", "Encoded bytes appended to WALs");
+    this.failures = counter("elanus_wal_append_failure", "WAL batches that failed");
+    this.insertRows = counter("elanus_wal_insert_rows", "Rows inserted");
+    this.deleteRows = counter("elanus_wal_delete_rows", "Keys deleted");
+    this.segments = counter("elanus_wal_segments_created", "Growing segments created");
     this.duration =
         Timer.builder("milvus_wal_append_message_duration")
             .description("Time from the arrival of an append to its acknowledgment")
-            .publishPercentileHistogram()
             .register(registry);
     this.tickInterval =
-        Timer.builder("milvus_wal_sync_time_tick_interval")
+        Timer.builder("elanus_wal_sync_time_tick_interval")
             .description("Time between consecutive ticks published to a channel's readers")
             .register(registry);
   }
@@ -58,9 +57,9 @@ public final class SequencerMetrics {
         gauge("milvus_wal_last_confirmed_time_tick", pchannel, ticks::confirmedMs));
   }
 
-  private Gauge gauge(String name, PChannel pchannel, Supplier<Number> value) {
-    return Gauge.builder(name, value)
-        .description("Physical time of the tick in milliseconds")
+  private Gauge gauge(String name, PChannel pchannel, Supplier<Number> ms) {
+    return Gauge.builder(name, () -> ms.get().doubleValue() / 1000)
+        .description("Physical time of the tick in Unix seconds")
         .tag("channel_name", pchannel.name())
         .register(registry);
   }

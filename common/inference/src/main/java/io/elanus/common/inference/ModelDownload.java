@@ -1,0 +1,206 @@
+package io.elanus.common.inference;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Timers;
+import io.elanus.wire.http.OriginList;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/// Downloads one model from the hub into a temporary directory, which is renamed once it is
+/// complete. It contacts only the hub and the allowed redirect targets.
+///
+/// Thread-safe: [#run] blocks one thread, while others read the progress or cancel it.
+final class ModelDownload {
+  private static final List<String> OPTIONAL_FILES =
+      List.of(
+          "modules.json",
+          "1_Pooling/config.json",
+          "sentence_bert_config.json",
+          "tokenizer_config.json");
+  private static final long MAX_BYTES = 2L << 30;
+
+  /// A download must leave this much space for the data.
+  private static final long MIN_FREE_BYTES = 1L << 30;
+
+  private static final int MAX_REDIRECTS = 5;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final ModelConfig config;
+  private final String name;
+  private final HttpClient client =
+      HttpClient.newBuilder()
+          .followRedirects(HttpClient.Redirect.NEVER)
+          .connectTimeout(TIMEOUT)
+          .build();
+  private final AtomicLong downloadedBytes = new AtomicLong();
+  private final AtomicLong totalBytes = new AtomicLong();
+  private long bytesAtLastCheck = -1;
+
+  ModelDownload(ModelConfig config, String name) {
+    this.config = config;
+    this.name = name;
+  }
+
+  ModelStatus status() {
+    return new ModelStatus(
+        ModelStatus.State.DOWNLOADING, downloadedBytes.get(), totalBytes.get(), /* dimension= */ 0);
+  }
+
+  /// Installs the model as `target`. Throws PARAMETER_INVALID if the hub has no such model, and
+  /// SERVICE_UNAVAILABLE if the transfer fails.
+  void run(Path target, Threads threads) {
+    Path parent = Objects.requireNonNull(target.getParent());
+    // Also removes what a crash has left behind.
+    Path temporary = parent.resolve("." + target.getFileName() + ".download");
+    Timers.Cancellable watchdog =
+        threads.timers().every(TIMEOUT, Runnable::run, this::cancelIfStalled);
+    try {
+      deleteTree(temporary);
+      try {
+        fetchAll(temporary);
+        Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
+      } finally {
+        deleteTree(temporary);
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      throw DbException.withMessageSuffix(
+              ErrorCode.SERVICE_UNAVAILABLE,
+              "cannot download model [" + name + "] from " + config.hub() + ": " + e)
+          .causedBy(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw DbException.of(ErrorCode.CANCELED).causedBy(e);
+    } finally {
+      watchdog.cancel();
+      cancel();
+    }
+  }
+
+  private void fetchAll(Path directory) throws IOException, InterruptedException {
+    if (!fetch("tokenizer.json", directory)
+        || !(fetch("onnx/model.onnx", directory) || fetch("model.onnx", directory))) {
+      throw DbException.invalid(
+          "%s has no public model [%s] with tokenizer.json and onnx/model.onnx"
+              .formatted(config.hub(), name));
+    }
+    for (String file : OPTIONAL_FILES) {
+      fetch(file, directory);
+    }
+  }
+
+  private synchronized void cancelIfStalled() {
+    if (downloadedBytes.get() == bytesAtLastCheck) {
+      cancel();
+    }
+    bytesAtLastCheck = downloadedBytes.get();
+  }
+
+  void cancel() {
+    client.shutdownNow();
+  }
+
+  /// Returns false if the hub does not have the file.
+  private boolean fetch(String file, Path directory) throws IOException, InterruptedException {
+    URI uri =
+        URI.create(config.hub().replaceFirst("/$", "") + "/" + name + "/resolve/main/" + file);
+    for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      HttpResponse<InputStream> response =
+          client.send(
+              HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(),
+              HttpResponse.BodyHandlers.ofInputStream());
+      try (InputStream body = response.body()) {
+        switch (response.statusCode()) {
+          case 200 -> {
+            save(
+                body,
+                response.headers().firstValueAsLong("content-length").orElse(0),
+                directory.resolve(file));
+            return true;
+          }
+          // Hugging Face responds with 401 for a repository that does not exist.
+          case 401, 403, 404 -> {
+            return false;
+          }
+          case 301, 302, 303, 307, 308 ->
+              uri =
+                  checkRedirect(uri.resolve(response.headers().firstValue("location").orElse("")));
+          default -> throw new IOException("HTTP status " + response.statusCode() + " for " + file);
+        }
+      }
+    }
+    throw new IOException("too many redirects for " + file);
+  }
+
+  private URI checkRedirect(URI uri) {
+    String host = "." + String.valueOf(uri.getHost()).toLowerCase(Locale.ROOT);
+    boolean isListed =
+        Stream.of(config.hubRedirectDomains().toLowerCase(Locale.ROOT).split(","))
+            .anyMatch(domain -> !domain.isBlank() && host.endsWith("." + domain.strip()));
+    if (!OriginList.isSameOrigin(uri, URI.create(config.hub()))
+        && !(isListed && "https".equals(uri.getScheme()))) {
+      throw DbException.invalid(
+          "the model hub redirects to %s://%s, which elanus.model.hubRedirectDomains does not allow"
+              .formatted(uri.getScheme(), uri.getHost()));
+    }
+    return uri;
+  }
+
+  private void save(InputStream body, long declaredBytes, Path file) throws IOException {
+    Path directory = Files.createDirectories(Objects.requireNonNull(file.getParent()));
+    long limit =
+        Math.min(
+            MAX_BYTES,
+            downloadedBytes.get()
+                + Files.getFileStore(directory).getUsableSpace()
+                - MIN_FREE_BYTES);
+    checkSize(totalBytes.addAndGet(declaredBytes), limit);
+    try (FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      OutputStream out = Channels.newOutputStream(channel);
+      byte[] buffer = new byte[1 << 16];
+      for (int count = body.read(buffer); count >= 0; count = body.read(buffer)) {
+        checkSize(downloadedBytes.addAndGet(count), limit);
+        out.write(buffer, 0, count);
+      }
+      channel.force(/* metaData= */ true);
+    }
+  }
+
+  private void checkSize(long bytes, long limit) {
+    if (bytes > limit) {
+      throw DbException.invalid(
+          "model [%s] is larger than %d MB, which is the limit of 2 GB or what the disk can spare"
+              .formatted(name, Math.max(0, limit >> 20)));
+    }
+  }
+
+  private static void deleteTree(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      try (Stream<Path> paths = Files.walk(directory)) {
+        for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(path);
+        }
+      }
+    }
+  }
+}

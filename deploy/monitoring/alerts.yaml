@@ -1,0 +1,82 @@
+# Prometheus alerting rules. All processes of one cluster must share a job whose name starts with "elanus".
+groups:
+  - name: elanus
+    rules:
+      - alert: ElanusDown
+        expr: up{job=~"elanus.*"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+      - alert: ElanusNoActiveCoordinator
+        expr: count by (job) (elanus_memory_budget_bytes) unless count by (job) (milvus_rootcoord_collection_num)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No coordinator of {{ $labels.job }} is active, so writes and DDL fail."
+      - alert: ElanusRequestsFailing
+        expr: sum by (job) (rate(milvus_proxy_req_count{status="fail"}[5m])) / sum by (job) (rate(milvus_proxy_req_count{status="total"}[5m])) > 0.01
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 1 % of the requests to {{ $labels.job }} fail for reasons other than their input."
+      - alert: ElanusSlowReads
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(milvus_proxy_sq_latency_bucket[5m]))) > 1000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The 99th percentile of the read latency of {{ $labels.job }} exceeds one second."
+      - alert: ElanusShardLagging
+        expr: max by (job, channel_name) (milvus_querynode_consume_tt_lag_ms) > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A shard on {{ $labels.channel_name }} is more than 10 seconds behind its WAL, so reads wait."
+      - alert: ElanusBroadcastRetrying
+        expr: sum by (job) (rate(elanus_broadcaster_append_retry_total[2m]) + rate(elanus_broadcaster_ack_callback_retry_total[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A DDL operation of {{ $labels.job }} keeps failing. The Broadcasts view of the console has its error."
+      - alert: ElanusFlushFailing
+        expr: rate(elanus_streamingnode_flush_retry_total[5m]) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot flush segments, so its WAL grows."
+      - alert: ElanusIndexFailed
+        expr: elanus_index_failed > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "An index build has failed. The Jobs view of the console has the reason."
+      - alert: ElanusTasksFailing
+        expr: sum by (job, task_type) (increase(elanus_datanode_tasks_total{status="fail",task_type=~"index|compaction"}[15m])) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tasks of the type {{ $labels.task_type }} fail repeatedly."
+      - alert: ElanusMemoryExhausted
+        expr: rate(elanus_memory_rejections_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects work because its memory pool {{ $labels.pool }} is full."
+      - alert: ElanusDiskAlmostFull
+        expr: elanus_disk_free_bytes / elanus_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 10 % of its disk left."
+      - alert: ElanusReplicationStalled
+        expr: sum by (job, target) (elanus_replication_link_state{state=~"stalled|needs_resync"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The secondary {{ $labels.target }} receives no writes."
+      - alert: ElanusReplicationLagging
+        expr: max by (job, target) (elanus_replication_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The secondary {{ $labels.target }} is more than a minute behind."

@@ -1,0 +1,139 @@
+# Run with `promtool test rules alerts_test.yaml`. In each test, the fault begins after 10 minutes.
+rule_files: [alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="elanus",instance="a"}', values: 1x10 0x20}
+    alert_rule_test:
+      - {alertname: ElanusDown, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusDown
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus, instance: a}
+            exp_annotations: {summary: "a cannot be scraped."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_memory_budget_bytes{job="elanus"}', values: 1x30}
+      - {series: 'milvus_rootcoord_collection_num{job="elanus"}', values: 1x10 stale}
+    alert_rule_test:
+      - {alertname: ElanusNoActiveCoordinator, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusNoActiveCoordinator
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus}
+            exp_annotations: {summary: "No coordinator of elanus is active, so writes and DDL fail."}
+  - interval: 1m
+    input_series:
+      - {series: 'milvus_proxy_req_count{job="elanus",status="total"}', values: 0+100x30}
+      - {series: 'milvus_proxy_req_count{job="elanus",status="fail"}', values: 0x10 5+5x20}
+    alert_rule_test:
+      - {alertname: ElanusRequestsFailing, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusRequestsFailing
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus}
+            exp_annotations: {summary: "More than 1 % of the requests to elanus fail for reasons other than their input."}
+  - interval: 1m
+    input_series:
+      - {series: 'milvus_proxy_sq_latency_bucket{job="elanus",le="512"}', values: 0+100x10 1000x20}
+      - {series: 'milvus_proxy_sq_latency_bucket{job="elanus",le="2048"}', values: 0+100x30}
+      - {series: 'milvus_proxy_sq_latency_bucket{job="elanus",le="+Inf"}', values: 0+100x30}
+    alert_rule_test:
+      - {alertname: ElanusSlowReads, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusSlowReads
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus}
+            exp_annotations: {summary: "The 99th percentile of the read latency of elanus exceeds one second."}
+  - interval: 1m
+    input_series:
+      - {series: 'milvus_querynode_consume_tt_lag_ms{job="elanus",channel_name="c"}', values: 200x10 60000x20}
+    alert_rule_test:
+      - {alertname: ElanusShardLagging, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusShardLagging
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus, channel_name: c}
+            exp_annotations: {summary: "A shard on c is more than 10 seconds behind its WAL, so reads wait."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_broadcaster_append_retry_total{job="elanus"}', values: 0x30}
+      - {series: 'elanus_broadcaster_ack_callback_retry_total{job="elanus"}', values: 0x10 6+6x20}
+    alert_rule_test:
+      - {alertname: ElanusBroadcastRetrying, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusBroadcastRetrying
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus}
+            exp_annotations: {summary: "A DDL operation of elanus keeps failing. The Broadcasts view of the console has its error."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_streamingnode_flush_retry_total{instance="a"}', values: 0x10 1+1x20}
+    alert_rule_test:
+      - {alertname: ElanusFlushFailing, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusFlushFailing
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a cannot flush segments, so its WAL grows."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_index_failed{job="elanus"}', values: 0x10 1x20}
+    alert_rule_test:
+      - {alertname: ElanusIndexFailed, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusIndexFailed
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus}
+            exp_annotations: {summary: "An index build has failed. The Jobs view of the console has the reason."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_datanode_tasks_total{job="elanus",status="fail",task_type="compaction"}', values: 0x10 1+1x20}
+    alert_rule_test:
+      - {alertname: ElanusTasksFailing, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusTasksFailing
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus, task_type: compaction}
+            exp_annotations: {summary: "Tasks of the type compaction fail repeatedly."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_memory_rejections_total{instance="a",pool="p"}', values: 0x10 1+1x20}
+    alert_rule_test:
+      - {alertname: ElanusMemoryExhausted, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusMemoryExhausted
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, pool: p}
+            exp_annotations: {summary: "a rejects work because its memory pool p is full."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_disk_free_bytes{instance="a"}', values: 50x10 5x20}
+      - {series: 'elanus_disk_size_bytes{instance="a"}', values: 100x30}
+    alert_rule_test:
+      - {alertname: ElanusDiskAlmostFull, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusDiskAlmostFull
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a has less than 10 % of its disk left."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_replication_link_state{job="elanus",target="west",state="stalled"}', values: 0x10 1x20}
+    alert_rule_test:
+      - {alertname: ElanusReplicationStalled, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusReplicationStalled
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: elanus, target: west}
+            exp_annotations: {summary: "The secondary west receives no writes."}
+  - interval: 1m
+    input_series:
+      - {series: 'elanus_replication_lag_seconds{job="elanus",target="west"}', values: 0x10 120x20}
+    alert_rule_test:
+      - {alertname: ElanusReplicationLagging, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusReplicationLagging
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus, target: west}
+            exp_annotations: {summary: "The secondary west is more than a minute behind."}

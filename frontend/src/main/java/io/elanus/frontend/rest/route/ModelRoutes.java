@@ -1,0 +1,47 @@
+package io.elanus.frontend.rest.route;
+
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.AdminApi.LocalModel;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
+import java.util.List;
+import tools.jackson.databind.node.ObjectNode;
+
+/// The `/models` routes, which manage the models of the `onnx` provider. Milvus does not have them.
+///
+/// Thread-safe.
+final class ModelRoutes {
+  private final ProxyApi proxy;
+
+  ModelRoutes(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/models/describe", Operation.DESCRIBE_MODEL)
+            .summary("Returns the state and the dimension of a local model")
+            .required("modelName")
+            .handler(call ->
+                proxy
+                    .describeModel(call.context(), call.requireString("modelName"))
+                    .thenApply(ModelRoutes::toJson)),
+        RestRoute.post("/models/install", Operation.INSTALL_MODEL)
+            .summary("Starts to download a model from the model hub")
+            .required("modelName")
+            .handler(call ->
+                proxy
+                    .installModel(call.context(), call.requireString("modelName"))
+                    .thenApply(ModelRoutes::toJson)));
+  }
+
+  private static ObjectNode toJson(LocalModel model) {
+    return RestJson.data(
+        RestJson.NODES
+            .objectNode()
+            .put("state", model.state())
+            .put("downloadedBytes", model.downloadedBytes())
+            .put("totalBytes", model.totalBytes())
+            .put("dimension", model.dimension()));
+  }
+}

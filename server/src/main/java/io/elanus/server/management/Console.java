@@ -1,0 +1,209 @@
+package io.elanus.server.management;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.frontend.rest.RestAuthenticator;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpHandler;
+import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.status.WireStatus;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the web console's files, and the calls that it makes on behalf of its user. It passes all
+/// other requests on.
+///
+/// | Path | Content |
+/// | --- | --- |
+/// | `/`, `/webui/*` | static files, which contain no data |
+/// | `/api/v1/_console/session` | who the user is, and which views are available |
+/// | `/api/v1/_console/rest/*` | the REST routes that only read, authorized as on the client port |
+/// | `/api/v1/_console/openapi.json` | the OpenAPI document |
+///
+/// Errors are reported in a body with status 200, as the REST API does. A 401 would make the
+/// browser show its own login dialog.
+///
+/// Thread-safe.
+public final class Console implements HttpHandler {
+  private static final String FILES = "/webui/";
+  private static final String API = "/api/v1/_console/";
+  private static final String REST = API + "rest/";
+  private static final Pattern FILE_NAME =
+      Pattern.compile("(lib/|views/)?\\w[\\w-]*(\\.\\w+){1,3}");
+
+  private static final Map<String, String> CONTENT_TYPES =
+      Map.of(
+          "html", "text/html; charset=utf-8",
+          "js", "text/javascript; charset=utf-8",
+          "css", "text/css; charset=utf-8",
+          "svg", "image/svg+xml");
+
+  private static final Map<String, String> FILE_HEADERS =
+      Map.of(
+          "Content-Security-Policy",
+          "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+          "X-Content-Type-Options",
+          "nosniff",
+          "Referrer-Policy",
+          "no-referrer",
+          "Cache-Control",
+          "no-cache");
+
+  private static final Set<String> ROUTES =
+      Set.of(
+          "databases/list",
+          "collections/list",
+          "collections/describe",
+          "collections/get_stats",
+          "partitions/list",
+          "indexes/describe",
+          "segments/describe",
+          "entities/query",
+          "entities/search",
+          "jobs/import/list",
+          "jobs/import/describe",
+          "jobs/snapshot/list");
+
+  /// The console's access to collections.
+  public sealed interface Data {
+    /// Collections are read through `rest`, the handler of the client port.
+    record Available(HttpHandler rest) implements Data {}
+
+    /// Collections cannot be read, for a `reason` that is shown to the user.
+    record Unavailable(String reason) implements Data {}
+  }
+
+  /// The response of `session`.
+  ///
+  /// @param user empty without authentication; null if a login is required
+  /// @param monitor whether the user may see the state of the whole cluster
+  /// @param dataUnavailable why collections cannot be read on this port, or null
+  record Session(
+      @Nullable String user, boolean monitor, @Nullable String dataUnavailable, String version) {}
+
+  private final Authenticator authenticator;
+  private final Data data;
+  private final String version;
+  private final Executor blocking;
+  private final HttpHandler next;
+
+  /// Creates the handler.
+  ///
+  /// @param version the version of the server
+  /// @param blocking reads the files
+  public Console(
+      Authenticator authenticator, Data data, String version, Executor blocking, HttpHandler next) {
+    this.authenticator = authenticator;
+    this.data = data;
+    this.version = version;
+    this.blocking = blocking;
+    this.next = next;
+  }
+
+  @Override
+  public CompletableFuture<HttpReply> handle(HttpCall call) {
+    String path = call.path();
+    if (path.startsWith(REST) && ROUTES.contains(path.substring(REST.length()))) {
+      return forward(call, "/v2/vectordb/" + path.substring(REST.length()));
+    }
+    if (!call.method().equals("GET") && !call.method().equals("HEAD")) {
+      return next.handle(call);
+    }
+    return switch (path) {
+      case "/", "/webui", FILES -> file("index.html");
+      case "/explain" ->
+          CompletableFuture.completedFuture(
+              HttpReply.text(302, "moved").withHeaders(Map.of("Location", "/#/search")));
+      case API + "session" -> session(call);
+      case API + "openapi.json" -> forward(call, "/openapi.json");
+      default -> path.startsWith(FILES) ? file(path.substring(FILES.length())) : next.handle(call);
+    };
+  }
+
+  private CompletableFuture<HttpReply> file(String name) {
+    String type = CONTENT_TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+    return CompletableFuture.supplyAsync(
+        () -> {
+          if (type == null || !FILE_NAME.matcher(name).matches()) {
+            return HttpReply.text(404, "not found");
+          }
+          try (InputStream in = Console.class.getResourceAsStream("console/" + name)) {
+            return in == null
+                ? HttpReply.text(404, "not found")
+                : new HttpReply(200, type, FILE_HEADERS, in.readAllBytes());
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        blocking);
+  }
+
+  private CompletableFuture<HttpReply> session(HttpCall call) {
+    return new RestAuthenticator(authenticator)
+        .authenticate(call)
+        .thenCompose(user ->
+            (authenticator.isAuthenticationRequired()
+                    ? authenticator.canSeeAllCollections(call.context(), user)
+                    : CompletableFuture.completedFuture(true))
+                .thenApply(monitor ->
+                    json(
+                        new Session(
+                            user,
+                            monitor,
+                            data instanceof Data.Unavailable(String reason) ? reason : null,
+                            version))))
+        .exceptionally(failure -> {
+          DbException error = WireStatus.classify(failure);
+          return error.code() == ErrorCode.NEED_AUTHENTICATE
+              ? json(
+                  new Session(
+                      /* user= */ null,
+                      /* monitor= */ false,
+                      /* dataUnavailable= */ null,
+                      /* version= */ ""))
+              : error(error);
+        });
+  }
+
+  private CompletableFuture<HttpReply> forward(HttpCall call, String path) {
+    return switch (data) {
+      case Data.Unavailable(String reason) ->
+          CompletableFuture.completedFuture(
+              error(DbException.withExactMessage(ErrorCode.SERVICE_UNAVAILABLE, reason)));
+      case Data.Available(HttpHandler rest) ->
+          rest.handle(
+                  new HttpCall(
+                      call.method(), path, Map.of(), call.headers(), call.body(), call.context()))
+              .thenApply(reply ->
+                  reply.status() == 404
+                      ? reply
+                      : new HttpReply(
+                          200,
+                          reply.contentType(),
+                          reply.headers(),
+                          reply.body(),
+                          reply.remainingChunks()));
+    };
+  }
+
+  /// Returns an error in the form of the REST API.
+  static HttpReply error(DbException error) {
+    return json(
+        new TreeMap<>(
+            Map.of("code", error.code().number(), "message", String.valueOf(error.getMessage()))));
+  }
+
+  private static HttpReply json(Object value) {
+    return HttpReply.json(200, WireJson.write(value));
+  }
+}

@@ -1,0 +1,88 @@
+// Calls to the management port. Every function rejects with an Error whose message can be shown to the user.
+
+const BASE = '/api/v1/_console/';
+const CREDENTIALS = 'elanus.authorization';
+const NEED_AUTHENTICATE = 1800;
+const TIMEOUT_MS = 60_000;
+
+/** Keeps the credentials until the tab is closed. */
+export function signIn(user, password) {
+  const bytes = new TextEncoder().encode(`${user}:${password}`);
+  sessionStorage.setItem(CREDENTIALS, 'Basic ' + btoa(String.fromCharCode(...bytes)));
+}
+
+export function signOut() {
+  sessionStorage.removeItem(CREDENTIALS);
+}
+
+/** Parses JSON. Integers that a JavaScript number would round, such as ids, become strings. */
+function parse(text) {
+  return JSON.parse(text, (_, value, context) =>
+    typeof value === 'number' && !Number.isSafeInteger(value) && /^-?\d+$/.test(context?.source) ? context.source : value);
+}
+
+function expire() {
+  dispatchEvent(new Event('session-expired'));
+  return new Error('The session has expired.');
+}
+
+async function fetchText(path, body) {
+  const authorization = sessionStorage.getItem(CREDENTIALS);
+  let response;
+  try {
+    response = await fetch(path, {
+      method: body === undefined ? 'GET' : 'POST',
+      body,
+      headers: authorization ? {Authorization: authorization} : {},
+      // Suppresses the browser's own login dialog.
+      credentials: 'omit',
+      cache: 'no-store',
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    });
+  } catch (error) {
+    throw new Error(error.name === 'TimeoutError' ? 'The server did not respond in time.' : 'The server is not reachable.');
+  }
+  const text = await response.text();
+  if (response.status === 401) throw expire();
+  if (!response.ok) throw new Error(text.startsWith('{') ? parse(text).message : text);
+  return text;
+}
+
+export async function get(path, body) {
+  const json = parse(await fetchText(path, body));
+  if (json.code === NEED_AUTHENTICATE) throw expire();
+  if (json.code) throw new Error(json.message);
+  return json;
+}
+
+export const session = () => get(BASE + 'session');
+export const view = name => get(BASE + 'views/' + name);
+export const openApi = () => get(BASE + 'openapi.json');
+
+/** Calls a route of the REST API and returns the whole response. */
+export const call = (route, request = {}) => get(BASE + 'rest/' + route, JSON.stringify(request));
+
+/** Calls a route of the REST API and returns its `data`. */
+export const rest = async (route, request) => (await call(route, request)).data;
+
+/** Returns the samples of /metrics as a Map from each name to a list of {labels, value}. */
+export async function metrics() {
+  const series = new Map();
+  for (const [, name, labels, value] of (await fetchText('/metrics')).matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
+    const pairs = [...(labels ?? '').matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g)].map(match => match.slice(1));
+    if (!series.has(name)) series.set(name, []);
+    series.get(name).push({labels: Object.fromEntries(pairs), value: Number(value)});
+  }
+  return series;
+}
+
+/** Returns the number of rows, which is exact if the collection is loaded and otherwise covers only flushed rows. */
+export async function countRows(dbName, collection) {
+  const request = {dbName, collectionName: collection.collectionName};
+  if (!isLoaded(collection)) return {rows: (await rest('collections/get_stats', request)).rowCount, exact: false};
+  const [row] = await rest('entities/query', {...request, outputFields: ['count(*)'], consistencyLevel: 'Strong'});
+  return {rows: row['count(*)'], exact: true};
+}
+
+export const isLoaded = collection => collection.load === 'LoadStateLoaded';
+export const isVector = field => field.type.endsWith('Vector');

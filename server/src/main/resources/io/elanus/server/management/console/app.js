@@ -1,0 +1,130 @@
+// The entry point: login, navigation and routing. The route is the URL's fragment, as in #/collection?db=default&name=docs.
+
+import * as api from './api.js';
+import {Alert, Empty, Field, html, link, useEffect, useLoad, useRef, useState} from './ui.js';
+import {ApiDocs} from './views/api-docs.js';
+import {Broadcasts} from './views/broadcasts.js';
+import {Channels} from './views/channels.js';
+import {Cluster} from './views/cluster.js';
+import {Collection} from './views/collection.js';
+import {Collections} from './views/collections.js';
+import {Jobs} from './views/jobs.js';
+import {Overview} from './views/overview.js';
+import {Search} from './views/search.js';
+
+// `needs` is "monitor" for the state of the whole cluster, and "data" for the REST API.
+const VIEWS = new Map(Object.entries({
+  overview: {title: 'Overview', component: Overview, needs: 'monitor'},
+  collections: {title: 'Collections', component: Collections, needs: 'data'},
+  collection: {title: 'Collection', component: Collection, needs: 'data', parent: 'collections'},
+  search: {title: 'Search', component: Search, needs: 'data'},
+  jobs: {title: 'Jobs', component: Jobs, needs: 'data'},
+  cluster: {title: 'Cluster', component: Cluster, needs: 'monitor'},
+  broadcasts: {title: 'Broadcasts', component: Broadcasts, needs: 'monitor'},
+  channels: {title: 'Channels', component: Channels, needs: 'monitor'},
+  api: {title: 'REST API', component: ApiDocs, needs: 'data'},
+}));
+
+function useRoute() {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const update = () => setHash(location.hash);
+    addEventListener('hashchange', update);
+    update();
+    return () => removeEventListener('hashchange', update);
+  }, []);
+  const [, name, query] = /^#?\/?([^?]*)\??(.*)$/s.exec(hash);
+  return {name, params: Object.fromEntries(new URLSearchParams(query))};
+}
+
+/** Returns why the user cannot open a view, or null. */
+function obstacle(view, session) {
+  if (view.needs === 'data') return session.dataUnavailable;
+  return session.monitor ? null : 'This view requires the admin role or a grant on all collections of all databases.';
+}
+
+function Login({onSignedIn}) {
+  const [error, setError] = useState();
+  const user = useRef();
+  useEffect(() => user.current.focus(), []);
+  const submit = async event => {
+    event.preventDefault();
+    api.signIn(user.current.value, event.target.elements.password.value);
+    try {
+      if ((await api.session()).user === null) throw new Error('The user name or password is wrong.');
+      onSignedIn();
+    } catch (failure) {
+      api.signOut();
+      setError(failure);
+    }
+  };
+  return html`
+    <main class="login">
+      <form class="card" onSubmit=${submit}>
+        <h1><img src="/webui/icon.svg" alt="" /> Sign in to Elanus</h1>
+        <${Field} label="User"><input ref=${user} autocomplete="username" required /><//>
+        <${Field} label="Password"><input name="password" type="password" autocomplete="current-password" required /><//>
+        <${Alert} error=${error} />
+        <button class="primary">Sign in</button>
+      </form>
+    </main>`;
+}
+
+/** Contains a failure of one view, so that navigation keeps working. */
+function Boundary({children}) {
+  const [error] = preactHooks.useErrorBoundary(failure => console.error(failure));
+  return error ? html`<${Alert} error=${new Error(`This view failed: ${error.message}`)} />` : children;
+}
+
+function Shell({session, onSignOut}) {
+  const route = useRoute();
+  const name = route.name || (session.monitor ? 'overview' : 'collections');
+  const view = VIEWS.get(name);
+  const problem = view ? obstacle(view, session) : 'There is no such page.';
+  const main = useRef(), isFirst = useRef(true);
+  useEffect(() => {
+    document.title = `${view?.title ?? 'Not found'} · Elanus`;
+    // A keyboard user continues in the new view.
+    if (!isFirst.current) main.current.focus();
+    isFirst.current = false;
+  }, [name]);
+  const entries = [...VIEWS].filter(([, each]) => !each.parent && (each.needs === 'data' || session.monitor));
+  return html`
+    <div class="shell">
+      <nav aria-label="Views">
+        <button class="skip" onClick=${() => main.current.focus()}>Skip to content</button>
+        <div class="brand"><img src="/webui/icon.svg" alt="" /> Elanus</div>
+        ${entries.map(([key, each]) =>
+          html`<a href=${link(key)} aria-current=${key === (view?.parent ?? name) ? 'page' : null}>${each.title}</a>`)}
+        <footer>
+          ${session.user && html`<span>${session.user}</span><button onClick=${onSignOut}>Sign out</button>`}
+          <span>${session.version}</span>
+        </footer>
+      </nav>
+      <main ref=${main} tabindex="-1">
+        <${Boundary} key=${name}>
+          ${problem
+            ? html`<h1>${view?.title ?? 'Not found'}</h1><${Empty}>${problem}<//>`
+            : html`<${view.component} params=${route.params} session=${session} />`}
+        <//>
+      </main>
+    </div>`;
+}
+
+function App() {
+  const [attempt, setAttempt] = useState(0);
+  const reload = () => setAttempt(previous => previous + 1);
+  const signOut = () => {
+    api.signOut();
+    reload();
+  };
+  useEffect(() => addEventListener('session-expired', signOut), []);
+  const {data: session, error} = useLoad(api.session, [attempt]);
+  if (error) {
+    return html`<main class="login"><div class="card"><${Alert} error=${error} /><button onClick=${reload}>Retry</button></div></main>`;
+  }
+  if (!session) return null;
+  return session.user === null ? html`<${Login} onSignedIn=${reload} />` : html`<${Shell} session=${session} onSignOut=${signOut} />`;
+}
+
+preact.render(html`<${App} />`, document.getElementById('app'));

@@ -1,0 +1,179 @@
+// Components, hooks and formats that the views share. All text passes through Preact, which escapes it.
+
+export const html = htm.bind(preact.h);
+export const {useEffect, useRef, useState} = preactHooks;
+
+/**
+ * Runs `load` whenever `keys` change and, given `intervalMs`, again and again while the tab is visible. A slow call is
+ * repeated less often. Returns {data, error}; the last data is kept after an error.
+ */
+export function useLoad(load, keys, intervalMs) {
+  const key = JSON.stringify(keys);
+  const [state, setState] = useState({});
+  useEffect(() => {
+    let isCurrent = true, timer, data;
+    const run = async () => {
+      const start = performance.now();
+      if (!document.hidden || data === undefined) {
+        const error = await load().then(result => void (data = result), failure => failure);
+        if (isCurrent) setState({key, data, error});
+      }
+      if (isCurrent && intervalMs) timer = setTimeout(run, Math.max(intervalMs, 4 * (performance.now() - start)));
+    };
+    run();
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [key]);
+  return state.key === key ? state : {};
+}
+
+/** Returns the address of a view, such as link('collection', {db, name}). */
+export const link = (view, params) => `#/${view}${params ? '?' + new URLSearchParams(params) : ''}`;
+
+export const number = value => Number(value).toLocaleString('en-US', {maximumFractionDigits: Math.abs(value) < 10 ? 2 : 0});
+
+export function bytes(value) {
+  const unit = Math.min(4, Math.max(0, Math.floor(Math.log2(value) / 10)));
+  return `${(value / 1024 ** unit).toFixed(unit ? 1 : 0)} ${['B', 'KB', 'MB', 'GB', 'TB'][unit]}`;
+}
+
+export function duration(ms) {
+  if (ms < 1000) return `${ms.toFixed(ms < 10 && !Number.isInteger(ms) ? 2 : 0)} ms`;
+  if (ms < 120_000) return `${(ms / 1000).toFixed(1)} s`;
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`;
+  return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`;
+}
+
+/** Returns the Unix milliseconds of a hybrid timestamp. */
+export const physicalMs = timestamp => Number(BigInt(timestamp) >> 18n);
+
+export const timeOfDay = ms =>
+  new Date(ms).toLocaleTimeString('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3});
+
+export const naturalOrder = new Intl.Collator('en', {numeric: true}).compare;
+
+export const Alert = ({error}) => error && html`<p class="alert" role="alert">${error.message}</p>`;
+export const Empty = ({children}) => html`<div class="empty">${children}</div>`;
+export const Badge = ({tone = '', children}) => html`<span class="badge ${tone}">${children}</span>`;
+
+/** Shows the result of useLoad. Its only child is a function of the data. */
+export const Loaded = ({state, children}) => html`
+  <${Alert} error=${state.error} />
+  ${state.data !== undefined ? children(state.data) : !state.error && html`<p class="empty" role="status">Loading…</p>`}`;
+
+export const Card = ({title, hint, children}) => html`
+  <section class="card">
+    <h2>${title}</h2>
+    ${hint && html`<p class="hint">${hint}</p>`}
+    ${children}
+  </section>`;
+
+export const Stat = ({label, children}) => html`<div class="stat"><dt>${label}</dt><dd>${children}</dd></div>`;
+
+export const Field = ({label, wide, children}) => html`<label class=${wide ? 'wide' : ''}><span>${label}</span>${children}</label>`;
+
+export const Select = ({label, value, options, onChange}) => html`
+  <${Field} label=${label}>
+    <select value=${value} onChange=${event => onChange(event.target.value)}>
+      ${options.map(option => html`<option value=${option}>${option}</option>`)}
+    </select>
+  <//>`;
+
+export const Progress = ({value, max, label}) =>
+  html`<span class="progress"><progress value=${value} max=${max || 1} aria-label=${label} /><span>${label}</span></span>`;
+
+/** A table whose `columns` are [title, function of a row, class]. */
+export const Table = ({columns, rows, empty}) => rows.length === 0 ? html`<${Empty}>${empty}<//>` : html`
+  <div class="scroll">
+    <table>
+      <thead><tr>${columns.map(([title, , type]) => html`<th scope="col" class=${type}>${title}</th>`)}</tr></thead>
+      <tbody>${rows.map(row => html`<tr>${columns.map(([, cell, type]) => html`<td class=${type}>${cell(row)}</td>`)}</tr>`)}</tbody>
+    </table>
+  </div>`;
+
+export const PAGE = 25;
+
+/** Buttons for the pages of PAGE items. `total` may be unknown, in which case `shown` tells whether more can follow. */
+export const Pager = ({page, shown, total, onChange}) => (page > 0 || shown === PAGE) && html`
+  <div class="pager">
+    <button disabled=${page === 0} onClick=${() => onChange(page - 1)}>Previous</button>
+    <span>${number(page * PAGE + Math.min(1, shown))}–${number(page * PAGE + shown)}${total !== undefined && ` of ${number(total)}`}</span>
+    <button disabled=${shown < PAGE || (page + 1) * PAGE >= total} onClick=${() => onChange(page + 1)}>Next</button>
+  </div>`;
+
+/** A Table that shows one page of its rows. */
+export function PagedTable({rows, ...table}) {
+  const [chosen, setPage] = useState(0);
+  const page = Math.min(chosen, Math.max(0, Math.ceil(rows.length / PAGE) - 1));
+  const shown = rows.slice(page * PAGE, (page + 1) * PAGE);
+  return html`<${Table} ...${table} rows=${shown} /><${Pager} page=${page} shown=${shown.length} total=${rows.length} onChange=${setPage} />`;
+}
+
+/** A value of a row. A long one is shortened until it is opened. */
+export function Value({value, length = 120}) {
+  if (value === null || value === undefined) return html`<span class="muted">${value === null ? 'null' : ''}</span>`;
+  // The REST API wraps the elements of an ARRAY field in their type.
+  const wrapped = value.Data && Object.values(value.Data)[0]?.data;
+  const text = typeof value === 'object' ? JSON.stringify(wrapped ?? value) : String(value);
+  if (text.length <= 24) return text;
+  return text.length <= length ? html`<div class="value">${text}</div>` : html`<details class="value"><summary>${text.slice(0, length)}…</summary>${text}</details>`;
+}
+
+/** Returns the columns of `rows`: the fields in the order of the schema, followed by the most common dynamic keys. */
+export function rowColumns(collection, rows, isShown = () => true) {
+  const fields = [...collection.fields, ...collection.structFields];
+  const known = new Set(fields.map(field => field.name));
+  const dynamic = [...new Set(rows.flatMap(Object.keys))].filter(name => !known.has(name)).slice(0, 20).map(name => ({name, type: ''}));
+  return [...fields, ...dynamic]
+    .filter(field => isShown(field) && rows.some(row => Object.hasOwn(row, field.name)))
+    .map(({name, type, primaryKey}) => [
+      name,
+      row => Object.hasOwn(row, name) && html`<${Value} value=${row[name]} length=${type.endsWith('Vector') ? 28 : 140} />`,
+      primaryKey ? 'key' : '']);
+}
+
+const COLORS = ['#2563eb', '#d97706', '#059669', '#dc2626'];
+
+/** A line chart. `data` is a list of Unix seconds followed by one list of values per label. */
+export function Chart({labels, data, format}) {
+  const element = useRef(), plot = useRef();
+  useEffect(() => {
+    const style = getComputedStyle(element.current);
+    const line = {stroke: style.getPropertyValue('--line'), width: 1};
+    const axis = {stroke: style.getPropertyValue('--muted'), grid: line, ticks: line};
+    const size = () => ({width: element.current.clientWidth, height: 190});
+    plot.current = new uPlot({
+      ...size(),
+      cursor: {drag: {x: false, y: false}},
+      legend: {live: false},
+      scales: {
+        x: {range: ({data: [times]}) => {
+          const end = times.at(-1) ?? Date.now() / 1000;
+          return [Math.min(times[0] ?? end, end - 60), end];
+        }},
+        y: {range: (_, min, max) => [0, max > 0 ? max * 1.15 : 1]},
+      },
+      axes: [
+        {...axis, space: 80, size: 30, values: (_, ticks) => ticks.map(seconds => timeOfDay(seconds * 1000).slice(0, 8))},
+        {...axis, size: 64, values: (_, ticks) => ticks.map(format)},
+      ],
+      series: [{}, ...labels.map((label, i) => ({label, stroke: COLORS[i], width: 2, points: {show: false}}))],
+    }, data, element.current);
+    const observer = new ResizeObserver(() => requestAnimationFrame(() => element.current && plot.current.setSize(size())));
+    observer.observe(element.current);
+    return () => {
+      observer.disconnect();
+      plot.current.destroy();
+    };
+  }, []);
+  useEffect(() => plot.current.setData(data), [data]);
+  const latest = labels.map((label, i) => `${label}: ${format(data[i + 1].at(-1) ?? 0)}`).join(', ');
+  return html`<div class="chart" role="img" aria-label=${latest} ref=${element} />`;
+}
+
+/** A bar on a time axis that spans `total`. */
+export const Span = ({start, length, total, tone, title}) => html`
+  <span class="span ${tone}" title=${title}
+        style=${{left: `${Math.min(99.5, 100 * start / total)}%`, width: `${Math.min(100, 100 * length / total)}%`}} />`;

@@ -1,0 +1,132 @@
+// One collection: its rows, schema, indexes and segments.
+
+import * as api from '../api.js';
+import {Badge, Card, Empty, Field, Loaded, PAGE, PagedTable, Pager, Progress, Stat, Table, html, link, number, rowColumns, useLoad,
+  useState} from '../ui.js';
+import {LoadState, RowCount} from './collections.js';
+
+const FUNCTION_TYPES = {1: 'BM25', 2: 'TextEmbedding', 3: 'Rerank', 4: 'MinHash'};
+const SEGMENT_STATES = {2: 'growing', 3: 'sealed', 4: 'flushed', 5: 'flushing', 6: 'dropped', 7: 'importing'};
+
+const pairs = (list = []) => list.map(({key, value}) => `${key} = ${value}`).join(', ');
+
+function Rows({request, collection}) {
+  const [{filter, page}, setQuery] = useState({filter: '', page: 0});
+  const state = useLoad(
+    () => api.rest('entities/query', {...request, filter, limit: PAGE, offset: page * PAGE, consistencyLevel: 'Strong'}), [filter, page]);
+  const key = collection.fields.find(field => field.primaryKey).name;
+  const similar = row =>
+    html`<a href=${link('search', {db: request.dbName, name: request.collectionName, row: row[key]})}>Find similar</a>`;
+  const submit = event => {
+    event.preventDefault();
+    setQuery({filter: event.target.elements.filter.value, page: 0});
+  };
+  return html`
+    <form class="toolbar" onSubmit=${submit}>
+      <${Field} label="Filter" wide><input name="filter" placeholder="price > 10 and color in ['red', 'blue']" /><//>
+      <button>Apply</button>
+    </form>
+    <div class="card">
+      <${Loaded} state=${state}>${rows => html`
+        <${Table} rows=${rows} columns=${[...rowColumns(collection, rows), ['Search', similar, 'key']]}
+                  empty=${page > 0 ? 'There are no more rows.' : filter ? 'No row matches the filter.' : 'The collection is empty.'} />`}
+      <//>
+      <${Pager} page=${page} shown=${state.data?.length ?? 0} onChange=${next => setQuery({filter, page: next})} />
+    </div>`;
+}
+
+function Schema({request, collection}) {
+  const flags = {primaryKey: 'primary key', autoId: 'auto id', partitionKey: 'partition key', clusteringKey: 'clustering key',
+    nullable: 'nullable', isFunctionOutput: 'function output'};
+  const members = collection.structFields.flatMap(struct =>
+    [struct, ...struct.fields.map(member => ({...member, name: `${struct.name}[${member.name}]`}))]);
+  const partitions = useLoad(() => api.rest('partitions/list', request), []);
+  return html`
+    <${Card} title="Fields" hint=${collection.enableDynamicField && 'Rows may also have dynamic keys.'}>
+      <${Table} rows=${[...collection.fields, ...members]} columns=${[
+        ['Name', field => field.name, 'key'],
+        ['Type', field => field.type + (field.elementType ? ` of ${field.elementType}` : ''), 'key'],
+        ['Attributes', field => Object.keys(flags).filter(flag => field[flag]).map(flag => html`<${Badge}>${flags[flag]}<//> `)],
+        ['Parameters', field => pairs(field.params)],
+        ['Default', field => field.defaultValue && String(Object.values(field.defaultValue.Data)[0])],
+        ['Description', field => field.description],
+      ]} />
+    <//>
+    ${collection.functions.length > 0 && html`<${Card} title="Functions">
+      <${Table} rows=${collection.functions} columns=${[
+        ['Name', each => each.name],
+        ['Type', each => FUNCTION_TYPES[each.type] ?? each.type],
+        ['Input', each => each.inputFieldNames.join(', ')],
+        ['Output', each => each.outputFieldNames.join(', ')],
+        ['Parameters', each => pairs(each.params)],
+      ]} />
+    <//>`}
+    <div class="grid">
+      <${Card} title="Partitions">
+        <${Loaded} state=${partitions}>${names => html`<${PagedTable} rows=${names} columns=${[['Name', name => name]]} />`}<//>
+      <//>
+      <${Card} title="Properties">
+        <${Table} rows=${collection.properties} empty="No property is set." columns=${[['Key', each => each.key], ['Value', each => each.value]]} />
+      <//>
+    </div>`;
+}
+
+function Indexes({request, collection}) {
+  const names = collection.indexes.map(index => index.indexName);
+  const state = useLoad(
+    async () => (await Promise.all(names.map(indexName => api.rest('indexes/describe', {...request, indexName})))).flat(), names, 3000);
+  const tones = {Finished: 'good', Failed: 'bad'};
+  return html`<div class="card"><${Loaded} state=${state}>${indexes => html`
+    <${Table} rows=${indexes} empty="The collection has no index. Every vector field needs one before it can be loaded." columns=${[
+      ['Name', index => index.indexName],
+      ['Field', index => index.fieldName],
+      ['Type', index => index.indexType],
+      ['Metric', index => index.metricType],
+      ['State', index => html`<${Badge} tone=${tones[index.indexState] ?? 'warn'}>${index.indexState}<//> ${index.failReason}`],
+      ['Flushed rows indexed', index =>
+        html`<${Progress} value=${index.indexedRows} max=${index.totalRows} label="${number(index.indexedRows)} of ${number(index.totalRows)}" />`],
+    ]} />`}<//></div>`;
+}
+
+function Segments({request, collection}) {
+  const state = useLoad(() => api.rest('segments/describe', {dbName: request.dbName, collectionID: collection.collectionID}), [], 5000);
+  return html`<div class="card"><${Loaded} state=${state}>${({segmentInfos}) => html`
+    <${PagedTable} rows=${segmentInfos} empty="No segment has been flushed yet. New rows are served from growing segments." columns=${[
+      ['Segment', segment => segment.segmentID, 'key'],
+      ['State', segment => SEGMENT_STATES[segment.state] ?? segment.state],
+      ['Rows', segment => number(segment.numRows), 'number'],
+      ['Partition', segment => segment.partitionID, 'key'],
+      ['Shard', segment => segment.vChannel],
+    ]} />`}<//></div>`;
+}
+
+const NotLoaded = () => html`<div class="card"><${Empty}>Rows can be read once the collection is loaded.<//></div>`;
+const TABS = new Map([['rows', Rows], ['schema', Schema], ['indexes', Indexes], ['segments', Segments]]);
+
+export function Collection({params: {db = 'default', name = '', tab}}) {
+  const request = {dbName: db, collectionName: name};
+  const state = useLoad(async () => {
+    const collection = await api.rest('collections/describe', request);
+    return {collection, count: await api.countRows(db, collection).catch(error => error)};
+  }, [db, name], 5000);
+  const current = TABS.has(tab) ? tab : 'rows';
+  return html`
+    <h1><a href=${link('collections', {db})}>${db}</a> <span class="muted">/</span> ${name}</h1>
+    <${Loaded} state=${state}>${({collection, count}) => html`
+      ${collection.description && html`<p class="hint">${collection.description}</p>`}
+      <dl class="stats">
+        <${Stat} label="Rows"><${RowCount} count=${count} /><//>
+        <${Stat} label="State"><${LoadState} collection=${collection} /><//>
+        <${Stat} label="Shards">${collection.shardsNum}<//>
+        <${Stat} label="Partitions">${number(collection.partitionsNum)}<//>
+        <${Stat} label="Consistency">${collection.consistencyLevel}<//>
+      </dl>
+      <nav class="tabs" aria-label="Collection">
+        ${[...TABS.keys()].map(key =>
+          html`<a href=${link('collection', {db, name, tab: key})} aria-current=${key === current ? 'page' : null}>${key}</a>`)}
+        <a href=${link('search', {db, name})}>search</a>
+      </nav>
+      <${current === 'rows' && !api.isLoaded(collection) ? NotLoaded : TABS.get(current)}
+        key=${collection.collectionID} request=${request} collection=${collection} />`}
+    <//>`;
+}

@@ -1,0 +1,79 @@
+// The collections of a database. Only those on the current page are described and counted.
+
+import * as api from '../api.js';
+import {Badge, Empty, Field, Loaded, PAGE, Pager, Select, Table, html, link, naturalOrder, number, useLoad, useState} from '../ui.js';
+
+export function DatabaseSelect({db, onChange}) {
+  // A user who may not list databases can still use the current one.
+  const {data = []} = useLoad(() => api.rest('databases/list'), []);
+  return html`<${Select} label="Database" value=${db} options=${[...new Set([...data, db])].sort(naturalOrder)} onChange=${onChange} />`;
+}
+
+export const useCollectionNames = db => useLoad(async () => (await api.rest('collections/list', {dbName: db})).sort(naturalOrder), [db], 10_000);
+
+export function LoadState({collection}) {
+  const [tone, text] = {LoadStateLoaded: ['good', 'loaded'], LoadStateLoading: ['warn', 'loading']}[collection.load] ?? ['', 'not loaded'];
+  return html`<${Badge} tone=${tone}>${text}<//>`;
+}
+
+export function RowCount({count}) {
+  if (count instanceof Error) return html`<span class="muted" title=${count.message}>unavailable</span>`;
+  return count.exact ? number(count.rows) : html`
+    <span title="The collection is not loaded, so unflushed rows and recent deletes are not counted.">
+      ${number(count.rows)} <span class="muted">flushed</span>
+    </span>`;
+}
+
+async function summarize(db, name) {
+  try {
+    const collection = await api.rest('collections/describe', {dbName: db, collectionName: name});
+    return {name, collection, count: await api.countRows(db, collection).catch(error => error)};
+  } catch (error) {
+    return {name, count: error};
+  }
+}
+
+function Page({db, names}) {
+  const {data} = useLoad(() => Promise.all(names.map(name => summarize(db, name))), [db, names], 10_000);
+  const vectors = collection => collection.fields.filter(api.isVector).map(field => {
+    const dim = field.params?.find(param => param.key === 'dim');
+    return `${field.name} (${dim ? dim.value : 'sparse'})`;
+  }).join(', ');
+  return html`<${Table} rows=${data ?? names.map(name => ({name}))} empty="No collection matches the filter." columns=${[
+    ['Name', ({name}) => html`<a href=${link('collection', {db, name})}>${name}</a>`],
+    ['State', ({collection}) => collection && html`<${LoadState} collection=${collection} />`],
+    ['Rows', ({count}) => (count ? html`<${RowCount} count=${count} />` : '…'), 'number'],
+    ['Vector fields', ({collection}) => collection && vectors(collection)],
+    ['Shards', ({collection}) => collection?.shardsNum, 'number'],
+    ['Partitions', ({collection}) => collection?.partitionsNum, 'number'],
+    ['Aliases', ({collection}) => collection?.aliases.join(', ')],
+  ]} />`;
+}
+
+export function Collections({params: {db = 'default'}}) {
+  const [filter, setFilter] = useState('');
+  const [chosenPage, setPage] = useState(0);
+  const list = all => {
+    if (all.length === 0) {
+      return html`<${Empty}>
+        <p>This database has no collections that you can see.</p>
+        <p>Create one from a file: <code>elanus import FILE --collection NAME --embed COLUMN</code></p>
+      <//>`;
+    }
+    const names = all.filter(name => name.toLowerCase().includes(filter.toLowerCase()));
+    const page = chosenPage * PAGE < names.length ? chosenPage : 0;
+    const shown = names.slice(page * PAGE, (page + 1) * PAGE);
+    return html`<${Page} db=${db} names=${shown} /><${Pager} page=${page} shown=${shown.length} total=${names.length} onChange=${setPage} />`;
+  };
+  const onFilter = event => {
+    setFilter(event.target.value);
+    setPage(0);
+  };
+  return html`
+    <h1>Collections</h1>
+    <div class="toolbar">
+      <${DatabaseSelect} db=${db} onChange=${next => location.assign(link('collections', {db: next}))} />
+      <${Field} label="Filter by name"><input type="search" value=${filter} onInput=${onFilter} /><//>
+    </div>
+    <div class="card"><${Loaded} state=${useCollectionNames(db)}>${list}<//></div>`;
+}

@@ -1,0 +1,45 @@
+// Imports, restores and index builds, with their progress and failures.
+
+import * as api from '../api.js';
+import {Badge, Card, Loaded, PagedTable, Progress, html, link, naturalOrder, number, useLoad} from '../ui.js';
+import {DatabaseSelect} from './collections.js';
+
+const INTERVAL_MS = 2000;
+
+const collectionLink = (db, name, tab = 'rows') => html`<a href=${link('collection', {db, name, tab})}>${name}</a>`;
+
+function JobTable({db, route, empty}) {
+  const state = useLoad(() => api.rest(route, {dbName: db}), [db], INTERVAL_MS);
+  const tone = job => (job.state.endsWith('Completed') ? 'good' : job.state.endsWith('Failed') ? 'bad' : 'warn');
+  return html`<${Loaded} state=${state}>${({records}) => html`
+    <${PagedTable} empty=${empty}
+      rows=${records.filter(job => !job.dbName || job.dbName === db).sort((a, b) => naturalOrder(b.jobId, a.jobId))} columns=${[
+      ['Job', job => job.jobId, 'key'],
+      ['Collection', job => collectionLink(db, job.collectionName)],
+      ['State', job => html`<${Badge} tone=${tone(job)}>${job.state.replace('RestoreSnapshot', '')}<//>`],
+      ['Progress', job => tone(job) !== 'bad' && html`<${Progress} value=${job.progress} max="100" label="${job.progress} %" />`],
+      ['Failure', job => job.reason],
+    ]} />`}<//>`;
+}
+
+function IndexBuilds() {
+  return html`<${Loaded} state=${useLoad(() => api.view('indexes'), [], INTERVAL_MS)}>${({indexes, count}) => html`
+    <${PagedTable} rows=${indexes} empty="All flushed rows are indexed." columns=${[
+      ['Database', index => index.database],
+      ['Collection', index => collectionLink(index.database, index.collection, 'indexes')],
+      ['Index', index => index.index],
+      ['Rows', index =>
+        html`<${Progress} value=${index.indexedRows} max=${index.totalRows} label="${number(index.indexedRows)} of ${number(index.totalRows)}" />`],
+      ['Failure', index => index.failReason],
+    ]} />
+    ${count > indexes.length && html`<p class="hint">${number(count - indexes.length)} more indexes are being built.</p>`}`}<//>`;
+}
+
+export function Jobs({params: {db = 'default'}, session}) {
+  return html`
+    <h1>Jobs</h1>
+    <div class="toolbar"><${DatabaseSelect} db=${db} onChange=${next => location.assign(link('jobs', {db: next}))} /></div>
+    <${Card} title="Imports"><${JobTable} db=${db} route="jobs/import/list" empty="There are no recent import jobs." /><//>
+    <${Card} title="Snapshot restores"><${JobTable} db=${db} route="jobs/snapshot/list" empty="There are no recent restore jobs." /><//>
+    ${session.monitor && html`<${Card} title="Index builds in all databases"><${IndexBuilds} /><//>`}`;
+}
