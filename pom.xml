@@ -43,6 +43,7 @@
     <module>role/proxy</module>
     <module>frontend</module>
     <module>server</module>
+    <module>cli</module>
     <module>dist</module>
     <module>test/sim</module>
     <module>test/it</module>

@@ -1,18 +1,23 @@
 package io.elanus.dist;
 
+import io.elanus.cli.ClientCommands;
 import io.elanus.server.config.SettingsPage;
 import io.elanus.server.node.BuildVersion;
+import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// The entry point of the `elanus` command. Exits with 0 on success, 1 on failure and 2 on a usage
 /// error.
 ///
 /// Confined to the main thread.
 public final class Main {
+
+  private static final Set<String> WITHOUT_OPTIONS = Set.of("help", "settings", "train", "version");
 
   private Main() {}
 
@@ -36,6 +41,19 @@ public final class Main {
   private static int dispatch(List<String> args) throws Exception {
     String command = args.isEmpty() ? "" : args.getFirst();
     List<String> rest = args.isEmpty() ? args : args.subList(1, args.size());
+    if (command.equals("help") && !rest.isEmpty() && !WITHOUT_OPTIONS.contains(rest.getFirst())) {
+      return dispatch(List.of(rest.getFirst(), "--help"));
+    }
+    if (ClientCommands.contains(command)) {
+      Logging.toConsole();
+      boolean isTerminal =
+          Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
+      return ClientCommands.run(
+          command,
+          rest,
+          new ClientCommands.Host(
+              System.out, System.err, isTerminal, System.getenv(), ShutdownSignal::closing));
+    }
     Optional<ServerKind> server = ServerKind.of(command);
     if (server.isPresent()) {
       return switch (server.get()) {
@@ -84,7 +102,7 @@ public final class Main {
   static String managementPort(String address, int port) {
     return port < 0
         ? "no management port"
-        : "http://" + address + ":" + port + " (status, metrics)";
+        : "http://" + address + ":" + port + " (console, metrics)";
   }
 
   private static String version() throws IOException {

@@ -49,6 +49,7 @@ class ModuleGraphTest {
           Map.entry("role/proxy", "io.elanus.role.proxy"),
           Map.entry("frontend", "io.elanus.frontend"),
           Map.entry("server", "io.elanus.server"),
+          Map.entry("cli", "io.elanus.cli"),
           Map.entry("dist", "io.elanus.dist"));
 
   /// Maps each module to the modules that it may depend on.
@@ -107,10 +108,12 @@ class ModuleGraphTest {
           Map.entry(
               "frontend",
               Set.of("base", "wire/core", "common/ingest", "engine/text", "role/proxy")),
+          Map.entry("cli", Set.of("base", "wire/core", "common/ingest", "role/data", "frontend")),
           Map.entry(
               "dist",
               Set.of(
                   "base",
+                  "cli",
                   "engine/storage",
                   "engine/log",
                   "adapter/etcd",
@@ -210,18 +213,24 @@ class ModuleGraphTest {
                     "io.elanus.server",
                     "io.elanus.frontend.grpc",
                     "io.elanus.adapter.etcd",
+                    "io.elanus.cli",
                     "io.elanus.dist.client")),
             Map.entry(
                 "com.google.protobuf",
                 List.of(
-                    "io.elanus.frontend.grpc", "io.elanus.wire.status", "io.elanus.wire.access")),
+                    "io.elanus.frontend.grpc",
+                    "io.elanus.wire.status",
+                    "io.elanus.wire.access",
+                    "io.elanus.cli")),
             Map.entry(
                 "io.elanus.wire.proto",
                 List.of(
                     "io.elanus.frontend.grpc",
                     "io.elanus.wire.status",
                     "io.elanus.wire.access",
+                    "io.elanus.cli",
                     "io.elanus.dist.client")),
+            Map.entry("dev.hardwood", List.of("io.elanus.cli")),
             Map.entry("org.rocksdb", List.of("io.elanus.engine.storage.meta")),
             Map.entry("io.etcd", List.of("io.elanus.adapter.etcd")),
             Map.entry("org.apache.kafka", List.of("io.elanus.adapter.kafka")),

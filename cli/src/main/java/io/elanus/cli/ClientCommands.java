@@ -1,0 +1,122 @@
+package io.elanus.cli;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.time.SystemClock;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.terminal.Terminal;
+import java.io.PrintStream;
+import java.nio.file.InvalidPathException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.commons.cli.CommandLine;
+import org.apache.commons.cli.DefaultParser;
+import org.apache.commons.cli.Option;
+import org.apache.commons.cli.Options;
+import org.apache.commons.cli.ParseException;
+
+/// Runs the commands that are clients of a server.
+///
+/// Thread-safe: stateless.
+public final class ClientCommands {
+  private static final Map<String, Command> COMMANDS =
+      Map.of(
+          "import", new ImportCommand(),
+          "search", new SearchCommand(),
+          "collections", new CollectionsCommand(),
+          "export", new ExportCommand(),
+          "migrate", new MigrateCommand());
+
+  private static final List<String> COMMON_OPTIONS =
+      List.of("uri=", "token=", "db=", "ca=", "cert=", "key=", "json", "help");
+
+  private static final String COMMON_HELP =
+      """
+
+      Connection and output:
+        --uri URI              The server (default: $ELANUS_URI, then http://127.0.0.1:19530).
+        --token USER:PASSWORD  The credentials (default: $ELANUS_TOKEN).
+        --db NAME              The database (default: default).
+        --ca FILE              The CA certificates that verify an https:// server.
+        --cert FILE            A client certificate for mutual TLS, with its key in --key FILE.
+        --json                 Prints the result as JSON. Messages and progress go to stderr.
+
+      Exit status: 0 on success, 1 on failure, 2 on a usage error.
+      """;
+
+  /// The process that runs a command.
+  ///
+  /// @param isInteractive whether `err` is a terminal
+  /// @param onShutdown receives what must be closed if the process is told to exit meanwhile
+  public record Host(
+      PrintStream out,
+      PrintStream err,
+      boolean isInteractive,
+      Map<String, String> environment,
+      Consumer<AutoCloseable> onShutdown) {}
+
+  private ClientCommands() {}
+
+  public static boolean contains(String name) {
+    return COMMANDS.containsKey(name);
+  }
+
+  /// Runs the command `name` and returns its exit status: 0 on success, 1 on failure and 2 on a
+  /// usage error. Blocks.
+  public static int run(String name, List<String> args, Host host) {
+    Command command = Objects.requireNonNull(COMMANDS.get(name));
+    try {
+      CommandLine line = parse(command, args);
+      if (line.hasOption("help")) {
+        host.out().print(command.help() + COMMON_HELP);
+        return 0;
+      }
+      checkArguments(command.parameters(), line.getArgList());
+      Terminal terminal =
+          new Terminal(
+              host.out(),
+              host.err(),
+              host.isInteractive(),
+              line.hasOption("json"),
+              SystemClock.INSTANCE);
+      try (Invocation invocation = new Invocation(line, host.environment(), terminal)) {
+        host.onShutdown().accept(invocation);
+        return command.run(invocation) ? 0 : 1;
+      }
+    } catch (UsageError | ParseException | InvalidPathException e) {
+      host.err().println("elanus: " + e.getMessage() + "; see 'elanus " + name + " --help'");
+      return 2;
+    } catch (CommandException | DbException e) {
+      host.err().println("elanus: " + Terminal.printable(String.valueOf(e.getMessage())));
+      return 1;
+    }
+  }
+
+  private static CommandLine parse(Command command, List<String> args) throws ParseException {
+    Options options = new Options();
+    Stream.concat(COMMON_OPTIONS.stream(), command.options().stream())
+        .forEach(option ->
+            options.addOption(
+                Option.builder(option.equals("help") ? "h" : null)
+                    .longOpt(option.replace("=", ""))
+                    .hasArg(option.endsWith("="))
+                    .get()));
+    return DefaultParser.builder()
+        .setAllowPartialMatching(false)
+        // A filter may begin and end with a string literal.
+        .setStripLeadingAndTrailingQuotes(false)
+        .get()
+        .parse(options, args.toArray(new String[0]));
+  }
+
+  private static void checkArguments(List<String> parameters, List<String> arguments) {
+    if (arguments.size() < parameters.size()) {
+      throw new UsageError(parameters.get(arguments.size()) + " is missing");
+    }
+    if (arguments.size() > parameters.size()) {
+      throw new UsageError("unexpected argument '" + arguments.get(parameters.size()) + "'");
+    }
+  }
+}

@@ -1,0 +1,19 @@
+package io.elanus.cli;
+
+import java.util.List;
+
+/// One command of the command line.
+interface Command {
+  /// Returns the first part of the help: the synopsis, the description and the command's options.
+  String help();
+
+  /// Returns the names of the positional arguments, all of which are required.
+  List<String> parameters();
+
+  /// Returns the command's own options. A name that ends with `=` takes a value.
+  List<String> options();
+
+  /// Runs the command and returns whether it succeeded. Throws `CommandException` to report a
+  /// failure.
+  boolean run(Invocation invocation);
+}

@@ -1,0 +1,107 @@
+package io.elanus.cli;
+
+import io.elanus.cli.client.CollectionDefinition;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.Page;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.client.RowScanner;
+import io.elanus.cli.terminal.Progress;
+import io.elanus.cli.terminal.Terminal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/// `elanus export`: writes a snapshot of a collection to a Parquet file.
+///
+/// Thread-safe: stateless.
+final class ExportCommand implements Command {
+  @Override
+  public String help() {
+    return """
+    Usage: elanus export COLLECTION [--output FILE] [OPTIONS]
+
+    Writes the rows of a loaded collection, as they are at one moment, to a Parquet file. The file includes the
+    schema, partitions and indexes, from which 'elanus import' creates the same collection.
+
+    Options:
+      --output FILE          The file to write (default: COLLECTION.parquet).
+      --filter EXPRESSION    Exports only the rows that match.
+      --force                Replaces an existing file.
+    """;
+  }
+
+  @Override
+  public List<String> parameters() {
+    return List.of("COLLECTION");
+  }
+
+  @Override
+  public List<String> options() {
+    return List.of("output=", "filter=", "force");
+  }
+
+  @Override
+  public boolean run(Invocation invocation) {
+    RemoteCollection collection = invocation.collection(invocation.argument(0));
+    CollectionDefinition definition = collection.describe();
+    Path file = Path.of(invocation.option("output", collection.name() + ".parquet"));
+    if (Files.exists(file) && !(invocation.has("force") && Files.isRegularFile(file))) {
+      throw new CommandException(
+          file + " exists already; choose another --output, or add --force to replace a file");
+    }
+    if (!collection.isLoaded()) {
+      throw new CommandException(
+          "collection " + collection + " is not loaded, so its rows cannot be read");
+    }
+    Path partial = file.resolveSibling(file.getFileName() + ".partial");
+    invocation.onAbort(() -> partial.toFile().delete());
+    try {
+      long rows = write(invocation, collection, definition, new ExportFile(partial, definition));
+      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      invocation
+          .terminal()
+          .result(
+              JsonNodeFactory.instance
+                  .objectNode()
+                  .put("collection", collection.name())
+                  .put("file", file.toString())
+                  .put("rows", rows)
+                  .put("bytes", Files.size(file)),
+              "Exported " + Terminal.count(rows, "row") + " to " + file + ".");
+      return true;
+    } catch (IOException e) {
+      throw CommandException.of(file, e);
+    }
+  }
+
+  private static long write(
+      Invocation invocation,
+      RemoteCollection collection,
+      CollectionDefinition definition,
+      ExportFile file)
+      throws IOException {
+    String filter = invocation.option("filter", "");
+    RowScanner scanner = new RowScanner(collection, definition);
+    long rows = 0;
+    try (Progress progress = new Progress(invocation.terminal(), "exporting", "rows")) {
+      long total = collection.count(filter);
+      for (String partition : definition.scanUnits()) {
+        for (Page page = scanner.next(partition, /* after= */ null, filter);
+            page != null;
+            page = scanner.next(partition, page.lastKey(), filter)) {
+          file.write(page, partition);
+          rows += page.rows();
+          progress.update(rows, total);
+        }
+      }
+    } catch (IOException | RuntimeException e) {
+      file.abort();
+      throw e;
+    }
+    file.finish();
+    return rows;
+  }
+}

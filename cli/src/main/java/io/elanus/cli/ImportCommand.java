@@ -1,0 +1,277 @@
+package io.elanus.cli;
+
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.cli.client.ApiClient;
+import io.elanus.cli.client.CollectionDefinition;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.source.Input;
+import io.elanus.cli.source.SchemaInference;
+import io.elanus.cli.source.SchemaInference.Choices;
+import io.elanus.cli.source.SchemaInference.Model;
+import io.elanus.cli.terminal.Progress;
+import io.elanus.cli.terminal.Terminal;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// `elanus import`: creates a collection from files.
+///
+/// The rows go to a staging collection, which is renamed once it is complete. The target therefore
+/// has all rows or does not exist, even if the command is killed.
+///
+/// Thread-safe: stateless.
+final class ImportCommand implements Command {
+  private static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
+  private static final String STAGING_INFIX = "__importing_";
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  private static final List<DataType> CHOOSABLE_TYPES =
+      List.of(
+          DataType.BOOL,
+          DataType.INT8,
+          DataType.INT16,
+          DataType.INT32,
+          DataType.INT64,
+          DataType.FLOAT,
+          DataType.DOUBLE,
+          DataType.VARCHAR,
+          DataType.JSON,
+          DataType.ARRAY,
+          DataType.TIMESTAMPTZ,
+          DataType.GEOMETRY,
+          DataType.FLOAT_VECTOR,
+          DataType.SPARSE_FLOAT_VECTOR);
+
+  /// The options that shape a new schema.
+  private static final List<String> SCHEMA_OPTIONS =
+      List.of("embed", "model", "primary-key", "auto-id", "type", "metric");
+
+  @Override
+  public String help() {
+    return """
+    Usage: elanus import PATH --collection NAME [--embed COLUMN] [OPTIONS]
+
+    Creates a collection from a CSV, JSON Lines, JSON or Parquet file, or from a directory of such files.
+    The schema is inferred from the first rows. Text and Markdown files are split into passages and embedded.
+    The collection appears only if every row is valid.
+
+    Options:
+      --collection NAME      The collection to create.
+      --embed COLUMN         Makes this text column searchable by meaning and by keywords (BM25).
+      --model NAME           The embedding model: a Hugging Face repository with an ONNX file, which the
+                             server downloads, or a model in the server's model directory. With 'none', only
+                             keywords are searched (default: Xenova/all-MiniLM-L6-v2).
+      --primary-key COLUMN   The primary key (default: the column id if it is unique, else generated keys).
+      --auto-id              Generates the primary keys.
+      --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated.
+      --metric NAME          COSINE (default), L2 or IP.
+      --dry-run              Prints the schema and checks every row, but creates no collection.
+      --append               Writes to an existing collection, after checking every row. Rows replace those
+                             with the same primary key.
+    """;
+  }
+
+  @Override
+  public List<String> parameters() {
+    return List.of("PATH");
+  }
+
+  @Override
+  public List<String> options() {
+    return List.of(
+        "collection=",
+        "embed=",
+        "model=",
+        "primary-key=",
+        "auto-id",
+        "type=",
+        "metric=",
+        "dry-run",
+        "append");
+  }
+
+  @Override
+  public boolean run(Invocation invocation) {
+    RemoteCollection target = invocation.collection(invocation.required("collection"));
+    Terminal terminal = invocation.terminal();
+    Input input = Input.of(Path.of(invocation.argument(0)));
+    if (input.skippedFiles() > 0) {
+      terminal.note(
+          "reading %s and skipping %s of other types"
+              .formatted(
+                  Terminal.count(input.fileCount(), "file"),
+                  Terminal.number(input.skippedFiles())));
+    }
+    boolean appends = invocation.has("append");
+    if (target.exists() != appends) {
+      throw new CommandException(
+          appends
+              ? "collection " + target + " does not exist; omit --append to create it"
+              : "collection " + target + " exists already; choose another name, or add --append");
+    }
+    CollectionDefinition exported = input.exportedCollection();
+    CollectionDefinition definition = appends ? target.describe() : exported;
+    if (definition == null) {
+      definition = infer(invocation, input, target);
+    } else if (SCHEMA_OPTIONS.stream().anyMatch(invocation::has)) {
+      throw new UsageError(
+          "the schema is that of the "
+              + (appends ? "existing" : "exported")
+              + " collection, so options cannot change it");
+    }
+    CollectionSchema schema = definition.schema();
+    if (!terminal.json()) {
+      terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
+    }
+    RowWriter writer = new RowWriter(input, definition, /* isExport= */ exported != null, terminal);
+    boolean isDryRun = invocation.has("dry-run");
+    long rows =
+        isDryRun || appends ? writer.check() : create(invocation, target, definition, writer);
+    if (appends && !isDryRun) {
+      rows = writer.append(target);
+    }
+    ObjectNode json =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("collection", target.name())
+            .put("rows", rows)
+            .put("imported", !isDryRun);
+    terminal.result(
+        json.set("fields", SchemaReport.json(schema)),
+        isDryRun
+            ? "Checked " + Terminal.count(rows, "row") + "; nothing was imported."
+            : "Imported " + Terminal.count(rows, "row") + " into " + target + ".");
+    return true;
+  }
+
+  private static CollectionDefinition infer(
+      Invocation invocation, Input input, RemoteCollection target) {
+    if (invocation.has("auto-id") && invocation.has("primary-key")) {
+      throw new UsageError("--auto-id and --primary-key exclude each other");
+    }
+    String metric = invocation.option("metric", "COSINE").toUpperCase(Locale.ROOT);
+    if (!Set.of("COSINE", "L2", "IP").contains(metric)) {
+      throw new UsageError("--metric needs COSINE, L2 or IP");
+    }
+    String embed = invocation.has("embed") ? invocation.option("embed") : input.passageColumn();
+    if (embed == null && invocation.has("model")) {
+      throw new UsageError("--model needs --embed");
+    }
+    Choices choices =
+        new Choices(
+            invocation.has("auto-id") ? "" : invocation.option("primary-key"),
+            embed,
+            types(invocation));
+    SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
+    String modelName = invocation.option("model", DEFAULT_MODEL);
+    Model model =
+        embed == null || modelName.equals("none")
+            ? null
+            : install(target.client(), modelName, invocation.terminal());
+    return CollectionDefinition.of(inference.schema(target.name(), model), metric);
+  }
+
+  private static Map<String, DataType> types(Invocation invocation) {
+    Map<String, DataType> types = new TreeMap<>();
+    for (String pair : invocation.options("type")) {
+      int equals = pair.lastIndexOf('=');
+      DataType type =
+          CHOOSABLE_TYPES.stream()
+              .filter(each ->
+                  equals > 0
+                      && each.wireName()
+                          .equalsIgnoreCase(pair.substring(equals + 1).replace("_", "")))
+              .findFirst()
+              .orElseThrow(() ->
+                  new UsageError(
+                      "--type needs COLUMN=TYPE with one of "
+                          + CHOOSABLE_TYPES.stream().map(DataType::wireName).toList()));
+      types.put(pair.substring(0, equals), type);
+    }
+    return types;
+  }
+
+  /// Makes the server download the model unless it has it, which only an administrator may do.
+  private static Model install(ApiClient client, String name, Terminal terminal) {
+    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
+    JsonNode status = client.rest("models/describe", request);
+    if (status.path("state").asString().equals("NotInstalled")) {
+      terminal.note("installing the model " + name + " on the server");
+      status = client.rest("models/install", request);
+    }
+    try (Progress progress = new Progress(terminal, "downloading", "MB")) {
+      while (status.path("state").asString().equals("Downloading")) {
+        progress.update(
+            status.path("downloadedBytes").asLong() >> 20,
+            status.path("totalBytes").asLong() >> 20);
+        ApiClient.pause(POLL_INTERVAL);
+        status = client.rest("models/describe", request);
+      }
+    }
+    if (!status.path("state").asString().equals("Ready")) {
+      throw new CommandException(
+          "the model "
+              + name
+              + " is not installed; in a cluster, all proxies must share elanus.model.folder");
+    }
+    return new Model(name, status.path("dimension").asInt());
+  }
+
+  private static long create(
+      Invocation invocation,
+      RemoteCollection target,
+      CollectionDefinition definition,
+      RowWriter writer) {
+    Terminal terminal = invocation.terminal();
+    String prefix = target.name() + STAGING_INFIX;
+    for (String name : CollectionsCommand.names(target.client(), target.database())) {
+      if (name.matches(Pattern.quote(prefix) + "\\p{XDigit}{8}")) {
+        terminal.note("dropping " + name + ", which an unfinished import has left");
+        target.sibling(name).drop();
+      }
+    }
+    RemoteCollection staging =
+        target.sibling(prefix + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
+    Map<String, String> temporary = writer.isExport() ? definition.copyProperties() : Map.of();
+    staging.create(definition, temporary);
+    invocation.onAbort(() -> discard(staging, terminal));
+    staging.createParts(definition, terminal::note);
+    long rows = writer.insert(staging);
+    staging.resetProperties(temporary.keySet(), definition);
+    staging.load(terminal);
+    long stored = staging.count("");
+    // Rows with a time to live may have expired already.
+    if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
+      throw new CommandException("the server has %d rows instead of %d".formatted(stored, rows));
+    }
+    target
+        .client()
+        .rest("collections/rename", staging.request().put("newCollectionName", target.name()));
+    invocation.onAbort(null);
+    return rows;
+  }
+
+  private static void discard(RemoteCollection staging, Terminal terminal) {
+    try {
+      staging.drop();
+      terminal.note("nothing was imported");
+    } catch (CommandException e) {
+      terminal.note(
+          "the incomplete collection "
+              + staging
+              + " could not be dropped; the next import does that");
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.elanus.cli;
+
+import io.elanus.cli.client.ApiClient;
+import io.elanus.cli.client.Endpoint;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.meta.DatabaseMeta;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.commons.cli.CommandLine;
+import org.jspecify.annotations.Nullable;
+
+/// The parsed command line and the connections of one run of a [Command].
+///
+/// Confined to the command's thread, except for [#close].
+final class Invocation implements AutoCloseable {
+  private static final String DEFAULT_URI = "http://127.0.0.1:19530";
+
+  private final CommandLine line;
+  private final Map<String, String> environment;
+  private final Terminal terminal;
+  private final List<ApiClient> clients = new CopyOnWriteArrayList<>();
+  private final AtomicReference<@Nullable Runnable> cleanup = new AtomicReference<>();
+
+  Invocation(CommandLine line, Map<String, String> environment, Terminal terminal) {
+    this.line = line;
+    this.environment = environment;
+    this.terminal = terminal;
+  }
+
+  Terminal terminal() {
+    return terminal;
+  }
+
+  String argument(int index) {
+    return line.getArgList().get(index);
+  }
+
+  boolean has(String option) {
+    return line.hasOption(option);
+  }
+
+  @Nullable String option(String name) {
+    List<String> all = options(name);
+    if (all.size() > 1) {
+      throw new UsageError("--" + name + " can be given only once");
+    }
+    return all.isEmpty() ? null : all.getFirst();
+  }
+
+  String option(String name, String fallback) {
+    return Objects.requireNonNullElse(option(name), fallback);
+  }
+
+  String required(String name) {
+    String value = option(name);
+    if (value == null) {
+      throw new UsageError("--" + name + " is required");
+    }
+    return value;
+  }
+
+  /// Returns the values of an option that can be repeated.
+  List<String> options(String name) {
+    return line.hasOption(name) ? List.of(line.getOptionValues(name)) : List.of();
+  }
+
+  String database() {
+    String name = option("db", DatabaseMeta.DEFAULT_NAME);
+    if (!name.matches("\\w+")) {
+      throw new UsageError("'" + name + "' is not a valid database name");
+    }
+    return name;
+  }
+
+  /// Returns a client of the server that `--uri` names.
+  ApiClient client() {
+    return client(
+        option("uri", environment.getOrDefault("ELANUS_URI", DEFAULT_URI)), "", "ELANUS_TOKEN");
+  }
+
+  /// Returns a client of `uri`, with the credentials of the options that start with `prefix`.
+  ApiClient client(String uri, String prefix, String tokenVariable) {
+    if (has(prefix + "cert") != has(prefix + "key")) {
+      throw new UsageError("--%1$scert and --%1$skey must be given together".formatted(prefix));
+    }
+    ApiClient client =
+        new ApiClient(
+            new Endpoint(
+                Endpoint.parse(uri),
+                option(prefix + "token", environment.getOrDefault(tokenVariable, "")),
+                path(prefix + "ca"),
+                path(prefix + "cert"),
+                path(prefix + "key")));
+    clients.add(client);
+    return client;
+  }
+
+  private @Nullable Path path(String name) {
+    String value = option(name);
+    return value == null ? null : Path.of(value);
+  }
+
+  RemoteCollection collection(String name) {
+    return new RemoteCollection(client(), database(), name);
+  }
+
+  /// Sets what undoes the command's work if it fails or is interrupted; null once it has succeeded.
+  void onAbort(@Nullable Runnable undo) {
+    cleanup.set(undo);
+  }
+
+  /// Undoes unfinished work and closes the connections. Any thread may call this, also twice.
+  @Override
+  public synchronized void close() {
+    Runnable undo = cleanup.getAndSet(null);
+    if (undo != null) {
+      undo.run();
+    }
+    clients.forEach(ApiClient::close);
+  }
+}

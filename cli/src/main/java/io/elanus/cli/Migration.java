@@ -1,0 +1,161 @@
+package io.elanus.cli;
+
+import io.elanus.base.time.Deadline;
+import io.elanus.cli.client.CollectionDefinition;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.Page;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.client.RowScanner;
+import io.elanus.cli.terminal.Progress;
+import io.elanus.cli.terminal.Terminal;
+import io.elanus.wire.codec.WireJson;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Copies one collection and verifies the copy.
+///
+/// Rows are copied partition by partition in the order of their keys. The position is saved in a
+/// property of the target, so the copy resumes from any machine. Rows beyond it are deleted first,
+/// because an insert may or may not have been applied when the command was killed.
+///
+/// Not thread-safe.
+final class Migration {
+  private static final String PROPERTY = "elanus.migration";
+  private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(1);
+
+  /// The progress of a migration.
+  ///
+  /// @param sourceId the id of the source collection
+  /// @param partition the partition that is being copied, or null before the first
+  /// @param after the last key that was copied from it, or null
+  /// @param rows the number of rows up to that key
+  /// @param verified whether the migration is complete, after which the target is never changed
+  record Checkpoint(
+      long sourceId,
+      @Nullable String partition,
+      @Nullable String after,
+      long rows,
+      boolean verified) {}
+
+  private final RemoteCollection source;
+  private final RemoteCollection target;
+  private final Terminal terminal;
+  private final CollectionDefinition definition;
+  private final long sourceId;
+
+  Migration(RemoteCollection source, RemoteCollection target, Terminal terminal) {
+    this.source = source;
+    this.target = target;
+    this.terminal = terminal;
+    this.definition = source.describe();
+    this.sourceId = definition.description().getCollectionID();
+  }
+
+  /// Returns the number of verified rows, or throws [CommandException].
+  long run(boolean mergesDuplicates) {
+    Checkpoint start = target.exists() ? readCheckpoint() : null;
+    if (start != null && start.verified()) {
+      terminal.note(target + " was migrated and verified earlier");
+      return start.rows();
+    }
+    if (!source.isLoaded()) {
+      throw new CommandException(
+          "it is not loaded on the source; load it there and run the command again");
+    }
+    if (start == null) {
+      start =
+          new Checkpoint(
+              sourceId,
+              /* partition= */ null,
+              /* after= */ null,
+              /* rows= */ 0,
+              /* verified= */ false);
+      Map<String, String> properties = new TreeMap<>(definition.copyProperties());
+      properties.put(PROPERTY, encode(start));
+      target.create(definition, properties);
+    } else {
+      terminal.note("resuming " + target + " after " + Terminal.count(start.rows(), "row"));
+    }
+    target.createParts(definition, terminal::note);
+    long total = source.count("");
+    copy(start, total);
+    target.load(terminal);
+    long rows = new Verification(source, target, definition, terminal).run(total);
+    long counted = source.count("");
+    if (counted != rows && !(mergesDuplicates && counted > rows)) {
+      throw new CommandException(
+          "the source counts %d rows, but has %d distinct keys; if rows share a key, --merge-duplicates keeps one of each"
+              .formatted(counted, rows));
+    }
+    for (String alias : definition.description().getAliasesList()) {
+      target.client().rest("aliases/create", target.request().put("aliasName", alias));
+    }
+    target.resetProperties(definition.copyProperties().keySet(), definition);
+    save(
+        new Checkpoint(
+            sourceId, /* partition= */ null, /* after= */ null, rows, /* verified= */ true));
+    return rows;
+  }
+
+  private Checkpoint readCheckpoint() {
+    String json = target.describe().properties().get(PROPERTY);
+    Checkpoint checkpoint =
+        json == null
+            ? null
+            : WireJson.read(json.getBytes(StandardCharsets.UTF_8), Checkpoint.class);
+    if (checkpoint == null || checkpoint.sourceId() != sourceId) {
+      throw new CommandException(
+          "the target has another collection of that name; drop or rename it");
+    }
+    return checkpoint;
+  }
+
+  private void copy(Checkpoint start, long total) {
+    RowScanner scanner = new RowScanner(source, definition);
+    String resumed = start.partition();
+    if (resumed != null) {
+      // Deleting by a range of keys reads the rows.
+      target.load(terminal);
+      target.delete(resumed, scanner.keysAfter(start.after()));
+    }
+    long rows = start.rows();
+    try (Progress progress =
+        new Progress(
+            terminal, "copying " + source, "rows", rows, (double) rows / Math.max(1, total))) {
+      for (String partition : definition.scanUnits()) {
+        if (resumed != null && partition.compareTo(resumed) < 0) {
+          continue;
+        }
+        String after = partition.equals(resumed) ? start.after() : null;
+        // The first page is preceded by a checkpoint, so only one partition has rows beyond it.
+        Deadline nextSave = Deadline.after(terminal.clock(), Duration.ZERO);
+        for (Page page = scanner.next(partition, after, "");
+            page != null;
+            page = scanner.next(partition, after, "")) {
+          if (nextSave.hasPassed(terminal.clock())) {
+            save(new Checkpoint(sourceId, partition, after, rows, /* verified= */ false));
+            nextSave = Deadline.after(terminal.clock(), CHECKPOINT_INTERVAL);
+          }
+          target.insert(partition, page.columns(), page.rows());
+          after = page.lastKey();
+          rows += page.rows();
+          progress.update(rows, total);
+        }
+        if (after != null) {
+          save(new Checkpoint(sourceId, partition, after, rows, /* verified= */ false));
+        }
+      }
+    }
+  }
+
+  private void save(Checkpoint checkpoint) {
+    target.setProperties(Map.of(PROPERTY, encode(checkpoint)));
+  }
+
+  private static String encode(Checkpoint checkpoint) {
+    return new String(WireJson.write(checkpoint), StandardCharsets.UTF_8);
+  }
+}

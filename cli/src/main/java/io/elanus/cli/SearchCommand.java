@@ -1,0 +1,203 @@
+package io.elanus.cli;
+
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.terminal.Terminal;
+import io.elanus.common.ingest.ExactJson;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// `elanus search`: searches a collection by text or by vector.
+///
+/// Thread-safe: stateless.
+final class SearchCommand implements Command {
+  private static final int MAX_LIMIT = 16_384;
+
+  /// Each search of a hybrid search returns at least this many candidates for the fusion.
+  private static final int MIN_CANDIDATES = 50;
+
+  @Override
+  public String help() {
+    return """
+    Usage: elanus search COLLECTION QUERY [OPTIONS]
+
+    Searches a collection. QUERY is text if the collection has an embedding or BM25 function; the hits of
+    several such fields are merged by reciprocal rank fusion. Otherwise it is a vector, such as '[0.1, 0.2]'.
+
+    Options:
+      --limit N              The number of hits (default: 5).
+      --filter EXPRESSION    Considers only the rows that match, such as 'year >= 2020'.
+      --field NAME           Searches only this vector field.
+      --output FIELD,...     The fields to print (default: all but vectors).
+    """;
+  }
+
+  @Override
+  public List<String> parameters() {
+    return List.of("COLLECTION", "QUERY");
+  }
+
+  @Override
+  public List<String> options() {
+    return List.of("limit=", "filter=", "field=", "output=");
+  }
+
+  @Override
+  public boolean run(Invocation invocation) {
+    String limitText = invocation.option("limit", "5");
+    int limit = limitText.matches("\\d{1,5}") ? Integer.parseInt(limitText) : 0;
+    if (limit < 1 || limit > MAX_LIMIT) {
+      throw new UsageError("--limit needs a number from 1 to " + MAX_LIMIT);
+    }
+    RemoteCollection collection = invocation.collection(invocation.argument(0));
+    JsonNode described = collection.client().rest("collections/describe", collection.request());
+    List<JsonNode> fields = described.path("fields").valueStream().toList();
+    List<ObjectNode> searches = searches(invocation, fields);
+    ObjectNode request = collection.request().put("limit", limit).put("consistencyLevel", "Strong");
+    List<String> outputs = outputs(invocation, described);
+    outputs.forEach(request.putArray("outputFields")::add);
+    if (searches.size() == 1) {
+      request.setAll(searches.getFirst());
+    } else {
+      searches.forEach(search -> search.put("limit", Math.max(limit, MIN_CANDIDATES)));
+      request.putArray("search").addAll(searches);
+      request.putObject("rerank").put("strategy", "rrf");
+    }
+    JsonNode hits =
+        collection
+            .client()
+            .rest(searches.size() == 1 ? "entities/search" : "entities/hybrid_search", request);
+    ArrayNode json = JsonNodeFactory.instance.arrayNode();
+    hits.forEach(hit -> json.add(simplify(hit, fields)));
+    invocation
+        .terminal()
+        .result(json, json.isEmpty() ? "No row matches." : format(json, textField(described)));
+    return true;
+  }
+
+  private static boolean isVector(JsonNode field) {
+    return field.path("type").asString().endsWith("Vector");
+  }
+
+  private static List<ObjectNode> searches(Invocation invocation, List<JsonNode> fields) {
+    String chosen = invocation.option("field");
+    List<JsonNode> vectors = fields.stream().filter(SearchCommand::isVector).toList();
+    List<String> names = vectors.stream().map(field -> field.path("name").asString()).toList();
+    List<JsonNode> candidates =
+        chosen == null
+            ? vectors
+            : vectors.stream()
+                .filter(field -> field.path("name").asString().equals(chosen))
+                .toList();
+    if (candidates.isEmpty()) {
+      throw new CommandException("choose one of the vector fields " + names + " with --field");
+    }
+    List<JsonNode> byText =
+        candidates.stream().filter(field -> field.path("isFunctionOutput").asBoolean()).toList();
+    String query = invocation.argument(1);
+    JsonNode data =
+        byText.isEmpty() ? parseVector(query) : JsonNodeFactory.instance.stringNode(query);
+    if (byText.isEmpty() && candidates.size() > 1) {
+      throw new CommandException("choose one of the vector fields " + names + " with --field");
+    }
+    List<ObjectNode> searches = new ArrayList<>();
+    for (JsonNode field : byText.isEmpty() ? candidates : byText) {
+      ObjectNode search =
+          JsonNodeFactory.instance
+              .objectNode()
+              .put("filter", invocation.option("filter", ""))
+              .set("annsField", field.path("name"));
+      search.putArray("data").add(data);
+      searches.add(search);
+    }
+    return searches;
+  }
+
+  private static JsonNode parseVector(String query) {
+    try {
+      return ExactJson.DOUBLE.read(
+          query.startsWith("[") || query.startsWith("{") ? query : "[" + query + "]");
+    } catch (JacksonException e) {
+      throw new CommandException(
+          "the collection has no function that embeds text, so the query must be a vector such as '[0.1, 0.2]'; to search by text, import with --embed",
+          e);
+    }
+  }
+
+  private static List<String> outputs(Invocation invocation, JsonNode described) {
+    String chosen = invocation.option("output");
+    if (chosen != null) {
+      return Stream.of(chosen.split(",")).map(String::strip).toList();
+    }
+    return Stream.concat(
+            described
+                .path("fields")
+                .valueStream()
+                .filter(field -> !isVector(field))
+                .map(field -> field.path("name").asString()),
+            described.path("enableDynamicField").asBoolean()
+                ? Stream.of(CollectionSchema.DYNAMIC_FIELD)
+                : Stream.empty())
+        .toList();
+  }
+
+  /// Returns `{"score": ..., "fields": {...}}`, with plain arrays and JSON values in schema order.
+  private static ObjectNode simplify(JsonNode hit, List<JsonNode> fields) {
+    ObjectNode json = JsonNodeFactory.instance.objectNode().set("score", hit.path("distance"));
+    ObjectNode values = json.putObject("fields");
+    for (JsonNode field : fields) {
+      String name = field.path("name").asString();
+      JsonNode value = hit.get(name);
+      if (value != null && !name.equals("distance")) {
+        values.set(
+            name,
+            value.isNull()
+                ? value
+                : switch (field.path("type").asString()) {
+                  case "JSON" -> ExactJson.VERBATIM.read(value.stringValue());
+                  case "Array" -> value.findPath("data");
+                  default -> value;
+                });
+      }
+    }
+    hit.properties().stream()
+        .filter(member -> !member.getKey().equals("distance"))
+        .forEach(member -> values.putIfAbsent(member.getKey(), member.getValue()));
+    return json;
+  }
+
+  private static String textField(JsonNode described) {
+    return described.path("functions").path(0).path("inputFieldNames").path(0).asString("");
+  }
+
+  /// Formats a table. The searched text is its last column, where it has the most room.
+  private static String format(ArrayNode hits, String textField) {
+    Set<String> names = new LinkedHashSet<>();
+    hits.forEach(hit -> names.addAll(hit.path("fields").propertyNames()));
+    if (names.remove(textField)) {
+      names.add(textField);
+    }
+    List<List<String>> rows = new ArrayList<>();
+    for (JsonNode hit : hits) {
+      List<String> row =
+          new ArrayList<>(
+              List.of(String.format(Locale.ROOT, "%.4f", hit.path("score").asDouble())));
+      for (String name : names) {
+        JsonNode value = hit.path("fields").path(name);
+        row.add(value.isContainer() ? value.toString() : value.isNull() ? "" : value.asString(""));
+      }
+      rows.add(row);
+    }
+    return Terminal.table(Stream.concat(Stream.of("score"), names.stream()).toList(), rows);
+  }
+}

@@ -1,0 +1,250 @@
+package io.elanus.cli.client;
+
+import com.google.protobuf.Message;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.common.ingest.ExactJson;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// A blocking client of one server, over gRPC and REST. It repeats a request that was rejected
+/// because of overload, and throws [CommandException] for every other failure.
+///
+/// Thread-safe.
+public final class ApiClient implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(50), Duration.ofSeconds(5));
+  private static final int MAX_RETRIES = 60;
+  private static final int MAX_RESPONSE_BYTES = 1 << 30;
+
+  private final Endpoint endpoint;
+  private @Nullable ManagedChannel channel;
+  private @Nullable HttpClient http;
+
+  /// Creates a client that connects on its first request.
+  public ApiClient(Endpoint endpoint) {
+    this.endpoint = endpoint;
+  }
+
+  public URI uri() {
+    return endpoint.uri();
+  }
+
+  /// Makes a gRPC call in `database` and returns its successful response.
+  public <R extends Message> R call(String database, Function<MilvusServiceBlockingStub, R> call) {
+    Metadata headers = new Metadata();
+    // Milvus takes the database from this header for some calls, and from the request for others.
+    headers.put(Metadata.Key.of("dbname", Metadata.ASCII_STRING_MARSHALLER), database);
+    if (!endpoint.token().isEmpty()) {
+      headers.put(
+          Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), encodedToken());
+    }
+    MilvusServiceBlockingStub stub =
+        MilvusServiceGrpc.newBlockingStub(channel())
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    return retrying(() -> {
+      try {
+        R response = call.apply(stub.withDeadlineAfter(TIMEOUT));
+        DbException error = WireStatus.toException(statusOf(response));
+        if (error != null) {
+          throw new CommandException(String.valueOf(error.getMessage()), error.code().number());
+        }
+        return response;
+      } catch (StatusRuntimeException e) {
+        throw translate(e);
+      }
+    });
+  }
+
+  private static Status statusOf(Message response) {
+    return response instanceof Status status
+        ? status
+        : (Status) response.getField(response.getDescriptorForType().findFieldByName("status"));
+  }
+
+  private CommandException translate(StatusRuntimeException error) {
+    String description = String.valueOf(error.getStatus().getDescription());
+    return switch (error.getStatus().getCode()) {
+      case UNAUTHENTICATED -> loginRequired();
+      case PERMISSION_DENIED ->
+          new CommandException(description, ErrorCode.PRIVILEGE_NOT_PERMITTED.number());
+      case UNIMPLEMENTED ->
+          new CommandException(uri() + ": " + description, ErrorCode.UNIMPLEMENTED.number());
+      case UNAVAILABLE -> unreachable(error);
+      default -> new CommandException(uri() + ": " + error.getMessage(), error);
+    };
+  }
+
+  private CommandException loginRequired() {
+    return new CommandException(
+        uri()
+            + (endpoint.token().isEmpty()
+                ? " requires a token, USER:PASSWORD; see --help"
+                : " rejected the token"),
+        ErrorCode.NEED_AUTHENTICATE.number());
+  }
+
+  private CommandException unreachable(Throwable error) {
+    String reason = "connection refused";
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      reason = Objects.requireNonNullElse(cause.getMessage(), reason);
+    }
+    return new CommandException("cannot reach " + uri() + ": " + reason, error);
+  }
+
+  /// Calls a route of the REST API, such as `collections/list`, and returns the response's `data`.
+  public JsonNode rest(String route, ObjectNode body) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(uri().resolve("/v2/vectordb/" + route))
+            .timeout(TIMEOUT)
+            .header("Request-Timeout", Long.toString(TIMEOUT.toSeconds()))
+            .header("Accept-Type-Allow-Int64", "true")
+            .POST(HttpRequest.BodyPublishers.ofString(body.toString()));
+    if (!endpoint.token().isEmpty()) {
+      request.header("Authorization", "Basic " + encodedToken());
+    }
+    return retrying(() -> {
+      JsonNode response = send(request.build());
+      int code = response.path("code").asInt(-1);
+      if (code != 0) {
+        throw code == ErrorCode.NEED_AUTHENTICATE.number()
+            ? loginRequired()
+            : new CommandException(response.path("message").asString(""), code);
+      }
+      return response.path("data");
+    });
+  }
+
+  private JsonNode send(HttpRequest request) {
+    try {
+      HttpResponse<String> response = http().send(request, HttpResponse.BodyHandlers.ofString());
+      if (!response.body().startsWith("{")) {
+        throw new CommandException(
+            "%s responded with HTTP status %d; is it the client port of Elanus?"
+                .formatted(request.uri(), response.statusCode()));
+      }
+      return ExactJson.DOUBLE.read(response.body());
+    } catch (IOException | JacksonException e) {
+      throw unreachable(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandException("interrupted", e);
+    }
+  }
+
+  private static <T> T retrying(Supplier<T> request) {
+    for (int retries = 0; ; retries++) {
+      try {
+        return request.get();
+      } catch (CommandException e) {
+        if (retries == MAX_RETRIES
+            || !(e.is(ErrorCode.RATE_LIMIT) || e.is(ErrorCode.TOO_MANY_REQUESTS))) {
+          throw e;
+        }
+        pause(BACKOFF.delay(retries));
+      }
+    }
+  }
+
+  /// Blocks between two polls.
+  public static void pause(Duration duration) {
+    try {
+      // A plain sleep: the build forbids Thread.sleep in production code.
+      new CountDownLatch(1).await(duration.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CommandException("interrupted", e);
+    }
+  }
+
+  private String encodedToken() {
+    return Base64.getEncoder().encodeToString(endpoint.token().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private synchronized ManagedChannel channel() {
+    if (channel == null) {
+      channel =
+          Grpc.newChannelBuilder("dns:///" + uri().getAuthority(), credentials())
+              .maxInboundMessageSize(MAX_RESPONSE_BYTES)
+              .disableRetry()
+              .build();
+    }
+    return channel;
+  }
+
+  private ChannelCredentials credentials() {
+    if (!endpoint.usesTls()) {
+      return InsecureChannelCredentials.create();
+    }
+    try {
+      TlsChannelCredentials.Builder tls =
+          TlsChannelCredentials.newBuilder().trustManager(endpoint.trustManagers());
+      return (endpoint.certificate() == null ? tls : tls.keyManager(endpoint.keyManagers()))
+          .build();
+    } catch (IOException | GeneralSecurityException e) {
+      throw new CommandException("cannot read the TLS files: " + e, e);
+    }
+  }
+
+  private synchronized HttpClient http() {
+    if (http == null) {
+      HttpClient.Builder builder =
+          HttpClient.newBuilder()
+              .version(HttpClient.Version.HTTP_1_1)
+              .connectTimeout(CONNECT_TIMEOUT);
+      try {
+        if (endpoint.usesTls()) {
+          SSLContext tls = SSLContext.getInstance("TLS");
+          tls.init(endpoint.keyManagers(), endpoint.trustManagers(), null);
+          builder.sslContext(tls);
+        }
+      } catch (IOException | GeneralSecurityException e) {
+        throw new CommandException("cannot read the TLS files: " + e, e);
+      }
+      http = builder.build();
+    }
+    return http;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (channel != null) {
+      channel.shutdownNow();
+    }
+    if (http != null) {
+      http.shutdownNow();
+    }
+  }
+}

@@ -1,0 +1,186 @@
+package io.elanus.cli.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.ExactJson;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.frontend.grpc.convert.SchemaConverter;
+import io.elanus.wire.proto.common.ConsistencyLevel;
+import io.elanus.wire.proto.common.KeyValuePair;
+import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.IndexDescription;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Everything that is needed to create a collection again, except for its rows and aliases. It
+/// keeps the server's own messages, so that no option is lost.
+///
+/// Immutable.
+///
+/// @param partitions the partitions that rows are assigned to; empty with a partition key
+public record CollectionDefinition(
+    DescribeCollectionResponse description,
+    List<IndexDescription> indexes,
+    List<String> partitions) {
+  /// The key of [#encode] in the metadata of an exported file.
+  public static final String METADATA_KEY = "elanus.collection";
+
+  /// The column of an exported file that holds the partition of each row.
+  public static final String PARTITION_COLUMN = "$partition";
+
+  public static final String DEFAULT_PARTITION = "_default";
+
+  /// Returns the definition of a new collection with an AUTOINDEX on each vector field.
+  public static CollectionDefinition of(CollectionSchema schema, String metric) {
+    List<IndexDescription> indexes = new ArrayList<>();
+    for (FieldSchema field : schema.vectorFields()) {
+      String type =
+          switch (field.type()) {
+            case SPARSE_FLOAT_VECTOR -> field.flags().functionOutput() ? "BM25" : "IP";
+            case BINARY_VECTOR -> "HAMMING";
+            default -> metric;
+          };
+      indexes.add(
+          IndexDescription.newBuilder()
+              .setFieldName(field.name())
+              .setIndexName(field.name())
+              .addAllParams(autoIndex(type))
+              .build());
+    }
+    return new CollectionDefinition(
+        DescribeCollectionResponse.newBuilder()
+            .setSchema(SchemaConverter.toProto(schema, ZoneOffset.UTC))
+            .setConsistencyLevel(ConsistencyLevel.Bounded)
+            .build(),
+        indexes,
+        List.of(DEFAULT_PARTITION));
+  }
+
+  /// Returns the parameters of an AUTOINDEX, with `metric` unless that is null.
+  static List<KeyValuePair> autoIndex(@Nullable String metric) {
+    return KeyValuePairs.toList(
+        metric == null
+            ? Map.of("index_type", "AUTOINDEX")
+            : new TreeMap<>(Map.of("index_type", "AUTOINDEX", "metric_type", metric)));
+  }
+
+  /// Returns the schema, with the dynamic field if it is enabled.
+  public CollectionSchema schema() {
+    var proto = description.getSchema().toBuilder().clearFields();
+    description.getSchema().getFieldsList().stream()
+        .filter(field -> !field.getIsDynamic())
+        .forEach(proto::addFields);
+    CollectionSchema declared =
+        SchemaConverter.readSchema(proto.build().toByteString(), proto.getName());
+    List<FieldSchema> fields = new ArrayList<>();
+    for (FieldSchema field : declared.fields()) {
+      boolean isOutput =
+          declared.functions().stream()
+              .anyMatch(function -> function.outputs().contains(field.name()));
+      fields.add(field.withFlags(field.flags().withFunctionOutput(isOutput)));
+    }
+    if (declared.dynamicFieldEnabled()) {
+      fields.add(
+          FieldSchema.of(0, CollectionSchema.DYNAMIC_FIELD, DataType.JSON)
+              .withFlags(FieldSchema.Flags.DYNAMIC));
+    }
+    // A new schema has no ids yet, but validation tells the fields apart by them.
+    return declared.withFields(
+        IntStream.range(0, fields.size())
+            .mapToObj(
+                i -> fields.get(i).withId(new FieldId(CollectionSchema.FIRST_USER_FIELD_ID + i)))
+            .toList());
+  }
+
+  /// Returns the names of the fields and structs that a query can return. The output of a BM25
+  /// function is not among them.
+  public List<String> storedFields() {
+    CollectionSchema schema = schema();
+    List<String> names = new ArrayList<>();
+    for (FieldSchema field : schema.fields()) {
+      FunctionSchema function = schema.functionOf(field);
+      if (schema.structOf(field) == null
+          && (function == null || function.type() != FunctionType.BM25)) {
+        names.add(field.name());
+      }
+    }
+    schema.structs().forEach(struct -> names.add(struct.name()));
+    return names;
+  }
+
+  public Map<String, String> properties() {
+    return KeyValuePairs.toMap(description.getPropertiesList());
+  }
+
+  /// Returns the sorted partitions to copy one after another. With a partition key, there is only
+  /// the empty name, which stands for all.
+  public List<String> scanUnits() {
+    return partitions.isEmpty() ? List.of("") : partitions.stream().sorted().toList();
+  }
+
+  /// Returns whether rows expire.
+  public boolean hasTimeToLive() {
+    return properties().keySet().stream().anyMatch(key -> key.contains("ttl"));
+  }
+
+  /// Returns the properties that let a copy keep generated keys and computed vectors.
+  public Map<String, String> copyProperties() {
+    Map<String, String> needed = new TreeMap<>();
+    if (schema().primaryKey().isAutoId()) {
+      needed.put(PropertyKeys.ALLOW_INSERT_AUTO_ID, "true");
+    }
+    if (schema().functions().stream().anyMatch(function -> function.type() != FunctionType.BM25)) {
+      needed.put(RowAssembler.ALLOW_FUNCTION_OUTPUTS, "true");
+    }
+    return needed;
+  }
+
+  /// Returns JSON with the messages in Base64.
+  public String encode() {
+    ObjectNode json = JsonNodeFactory.instance.objectNode().put("description", base64(description));
+    ArrayNode encoded = json.putArray("indexes");
+    indexes.forEach(index -> encoded.add(base64(index)));
+    partitions.forEach(json.putArray("partitions")::add);
+    return json.toString();
+  }
+
+  private static String base64(Message message) {
+    return Base64.getEncoder().encodeToString(message.toByteArray());
+  }
+
+  /// Reverses [#encode], or throws [CommandException].
+  public static CollectionDefinition decode(String text) {
+    try {
+      JsonNode json = ExactJson.DOUBLE.read(text);
+      List<IndexDescription> indexes = new ArrayList<>();
+      for (JsonNode index : json.required("indexes")) {
+        indexes.add(IndexDescription.parseFrom(index.binaryValue()));
+      }
+      return new CollectionDefinition(
+          DescribeCollectionResponse.parseFrom(json.required("description").binaryValue()),
+          indexes,
+          json.required("partitions").valueStream().map(JsonNode::stringValue).toList());
+    } catch (InvalidProtocolBufferException | JacksonException e) {
+      throw new CommandException("the file's metadata " + METADATA_KEY + " is corrupt", e);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package io.elanus.cli.client;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Rows that a query returned, as `columns`, among them the primary `keys`.
+///
+/// Immutable.
+public record Page(List<NamedColumn> columns, Column keys) {
+  public int rows() {
+    return keys.rows();
+  }
+
+  /// Returns the key of a row as a literal of the filter language.
+  public String key(int row) {
+    if (keys.type() == DataType.INT64) {
+      return Long.toString(keys.longAt(row));
+    }
+    StringBuilder literal = new StringBuilder("\"");
+    for (char c : keys.stringAt(row).toCharArray()) {
+      switch (c) {
+        case '"', '\\' -> literal.append('\\').append(c);
+        case '\n' -> literal.append("\\n");
+        case '\r' -> literal.append("\\r");
+        default -> literal.append(c);
+      }
+    }
+    return literal.append('"').toString();
+  }
+
+  /// Returns the largest key, in the server's order, as [#key] does. The page must not be empty.
+  public String lastKey() {
+    Comparator<Integer> order =
+        keys.type() == DataType.INT64
+            ? Comparator.comparingLong(keys::longAt)
+            : Comparator.comparing(keys::bytesAt, Arrays::compareUnsigned);
+    return key(IntStream.range(0, rows()).boxed().max(order).orElseThrow());
+  }
+}

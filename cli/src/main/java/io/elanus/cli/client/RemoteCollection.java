@@ -1,0 +1,314 @@
+package io.elanus.cli.client;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.cli.terminal.Progress;
+import io.elanus.cli.terminal.Terminal;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.frontend.grpc.convert.FieldDataCodec;
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.proto.common.ConsistencyLevel;
+import io.elanus.wire.proto.common.KeyValuePair;
+import io.elanus.wire.proto.common.LoadState;
+import io.elanus.wire.proto.milvus.AlterCollectionRequest;
+import io.elanus.wire.proto.milvus.CreateCollectionRequest;
+import io.elanus.wire.proto.milvus.CreateIndexRequest;
+import io.elanus.wire.proto.milvus.CreatePartitionRequest;
+import io.elanus.wire.proto.milvus.DeleteRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.DescribeIndexRequest;
+import io.elanus.wire.proto.milvus.GetLoadStateRequest;
+import io.elanus.wire.proto.milvus.IndexDescription;
+import io.elanus.wire.proto.milvus.InsertRequest;
+import io.elanus.wire.proto.milvus.LoadCollectionRequest;
+import io.elanus.wire.proto.milvus.QueryRequest;
+import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
+import io.elanus.wire.proto.milvus.UpsertRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// The collection `name` in `database` on a server. Methods block and throw [CommandException].
+/// Those that use REST need an Elanus server; the others also work with Milvus 2.3 and later.
+///
+/// Thread-safe.
+public record RemoteCollection(ApiClient client, String database, String name) {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  /// Returns a REST request that names the collection.
+  public ObjectNode request() {
+    return JsonNodeFactory.instance
+        .objectNode()
+        .put("dbName", database)
+        .put("collectionName", name);
+  }
+
+  public RemoteCollection sibling(String otherName) {
+    return new RemoteCollection(client, database, otherName);
+  }
+
+  public boolean exists() {
+    return client.rest("collections/has", request()).path("has").asBoolean();
+  }
+
+  public CollectionDefinition describe() {
+    DescribeCollectionResponse description =
+        client.call(
+            database,
+            stub ->
+                stub.describeCollection(
+                    DescribeCollectionRequest.newBuilder()
+                        .setDbName(database)
+                        .setCollectionName(name)
+                        .build()));
+    boolean hasPartitionKey =
+        description.getSchema().getFieldsList().stream()
+            .anyMatch(field -> field.getIsPartitionKey());
+    return new CollectionDefinition(
+        description, indexes(), hasPartitionKey ? List.of() : partitions());
+  }
+
+  public List<String> partitions() {
+    return List.copyOf(
+        client
+            .call(
+                database,
+                stub ->
+                    stub.showPartitions(
+                        ShowPartitionsRequest.newBuilder()
+                            .setDbName(database)
+                            .setCollectionName(name)
+                            .build()))
+            .getPartitionNamesList());
+  }
+
+  private List<IndexDescription> indexes() {
+    try {
+      return client
+          .call(
+              database,
+              stub ->
+                  stub.describeIndex(
+                      DescribeIndexRequest.newBuilder()
+                          .setDbName(database)
+                          .setCollectionName(name)
+                          .build()))
+          .getIndexDescriptionsList();
+    } catch (CommandException e) {
+      if (e.is(ErrorCode.INDEX_NOT_FOUND)) {
+        return List.of();
+      }
+      throw e;
+    }
+  }
+
+  /// Creates the collection without its partitions and indexes.
+  ///
+  /// @param extraProperties are set in addition to those of `definition`
+  public void create(CollectionDefinition definition, Map<String, String> extraProperties) {
+    DescribeCollectionResponse described = definition.description();
+    var schema =
+        described.getSchema().toBuilder()
+            .setName(name)
+            .clearDbName()
+            .clearVersion()
+            .clearProperties()
+            .clearFields();
+    described.getSchema().getFieldsList().stream()
+        .filter(field -> !field.getIsDynamic())
+        .forEach(schema::addFields);
+    Map<String, String> properties = new TreeMap<>(definition.properties());
+    properties.putAll(extraProperties);
+    CreateCollectionRequest request =
+        CreateCollectionRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setSchema(schema.build().toByteString())
+            .setShardsNum(described.getShardsNum())
+            .setConsistencyLevel(described.getConsistencyLevel())
+            .setNumPartitions(definition.partitions().isEmpty() ? described.getNumPartitions() : 0)
+            .addAllProperties(KeyValuePairs.toList(properties))
+            .build();
+    client.call(database, stub -> stub.createCollection(request));
+  }
+
+  /// Creates the partitions and indexes of `definition` that are missing. An index that the server
+  /// rejects is replaced by an AUTOINDEX, which is reported to `notes`.
+  public void createParts(CollectionDefinition definition, Consumer<String> notes) {
+    Set<String> partitions = Set.copyOf(partitions());
+    for (String partition : definition.partitions()) {
+      if (!partitions.contains(partition)) {
+        client.call(
+            database,
+            stub ->
+                stub.createPartition(
+                    CreatePartitionRequest.newBuilder()
+                        .setDbName(database)
+                        .setCollectionName(name)
+                        .setPartitionName(partition)
+                        .build()));
+      }
+    }
+    List<String> existing = indexes().stream().map(IndexDescription::getIndexName).toList();
+    for (IndexDescription index : definition.indexes()) {
+      if (existing.contains(index.getIndexName())) {
+        continue;
+      }
+      try {
+        createIndex(index, index.getParamsList());
+      } catch (CommandException e) {
+        if (!e.is(ErrorCode.PARAMETER_INVALID) && !e.is(ErrorCode.INDEX_NOT_SUPPORTED)) {
+          throw e;
+        }
+        createIndex(
+            index,
+            CollectionDefinition.autoIndex(
+                KeyValuePairs.toMap(index.getParamsList()).get("metric_type")));
+        notes.accept(
+            "the index on %s is an AUTOINDEX, because its own parameters were rejected: %s"
+                .formatted(index.getFieldName(), e.getMessage()));
+      }
+    }
+  }
+
+  private void createIndex(IndexDescription index, List<KeyValuePair> params) {
+    CreateIndexRequest request =
+        CreateIndexRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setFieldName(index.getFieldName())
+            // The default name of an index on a struct's member is not valid as an explicit one.
+            .setIndexName(
+                index.getIndexName().equals(index.getFieldName()) ? "" : index.getIndexName())
+            .addAllExtraParams(params)
+            .build();
+    client.call(database, stub -> stub.createIndex(request));
+  }
+
+  public void setProperties(Map<String, String> properties) {
+    alter(AlterCollectionRequest.newBuilder().addAllProperties(KeyValuePairs.toList(properties)));
+  }
+
+  /// Gives the properties `keys` their values in `definition`, and removes those that have none.
+  public void resetProperties(Set<String> keys, CollectionDefinition definition) {
+    Map<String, String> original = new TreeMap<>(definition.properties());
+    original.keySet().retainAll(keys);
+    if (!original.isEmpty()) {
+      setProperties(original);
+    }
+    List<String> added = keys.stream().filter(key -> !original.containsKey(key)).toList();
+    if (!added.isEmpty()) {
+      alter(AlterCollectionRequest.newBuilder().addAllDeleteKeys(added));
+    }
+  }
+
+  private void alter(AlterCollectionRequest.Builder request) {
+    client.call(
+        database,
+        stub -> stub.alterCollection(request.setDbName(database).setCollectionName(name).build()));
+  }
+
+  /// Returns whether every partition can be read.
+  public boolean isLoaded() {
+    GetLoadStateRequest request =
+        GetLoadStateRequest.newBuilder().setDbName(database).setCollectionName(name).build();
+    return client.call(database, stub -> stub.getLoadState(request)).getState()
+        == LoadState.LoadStateLoaded;
+  }
+
+  /// Loads the collection and waits for that.
+  public void load(Terminal terminal) {
+    client.call(
+        database,
+        stub ->
+            stub.loadCollection(
+                LoadCollectionRequest.newBuilder()
+                    .setDbName(database)
+                    .setCollectionName(name)
+                    .build()));
+    try (Progress progress = new Progress(terminal, "loading", "percent")) {
+      while (!isLoaded()) {
+        JsonNode state = client.rest("collections/get_load_state", request());
+        if (state.path("loadState").asString("").equals("LoadStateNotLoad")) {
+          throw new CommandException(this + " was released while it was loading");
+        }
+        progress.update(state.path("loadProgress").asLong(0), 100);
+        ApiClient.pause(POLL_INTERVAL);
+      }
+    }
+  }
+
+  /// Returns the exact number of rows of a loaded collection that match `filter`, which may be
+  /// empty.
+  public long count(String filter) {
+    QueryRequest request = query(filter).addOutputFields("count(*)").build();
+    return client
+        .call(database, stub -> stub.query(request))
+        .getFieldsData(0)
+        .getScalars()
+        .getLongData()
+        .getData(0);
+  }
+
+  QueryRequest.Builder query(String filter) {
+    return QueryRequest.newBuilder()
+        .setDbName(database)
+        .setCollectionName(name)
+        .setExpr(filter)
+        .setConsistencyLevel(ConsistencyLevel.Strong);
+  }
+
+  /// Inserts rows into `partition`, or where the server puts them if that is empty.
+  public void insert(String partition, List<NamedColumn> columns, int rows) {
+    InsertRequest request =
+        InsertRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setPartitionName(partition)
+            .setNumRows(rows)
+            .addAllFieldsData(FieldDataCodec.write(columns))
+            .build();
+    client.call(database, stub -> stub.insert(request));
+  }
+
+  /// Like [#insert], but replaces the rows that have the same keys.
+  public void upsert(String partition, List<NamedColumn> columns, int rows) {
+    UpsertRequest request =
+        UpsertRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setPartitionName(partition)
+            .setNumRows(rows)
+            .addAllFieldsData(FieldDataCodec.write(columns))
+            .build();
+    client.call(database, stub -> stub.upsert(request));
+  }
+
+  public void delete(String partition, String filter) {
+    DeleteRequest request =
+        DeleteRequest.newBuilder()
+            .setDbName(database)
+            .setCollectionName(name)
+            .setPartitionName(partition)
+            .setExpr(filter)
+            .setConsistencyLevel(ConsistencyLevel.Strong)
+            .build();
+    client.call(database, stub -> stub.delete(request));
+  }
+
+  public void drop() {
+    client.rest("collections/drop", request());
+  }
+
+  @Override
+  public String toString() {
+    return database.equals(DatabaseMeta.DEFAULT_NAME) ? name : database + "." + name;
+  }
+}

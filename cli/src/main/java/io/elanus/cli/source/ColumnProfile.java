@@ -1,0 +1,172 @@
+package io.elanus.cli.source;
+
+import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.ExactJson;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/// What a sample reveals about the values of one column.
+///
+/// Not thread-safe.
+final class ColumnProfile {
+  /// The kinds of values, from which the type of a field is derived.
+  enum Kind {
+    BOOLEAN,
+    INTEGER,
+    REAL,
+    STRING,
+    EMPTY_LIST,
+    INTEGER_LIST,
+    REAL_LIST,
+    STRING_LIST,
+    BOOLEAN_LIST,
+    /// An object, or a list of mixed or nested values.
+    DOCUMENT
+  }
+
+  /// Leading zeros and plus signs mark a string, such as a postal code or a phone number.
+  private static final Pattern INTEGER = Pattern.compile("-?(0|[1-9][0-9]*)");
+
+  private static final Pattern REAL =
+      Pattern.compile("-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])([eE][-+]?[0-9]{1,2})?");
+  private static final Set<Kind> NUMBER_LISTS =
+      EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
+
+  private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
+  private final Map<Kind, String> firstLocations = new EnumMap<>(Kind.class);
+  private final Map<Integer, Integer> listLengths = new TreeMap<>();
+  private final Set<String> distinctKeys = new HashSet<>();
+  private boolean isText;
+  private int values;
+
+  void add(JsonNode raw, Row row, boolean mayBeKey) {
+    isText |= row.isText();
+    if (raw.isNull()) {
+      return;
+    }
+    values++;
+    JsonNode value = row.isText() ? parse(raw.stringValue()) : raw;
+    Kind kind = kindOf(value);
+    if (counts.merge(kind, 1, Integer::sum) == 1) {
+      firstLocations.put(kind, row.location());
+    }
+    if (value.isArray()) {
+      listLengths.merge(value.size(), 1, Integer::sum);
+    }
+    if (mayBeKey) {
+      distinctKeys.add(raw.toString());
+    }
+  }
+
+  /// Returns the value that a CSV cell stands for, which is a string unless it looks like another.
+  static JsonNode parse(String text) {
+    JsonNodeFactory nodes = JsonNodeFactory.instance;
+    try {
+      if (text.startsWith("[") || text.startsWith("{")) {
+        return ExactJson.DOUBLE.read(text);
+      } else if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {
+        return nodes.booleanNode(Boolean.parseBoolean(text));
+      } else if (INTEGER.matcher(text).matches()) {
+        return nodes.numberNode(Long.parseLong(text));
+      }
+      return REAL.matcher(text).matches()
+          ? nodes.numberNode(Double.parseDouble(text))
+          : nodes.stringNode(text);
+    } catch (JacksonException | NumberFormatException e) {
+      return nodes.stringNode(text);
+    }
+  }
+
+  private static Kind kindOf(JsonNode value) {
+    if (!value.isArray()) {
+      return value.isBoolean()
+          ? Kind.BOOLEAN
+          : value.isIntegralNumber()
+              ? (value.canConvertToLong() ? Kind.INTEGER : Kind.DOCUMENT)
+              : value.isNumber()
+                  ? Kind.REAL
+                  : value.isObject() || value.isNull() ? Kind.DOCUMENT : Kind.STRING;
+    }
+    Set<Kind> elements = EnumSet.noneOf(Kind.class);
+    value.forEach(element -> elements.add(kindOf(element)));
+    if (elements.isEmpty()) {
+      return Kind.EMPTY_LIST;
+    } else if (EnumSet.of(Kind.INTEGER, Kind.REAL).containsAll(elements)) {
+      return elements.contains(Kind.REAL) ? Kind.REAL_LIST : Kind.INTEGER_LIST;
+    }
+    return elements.equals(Set.of(Kind.STRING))
+        ? Kind.STRING_LIST
+        : elements.equals(Set.of(Kind.BOOLEAN)) ? Kind.BOOLEAN_LIST : Kind.DOCUMENT;
+  }
+
+  private boolean hasOnly(Kind... kinds) {
+    return values > 0 && Set.of(kinds).containsAll(counts.keySet());
+  }
+
+  /// Returns whether each of `rows` rows has another integer or string.
+  boolean isUnique(int rows) {
+    return distinctKeys.size() == rows && (type() == DataType.INT64 || type() == DataType.VARCHAR);
+  }
+
+  /// Returns whether most values are lists of numbers. The others are then invalid rows.
+  boolean hasNumberLists() {
+    return dimension() >= 2
+        && 2 * NUMBER_LISTS.stream().mapToInt(kind -> counts.getOrDefault(kind, 0)).sum() > values;
+  }
+
+  /// Returns whether nearly all values are lists of the same number of fractions.
+  boolean looksLikeVectors() {
+    return hasNumberLists()
+        && counts.containsKey(Kind.REAL_LIST)
+        && listLengths.getOrDefault(dimension(), 0) >= 0.9 * values;
+  }
+
+  /// Returns the most frequent length of the lists.
+  int dimension() {
+    return listLengths.entrySet().stream()
+        .max(Map.Entry.comparingByValue())
+        .map(Map.Entry::getKey)
+        .orElse(0);
+  }
+
+  /// Returns the narrowest type of a scalar field that holds all values.
+  DataType type() {
+    if (hasOnly(Kind.BOOLEAN)) {
+      return DataType.BOOL;
+    } else if (hasOnly(Kind.INTEGER, Kind.REAL)) {
+      return counts.containsKey(Kind.REAL) ? DataType.DOUBLE : DataType.INT64;
+    } else if (elementType() != null) {
+      return DataType.ARRAY;
+    }
+    boolean isString =
+        isText ? values == 0 || counts.containsKey(Kind.STRING) : hasOnly(Kind.STRING);
+    return isString ? DataType.VARCHAR : DataType.JSON;
+  }
+
+  /// Returns the type of the elements if all values are lists of one, and otherwise null.
+  @Nullable DataType elementType() {
+    if (hasOnly(Kind.EMPTY_LIST)) {
+      return null;
+    } else if (hasOnly(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST)) {
+      return counts.containsKey(Kind.REAL_LIST) ? DataType.DOUBLE : DataType.INT64;
+    }
+    return hasOnly(Kind.STRING_LIST, Kind.EMPTY_LIST)
+        ? DataType.VARCHAR
+        : hasOnly(Kind.BOOLEAN_LIST, Kind.EMPTY_LIST) ? DataType.BOOL : null;
+  }
+
+  /// Returns where the first string is, if a few strings keep the column from being numeric.
+  @Nullable String strayString() {
+    int numbers = counts.getOrDefault(Kind.INTEGER, 0) + counts.getOrDefault(Kind.REAL, 0);
+    return 2 * numbers > values ? firstLocations.get(Kind.STRING) : null;
+  }
+}
