@@ -1,0 +1,9 @@
+import pytest
+
+from harness import standalone
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with standalone(tmp_path_factory.mktemp("server")) as started:
+        yield started

@@ -1,0 +1,104 @@
+"""Tests `elanus import`, `search` and `collections` as a user runs them. Requires pyarrow and numpy."""
+import contextlib
+import json
+import os
+import pty
+import signal
+import subprocess
+
+import numpy
+import pyarrow
+import pyarrow.parquet
+import pytest
+
+from harness import running, wait_for
+
+
+def types(result):
+    return {field["name"]: field["type"] for field in result["fields"]}
+
+
+def test_csv_types_are_inferred(server, tmp_path):
+    file = tmp_path / "shop.csv"
+    file.write_text('\ufeffid;Product Name;price;zip;sold;tags;meta;vector\n'
+                    '1;"two\nlines";12;01234;true;"[""a""]";"{""k"": 1}";[1, 0]\n\n2;pen;9.5;99999;False;[];;[0, 1]\n')
+    result = server.json("import", file, "--collection", "shop")
+    assert types(result) == {"id": "Int64", "Product_Name": "VarChar", "price": "Double", "zip": "VarChar", "sold": "Bool",
+                             "tags": "Array<VarChar>", "meta": "JSON", "vector": "FloatVector(2)"}
+    assert [hit["fields"] for hit in server.json("search", "shop", "[0, 1]", "--filter", "price > 10")] == [
+        {"id": 1, "Product_Name": "two\nlines", "price": 12, "zip": "01234", "sold": True, "tags": ["a"], "meta": {"k": 1}}]
+    assert server.run("collections").stdout.splitlines()[1].split() == ["shop", "2", "loaded", "vector", "(2)"]
+    assert "must be a vector" in server.run("search", "shop", "a pen", status=1).stderr
+
+
+def test_parquet_and_append(server, tmp_path):
+    table = pyarrow.table({"id": ["a", "b"], "embedding": [[1.0, 0.0], [0.0, 1.0]], "n": [1, None], "s": [{"x": 1}, {"x": 2}]})
+    pyarrow.parquet.write_table(table, tmp_path / "a.parquet")
+    assert types(server.json("import", tmp_path / "a.parquet", "--collection", "parts")) == {
+        "id": "VarChar", "embedding": "FloatVector(2)", "n": "Int64", "s": "JSON"}
+    more = tmp_path / "more.jsonl"
+    more.write_text('{"id": "b", "embedding": [1, 1], "n": 7, "extra": true}\n{"id": "c", "embedding": [1]}\n')
+    assert "exists already" in server.run("import", more, "--collection", "parts", status=1).stderr
+    assert "more.jsonl, line 2" in server.run("import", more, "--collection", "parts", "--append", status=1).stderr
+    assert [row["n"] for row in server.rows("parts")] == [1, None]
+    more.write_text(more.read_text().replace("[1]", "[2, 1]"))
+    server.run("import", more, "--collection", "parts", "--append")
+    assert [(row["id"], row["n"], row.get("extra")) for row in server.rows("parts")] == [("a", 1, None), ("b", 7, True), ("c", None, None)]
+
+
+def test_documents_are_searched_by_keywords_without_a_model(server, tmp_path):
+    (tmp_path / "birds.markdown").write_text("# Kites\n\nThey hover.\n\n# Owls\n\nThey hunt at night. \x1b[2J\n")
+    server.run("import", tmp_path, "--collection", "notes", "--model", "none")
+    output = server.run("search", "notes", "night").stdout
+    assert "birds.markdown" in output and "Owls" in output and "hover" not in output and "\x1b" not in output
+
+
+GOOD_ROWS = 25_000  # More than the sample and than a batch, so rows have been written before the bad one.
+
+
+@pytest.mark.parametrize("name, last, reason", [
+    ("a.csv", b'25000,"[1,2,3]",1', "dimension 2"),
+    ("a.csv", b'25000,"[1,2]",many', "field n"),
+    ("a.csv", b'7,"[1,2]",1', "same primary key 7"),
+    ("a.jsonl", b'{"id": 25000, "vector": [1e39, 0], "n": 1}', "infinity"),
+])
+def test_bad_row_is_located_and_nothing_is_imported(server, tmp_path, name, last, reason):
+    is_csv = name.endswith(".csv")
+    lines = ["id,vector,n"] * is_csv + [f'{i},"[1,{i}]",{i}' if is_csv else json.dumps({"id": i, "vector": [1, i], "n": i}) for i in range(GOOD_ROWS)]
+    (tmp_path / name).write_bytes("\n".join(lines).encode() + b"\n" + last + b"\n")
+    error = server.run("import", tmp_path / name, "--collection", "bad", status=1).stderr.splitlines()[-1]
+    assert f"{name}, line {len(lines) + 1}: " in error and reason in error
+    assert not [each for each in server.rest("collections/list") if each.startswith("bad")]
+
+
+def test_two_gigabytes_need_a_small_heap_and_a_killed_import_leaves_no_collection(server, tmp_path):
+    file, rng, rows = tmp_path / "large.jsonl", numpy.random.default_rng(0), 0
+    vectors = [json.dumps(rng.random(64).round(6).tolist()) for _ in range(1009)]
+    with file.open("w") as out:
+        while out.tell() < float(os.environ.get("IMPORT_GB", 2)) * 2 ** 30:
+            out.writelines(f'{{"id": {key}, "vector": {vectors[key % 1009]}, "text": "{key} {"text " * 3000}"}}\n' for key in range(rows, rows + 1000))
+            rows += 1000
+
+    def staged():
+        return [name for name in server.rest("collections/list") if name.startswith("large")]
+
+    for number in signal.SIGTERM, signal.SIGKILL:
+        with running(server.command("import", file, "--collection", "large"), tmp_path / "log") as process:
+            wait_for("progress", lambda: "ETA" in (tmp_path / "log").read_text() or process.poll() is not None)
+            process.send_signal(number)
+            process.wait()
+        assert len(staged()) == (number == signal.SIGKILL) and "large" not in staged(), (tmp_path / "log").read_text()
+
+    terminal, device = pty.openpty()
+    process = subprocess.Popen(server.command("import", file, "--collection", "large"), stdin=device, stdout=device, stderr=device,
+                               env=server.environment | {"JAVA_OPTS": "-Xmx256m"})
+    os.close(device)
+    output = b""
+    with contextlib.suppress(OSError), open(terminal, "rb", buffering=0) as screen:  # Linux reports the end as an error.
+        while chunk := screen.read(4096):
+            output += chunk
+    file.unlink()
+    assert process.wait() == 0, output
+    assert b"importing [#" in output and b"rows/s  ETA" in output
+    assert staged() == ["large"]
+    assert server.rows("large", ["count(*)"]) == [{"count(*)": rows}]

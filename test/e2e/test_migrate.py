@@ -1,0 +1,86 @@
+"""Migrates from a real Milvus. Requires pymilvus, numpy, and $MILVUS_SERVER: `milvus-server` of the PyPI package milvus."""
+import json
+import os
+
+import numpy
+import pytest
+from pymilvus import Collection, CollectionSchema, DataType, FieldSchema, MilvusClient, connections, db, utility
+
+from harness import free_port, running, wait_for
+
+ROWS, DIMENSION = 100_000, 128
+ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "é", "\uffff", "😀"]
+
+
+@pytest.fixture(scope="module")
+def milvus(tmp_path_factory):
+    directory, port = tmp_path_factory.mktemp("milvus"), free_port()
+    with running([os.environ["MILVUS_SERVER"], "--data", directory / "data", "--proxy-port", port], directory / "log") as process:
+        def connect():
+            assert process.poll() is None, (directory / "log").read_text()
+            try:
+                connections.connect(uri=f"http://127.0.0.1:{port}", timeout=2)
+                return utility.list_collections() == []
+            except Exception:
+                return False
+
+        wait_for("Milvus to start", connect)
+        yield f"http://127.0.0.1:{port}"
+
+
+def create(name, fields, index, **options):
+    collection = Collection(name, CollectionSchema(fields, enable_dynamic_field=True), **options)
+    collection.create_index("vector", index)
+    return collection
+
+
+def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, tmp_path):
+    vectors, expected = numpy.random.default_rng(0).random((ROWS, DIMENSION), "float32"), {}
+    docs = create("docs", [FieldSchema("id", DataType.INT64, is_primary=True, auto_id=True), FieldSchema("vector", DataType.FLOAT_VECTOR, dim=DIMENSION),
+                           FieldSchema("title", DataType.VARCHAR, max_length=50), FieldSchema("meta", DataType.JSON), FieldSchema("small", DataType.INT8),
+                           FieldSchema("tags", DataType.ARRAY, element_type=DataType.INT32, max_capacity=3)],
+                  {"index_type": "IVF_FLAT", "metric_type": "L2", "params": {"nlist": 16}}, shards_num=2)
+    docs.create_partition("recent")
+    for first in range(0, ROWS, 10_000):
+        rows = [{"vector": vectors[i], "title": f"doc {i}", "meta": {"i": i}, "small": i % 100, "tags": [i, -i], "extra": i / 8}
+                for i in range(first, first + 10_000)]
+        partition = "recent" if first >= 70_000 else "_default"
+        expected |= {key: (partition, row) for key, row in zip(docs.insert(rows, partition).primary_keys, rows)}
+    docs.load()
+    utility.create_alias("docs", "current")
+    db.create_database("tenants")
+    db.using_database("tenants")
+    keyed = create("keyed", [FieldSchema("id", DataType.VARCHAR, is_primary=True, max_length=20), FieldSchema("vector", DataType.BINARY_VECTOR, dim=8),
+                             FieldSchema("tenant", DataType.INT64, is_partition_key=True)],
+                   {"index_type": "BIN_FLAT", "metric_type": "HAMMING", "params": {}}, num_partitions=4)
+    keyed.insert([{"id": key, "vector": bytes([i]), "tenant": i} for i, key in enumerate(ODD_KEYS)])
+    keyed.load()
+
+    def checkpoint():
+        if "docs" not in server.rest("collections/list"):
+            return 0
+        properties = server.rest("collections/describe", collectionName="docs")["properties"]
+        return next(json.loads(each["value"])["rows"] for each in properties if each["key"] == "elanus.migration")
+
+    with running(server.command("migrate", "--from", milvus), tmp_path / "log") as process:
+        wait_for("half of the rows", lambda: checkpoint() >= 0.4 * ROWS or process.poll() is not None)
+    assert 0 < checkpoint() < ROWS, (tmp_path / "log").read_text()
+
+    resumed = server.run("migrate", "--from", milvus, "--json")
+
+    assert "resuming docs" in resumed.stderr
+    assert [(result["collection"], result["rows"], result["verified"]) for result in json.loads(resumed.stdout)] == [
+        ("docs", ROWS, True), ("keyed", len(ODD_KEYS), True)]
+    assert server.rows("current", ["count(*)"]) == [{"count(*)": ROWS}]
+    assert server.rest("indexes/describe", collectionName="docs", indexName="vector")[0]["indexType"] == "IVF_FLAT"
+    client = MilvusClient(server.uri)
+    for partition in "_default", "recent":
+        iterator = client.query_iterator("docs", batch_size=5000, output_fields=["*"], partition_names=[partition])
+        while page := iterator.next():
+            for row in map(dict, page):
+                place, original = expected.pop(row.pop("id"))
+                assert place == partition and numpy.array_equal(row.pop("vector"), original.pop("vector")) and row == original
+    assert not expected
+    assert {row["id"]: row["tenant"] for row in server.rest("entities/query", dbName="tenants", collectionName="keyed")} == {
+        key: i for i, key in enumerate(ODD_KEYS)}
+    assert "verified earlier" in server.run("migrate", "--from", milvus).stderr

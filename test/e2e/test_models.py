@@ -1,0 +1,58 @@
+"""Installs models from a hub that misbehaves. test_release.py installs a real one."""
+import http.server
+import threading
+
+import pytest
+
+from harness import standalone
+
+
+class Hub(http.server.BaseHTTPRequestHandler):
+    requests = []
+
+    def do_GET(self):
+        self.requests.append((self.headers["Host"].split(":")[0], self.path))
+        model = self.path.split("/")[2]
+        status, headers = {
+            "elsewhere": (302, {"Location": f"http://localhost:{self.server.server_port}/a/secret"}),
+            "loop": (302, {"Location": self.path}),
+            "huge": (200, {"Content-Length": 3 << 30}),
+            "truncated": (200, {"Content-Length": 100}),
+        }.get(model, (401, {}))
+        self.send_response(status)
+        for name, value in headers.items():
+            self.send_header(name, value)
+        self.end_headers()
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hub) as hub:
+        threading.Thread(target=hub.serve_forever, daemon=True).start()
+        with standalone(tmp_path_factory.mktemp("server"), f"elanus.model.hub=http://127.0.0.1:{hub.server_port}", token="root:Milvus") as started:
+            yield started
+        hub.shutdown()
+
+
+def failed_import(server, directory, model, **variables):
+    (directory / "a.txt").write_text("text")
+    return server.run("import", directory, "--collection", "notes", "--embed", "text", "--model", model, status=1, **variables).stderr
+
+
+@pytest.mark.parametrize("model, message", [
+    ("a/absent", "no public model"), ("a/elsewhere", "hubRedirectDomains"), ("a/loop", "too many redirects"), ("a/huge", "limit of 2 GB"),
+    ("a/truncated", "cannot download"), ("../objects", "NAME or OWNER/NAME"), ("/etc", "NAME or OWNER/NAME")])
+def test_a_failed_installation_leaves_nothing(server, tmp_path, model, message):
+    assert message in failed_import(server, tmp_path, model)
+    assert server.rest("collections/list") == []
+    assert [path for path in server.data.glob("models/**/*") if path.is_file()] == []
+    assert all(host == "127.0.0.1" for host, _ in Hub.requests)
+
+
+def test_installation_requires_admin(server, tmp_path):
+    server.rest("users/create", userName="ann", password="secret")
+    server.rest("roles/create", roleName="writer")
+    server.rest("roles/grant_privilege_v2", roleName="writer", privilege="DatabaseAdmin", dbName="default", collectionName="*")
+    server.rest("users/grant_role", userName="ann", roleName="writer")
+    assert "admin" in failed_import(server, tmp_path, "a/forbidden", ELANUS_TOKEN="ann:secret").lower()
+    assert not any("forbidden" in path for _, path in Hub.requests)
