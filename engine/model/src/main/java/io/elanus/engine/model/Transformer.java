@@ -35,11 +35,6 @@ final class Transformer implements AutoCloseable {
 
   private static final Set<String> INPUTS = Set.of("input_ids", "attention_mask", "token_type_ids");
 
-  static {
-    // Disables the telemetry that DJL sends when it runs on AWS.
-    System.setProperty("OPT_OUT_TRACKING", "true");
-  }
-
   private final String name;
   private final ModelDirectory files;
   private final OrtEnvironment environment;
@@ -91,12 +86,13 @@ final class Transformer implements AutoCloseable {
 
   private static HuggingFaceTokenizer tokenizer(String name, ModelDirectory files) {
     try {
-      return HuggingFaceTokenizer.builder()
-          .optTokenizerPath(files.tokenizer())
-          .optTruncation(true)
-          .optMaxLength(files.maxTokens())
-          .optPadding(false)
-          .build();
+      HuggingFaceTokenizer.Builder builder =
+          HuggingFaceTokenizer.builder()
+              .optTokenizerPath(files.tokenizer())
+              .optTruncation(true)
+              .optMaxLength(files.maxTokens())
+              .optPadding(false);
+      return DjlTelemetry.disabledDuring(builder::build);
     } catch (IOException | RuntimeException e) { // The native code throws plain RuntimeExceptions.
       throw DbException.invalid(
               "tokenizer of model [" + name + "] can't be loaded: " + e.getMessage())

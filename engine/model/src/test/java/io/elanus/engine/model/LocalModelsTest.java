@@ -202,7 +202,9 @@ class LocalModelsTest {
       assertThat(bytes.contains("data.microsoft.com")).isFalse();
     }
     embed("embedder", List.of("a"));
-    assertThat(Utils.getEnvOrSystemProperty("OPT_OUT_TRACKING")).isEqualTo("true");
+    assertThat(DjlTelemetry.disabledDuring(() -> Utils.getEnvOrSystemProperty("OPT_OUT_TRACKING")))
+        .isEqualTo("true");
+    assertThat(System.getProperty("OPT_OUT_TRACKING")).isNull();
   }
 
   @Test

@@ -14,19 +14,7 @@ import java.util.stream.Stream;
 final class KernelProvider {
   private KernelProvider() {}
 
-  /// The Vector API reads this property once, on initialization; 0 disables its bounds checks.
-  private static final String BOUNDS_CHECKS = "jdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK";
-
-  private static final boolean USES_SIMD = usesSimd();
-
-  private static boolean usesSimd() {
-    // The kernels use one segment that spans the address space, so the checks cannot fail. They
-    // would double the cost of a distance (14 instead of 7 ns for 100 cached dimensions).
-    if (System.getProperty(BOUNDS_CHECKS) == null) {
-      System.setProperty(BOUNDS_CHECKS, "0");
-    }
-    return hasVectorApi() && Simd.isUseful();
-  }
+  private static final boolean USES_SIMD = hasVectorApi() && Simd.isUseful();
 
   /// Looks for a class instead of the module, because the launcher may provide the API on the boot
   /// class path.
