@@ -25,6 +25,21 @@
     </plugins>
   </build>
   <profiles>
+    <!-- The native code of the build machine is added to that of Linux, where its result may be deployed. -->
+    <profile>
+      <id>macos</id>
+      <activation><os><family>mac</family></os></activation>
+      <dependencies>
+        <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version><classifier>osx</classifier><scope>runtime</scope></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>windows</id>
+      <activation><os><family>windows</family></os></activation>
+      <dependencies>
+        <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version><classifier>win64</classifier><scope>runtime</scope></dependency>
+      </dependencies>
+    </profile>
     <profile>
       <!-- Inactive in the launcher's build, which neither builds nor downloads test support. -->
       <id>test-support</id>

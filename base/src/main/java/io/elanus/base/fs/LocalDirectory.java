@@ -60,7 +60,16 @@ public final class LocalDirectory implements FileDirectory {
     }
   }
 
-  private static void force(Path directory) throws IOException {
+  /// Makes the entries of `directory` durable. Does nothing on Windows, where Java cannot open a
+  /// directory.
+  public static void force(Path directory) throws IOException {
+    force(directory, System.getProperty("os.name"));
+  }
+
+  static void force(Path directory, String osName) throws IOException {
+    if (osName.startsWith("Windows")) {
+      return;
+    }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }

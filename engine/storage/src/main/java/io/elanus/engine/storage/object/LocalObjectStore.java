@@ -2,6 +2,7 @@ package io.elanus.engine.storage.object;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.LocalDirectory;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -57,7 +58,7 @@ public final class LocalObjectStore implements ObjectStore {
 
   /// Opens the store in `root`, creating the directory if necessary. Throws IO_FAILED on failure.
   public LocalObjectStore(Path root) {
-    this(root, LocalObjectStore::syncDirectory);
+    this(root, LocalDirectory::force);
   }
 
   LocalObjectStore(Path root, DirectorySync sync) {
@@ -267,12 +268,6 @@ public final class LocalObjectStore implements ObjectStore {
     }
     if (parent != null) {
       sync.force(parent);
-    }
-  }
-
-  private static void syncDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 
