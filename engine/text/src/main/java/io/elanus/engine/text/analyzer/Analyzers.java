@@ -89,12 +89,14 @@ public final class Analyzers {
               Objects.requireNonNull(StemmerFilter.of("english")),
               TokenFilters.stopFilter(StopWords.english()),
               stopWords(params, context));
-      case "chinese" ->
-          analyzer(
-              new JiebaTokenizer(
-                  JiebaTokenizer.Dictionaries.STANDARD, /* searchMode= */ true, /* useHmm= */ true),
-              TokenFilter.filtering(TermOps::hasHanOrAlphanumeric),
-              stopWords(params, context));
+      case "chinese" -> {
+        LanguageData.require("the chinese analyzer");
+        yield analyzer(
+            new JiebaTokenizer(
+                JiebaTokenizer.Dictionaries.STANDARD, /* searchMode= */ true, /* useHmm= */ true),
+            TokenFilter.filtering(TermOps::hasHanOrAlphanumeric),
+            stopWords(params, context));
+      }
       default -> throw DbException.invalid("unknown build-in analyzer type: " + type);
     };
   }

@@ -39,6 +39,7 @@ final class LinderaParams {
         filters.add(filter(object));
       }
     }
+    LanguageData.require("the lindera tokenizer");
     return new MorphTokenizer(language, filters);
   }
 

@@ -40,7 +40,7 @@ final class TokenFilters {
       case "cnalphanumonly" -> TokenFilter.filtering(TermOps::hasHanOrAlphanumeric);
       case "cncharonly" -> TokenFilter.filtering(TermOps::hasHan);
       case "removepunct" -> TokenFilter.filtering(TermOps::hasNoPunctuation);
-      case "pinyin" -> new PinyinFilter(PinyinFilter.Options.DEFAULT);
+      case "pinyin" -> pinyin(AnalyzerParams.empty());
       default -> throw DbException.invalid("build analyzer failed, filter not found :" + name);
     };
   }
@@ -134,6 +134,7 @@ final class TokenFilters {
   }
 
   private static TokenFilter pinyin(AnalyzerParams params) {
+    LanguageData.require("the pinyin filter");
     PinyinFilter.Options defaults = PinyinFilter.Options.DEFAULT;
     return new PinyinFilter(
         new PinyinFilter.Options(

@@ -49,7 +49,10 @@ final class Tokenizers {
       case "standard" -> CharTokenizer.STANDARD;
       case "whitespace" -> CharTokenizer.WHITESPACE;
       case "jieba" -> jieba(params == null ? AnalyzerParams.empty() : params, context);
-      case "icu" -> new IcuTokenizer();
+      case "icu" -> {
+        LanguageData.require("the icu tokenizer");
+        yield new IcuTokenizer();
+      }
       case "lindera" -> LinderaParams.tokenizer(requireParams(params, "lindera"));
       case "char_group" -> charGroup(requireParams(params, "char group"));
       case "language_identifier" -> language(requireParams(params, "lang ident"), context);
@@ -70,6 +73,7 @@ final class Tokenizers {
   }
 
   private static Tokenizer jieba(AnalyzerParams params, AnalyzerBuildContext context) {
+    LanguageData.require("the jieba tokenizer");
     boolean standard = false;
     List<String> words = new ArrayList<>();
     List<String> configured =
@@ -131,6 +135,7 @@ final class Tokenizers {
   }
 
   private static Tokenizer language(AnalyzerParams params, AnalyzerBuildContext context) {
+    LanguageData.require("the language_identifier tokenizer");
     AnalyzerParams configured = params.object("analyzers", "analyzers must be set");
     Map<String, Tokenizer> analyzers = new TreeMap<>();
     for (String name : configured.values().keySet()) {
