@@ -45,6 +45,10 @@
     <module>server</module>
     <module>cli</module>
     <module>dist</module>
+    <module>embedded</module>
+    <module>embedded/core</module>
+    <module>embedded/languages</module>
+    <module>embedded/spring-boot</module>
     <module>test/sim</module>
     <module>test/it</module>
     <module>test/bench</module>

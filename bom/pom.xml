@@ -9,8 +9,8 @@
   <packaging>pom</packaging>
   <name>Elanus BOM</name>
   <description>
-    Versions of the Elanus modules and of the libraries that they share with the Milvus Java SDK. Applications that use
-    both import this BOM to override the older protobuf and gRPC versions of the SDK.
+    Versions of the Elanus modules and of the libraries that they share with the Milvus Java SDK. Only applications
+    that depend on the unshaded elanus-server need this BOM; elanus-embedded does not.
   </description>
   <licenses>
     <license><name>Apache-2.0</name></license>
@@ -46,6 +46,9 @@
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-query</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-data</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-proxy</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.elanus</groupId><artifactId>elanus-embedded</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.elanus</groupId><artifactId>elanus-languages</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.elanus</groupId><artifactId>elanus-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-frontend</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-cli</artifactId><version>${project.version}</version></dependency>

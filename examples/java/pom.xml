@@ -13,23 +13,11 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
-  <dependencyManagement>
-    <dependencies>
-      <!-- Import this BOM before any other that manages protobuf or gRPC: the first import wins. -->
-      <dependency>
-        <groupId>io.elanus</groupId>
-        <artifactId>elanus-bom</artifactId>
-        <version>0.1.0-SNAPSHOT</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
-
   <dependencies>
     <dependency>
       <groupId>io.elanus</groupId>
-      <artifactId>elanus-server</artifactId>
+      <artifactId>elanus-embedded</artifactId>
+      <version>0.1.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>io.milvus</groupId>

@@ -1,40 +1,45 @@
 #!/usr/bin/env bash
-# Builds and runs the Java example as an external project with an empty local Maven repository. It must work with its
-# dependencies in either order. Without the BOM it must fail with a message that explains the fix.
-# Arguments are passed to the Elanus build: -Dmaven.main.skip -Dprotoc.skip reuses classes that are already compiled.
+# Builds and runs external projects that embed Elanus, with an empty local Maven repository: the Java example, the tests
+# in application/, and the Spring AI example on Spring Boot 3.5 and 4.
+# Arguments are passed to the Elanus build: -Dmaven.main.skip -Dprotoc.skip reuses what is already packaged.
+# OUTSIDE_REPOSITORY names a Maven repository to use instead, which saves the downloads of repeated runs.
 set -euo pipefail
 home=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-outside() { mvn -B -q -Dmaven.repo.local="$work/m2" "$@"; }
+for jdk in "${ELANUS_JAVA_HOME:-}" "${JAVA_HOME:-}" /usr/lib/jvm/* ''; do
+  if grep -qsE '^JAVA_VERSION="25[."]' "$jdk/release"; then break; fi
+done
+export JAVA_HOME=${jdk:?no JDK 25 found}
+
 fail() { echo "outside: $1" >&2; cat "$work/out.txt" >&2; exit 1; }
-example() { outside -f "$work/examples/java" compile exec:exec >"$work/out.txt" 2>&1; }
-has_expected_hits() { grep -q helicopter "$work/out.txt" && grep -q claustrophobia "$work/out.txt"; }
+outside() { mvn -B -q -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "$@" >"$work/out.txt" 2>&1; }
+printed() { grep -q "$1" "$work/out.txt"; }
+notes() { (cd "$app" && "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -jar target/notes-1.jar "$@") >"$work/out.txt" 2>&1; }
+export MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC} -XX:TieredStopAtLevel=1"
 
-(cd "$home" && outside -T1 -Dfast -Dmaven.test.skip "$@" -pl server -am install)
-cp -r "$home/examples" "$work/examples"
-pom=$work/examples/java/pom.xml
+if [[ $* == *-Dmaven.main.skip* ]]; then set -- "$@" -Dshade.skip -Dmaven.jar.forceCreation=false; fi
+(cd "$home" && outside -T1 -Dfast -Dmaven.test.skip "$@" -pl embedded/languages,embedded/spring-boot -am install) ||
+  fail "the build failed"
+cp -r "$home/examples" "$home/test/outside/application" "$work"
 
-example && has_expected_hits || fail "the example failed"
+outside -f "$work/examples/java" compile exec:exec && printed helicopter && printed claustrophobia ||
+  fail "the Java example failed"
 
-python3 - "$pom" <<'PY'
-import re, sys
-text = open(sys.argv[1]).read()
-head, body = text.split("</dependencyManagement>")
-server, sdk = re.findall(r"    <dependency>.*?</dependency>\n", body, re.S)[:2]
-body = body.replace(server + sdk, sdk + server)
-open(sys.argv[1], "w").write(head + "</dependencyManagement>" + body)
-PY
-example && has_expected_hits || fail "the example failed with the SDK declared before Elanus"
+MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models outside -f "$work/application" test ||
+  fail "the tests of the shaded artifacts failed"
 
-python3 - "$pom" <<'PY'
-import re, sys
-text = open(sys.argv[1]).read()
-text = re.sub(r"<dependencyManagement>.*?</dependencyManagement>", "", text, flags=re.S)
-text = text.replace("<artifactId>elanus-server</artifactId>", "<artifactId>elanus-server</artifactId><version>0.1.0-SNAPSHOT</version>")
-open(sys.argv[1], "w").write(text)
-PY
-if example; then fail "an older protobuf was accepted"; fi
-grep -q "import io.elanus:elanus-bom" "$work/out.txt" || fail "the error for an older protobuf does not mention the BOM"
-echo "outside: the example works in both dependency orders; an older protobuf is rejected"
+for boot in 3.5.16 4.2.0; do
+  app=$work/spring-$boot
+  cp -r "$work/examples/spring-ai" "$app"
+  sed -i "/<parent>/,/<\/parent>/s|<version>.*</version>|<version>$boot</version>|" "$app/pom.xml"
+  outside -f "$app" -Dmaven.test.skip package || fail "the Spring AI example does not build on Spring Boot $boot"
+  notes && printed "(v$boot)" && printed "Best match: the sea is deep" && [ -d "$app/elanus-data" ] ||
+    fail "the Spring AI example failed on Spring Boot $boot"
+done
+! notes --elanus.settings.elanus.memory.budgetMb=much && printed "elanus.memory.budgetMb" ||
+  fail "the starter did not pass a setting to the server"
+! notes --elanus.enabled=false && printed "required a bean of type 'io.elanus.server.embedded.Elanus'" ||
+  fail "the starter could not be disabled"
+echo "outside: Elanus works with the Java SDK, LangChain4j, and Spring AI on Spring Boot 3.5 and 4 (${SECONDS} s)"

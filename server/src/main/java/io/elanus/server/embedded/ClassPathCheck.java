@@ -22,8 +22,7 @@ final class ClassPathCheck {
       throw new StartupException(
           "protobuf or gRPC on the class path is older than Elanus needs ("
               + e
-              + "); import io.elanus:elanus-bom in dependencyManagement, before any other that"
-              + " manages them",
+              + "); depend on io.elanus:elanus-embedded instead of elanus-server",
           e);
     }
   }

@@ -20,9 +20,8 @@ import java.util.TreeMap;
 /// }
 /// ```
 ///
-/// An application that also uses the Milvus Java SDK must import `io.elanus:elanus-bom` in
-/// `dependencyManagement`. Otherwise the SDK's older protobuf and gRPC versions take precedence and
-/// startup fails.
+/// Applications depend on `io.elanus:elanus-embedded`, which contains relocated copies of gRPC,
+/// Netty and protobuf. Starting a server changes no system property or other setting of the JVM.
 ///
 /// Several servers can run in one JVM, each in memory or with its own directory. No JVM flags are
 /// required, but `--add-modules jdk.incubator.vector` enables the SIMD kernels.

@@ -1,0 +1,22 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.elanus</groupId>
+    <artifactId>elanus</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>elanus-spring-boot-starter</artifactId>
+  <name>Elanus Spring Boot starter</name>
+  <description>Starts an embedded Elanus server with a Spring Boot application.</description>
+  <dependencies>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-embedded</artifactId></dependency>
+    <!-- For builds that stop before the package phase, in which elanus-embedded has no classes yet. -->
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><scope>provided</scope></dependency>
+    <!-- The oldest supported version. -->
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>3.5.16</version><scope>provided</scope></dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,8 @@
+/// Spring Boot auto-configuration of an embedded server.
+///
+/// [ElanusAutoConfiguration] starts the server that [ElanusProperties] describes. See
+/// docs/guides/embedding-in-java.md.
+@NullMarked
+package io.elanus.spring;
+
+import org.jspecify.annotations.NullMarked;
