@@ -12,7 +12,7 @@
   <artifactId>elanus-embedded-parent</artifactId>
   <packaging>pom</packaging>
   <name>Elanus embedded parent</name>
-  <description>The relocations that the shaded artifacts share. See decision 0017.</description>
+  <description>The relocations that the shaded artifacts share. See decision 0018.</description>
   <properties>
     <!-- Otherwise a second build would shade the result of the first. -->
     <maven.jar.forceCreation>true</maven.jar.forceCreation>
