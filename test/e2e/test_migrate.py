@@ -8,6 +8,8 @@ from pymilvus import Collection, CollectionSchema, DataType, FieldSchema, Milvus
 
 from harness import free_port, running, wait_for
 
+# Milvus 2.3 predates most of MilvusClient.
+pytestmark = pytest.mark.filterwarnings("ignore:.*ORM-style")
 ROWS, DIMENSION = 100_000, 128
 ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "é", "\uffff", "😀"]
 

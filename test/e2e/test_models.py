@@ -54,5 +54,5 @@ def test_installation_requires_admin(server, tmp_path):
     server.rest("roles/create", roleName="writer")
     server.rest("roles/grant_privilege_v2", roleName="writer", privilege="DatabaseAdmin", dbName="default", collectionName="*")
     server.rest("users/grant_role", userName="ann", roleName="writer")
-    assert "admin" in failed_import(server, tmp_path, "a/forbidden", ELANUS_TOKEN="ann:secret").lower()
+    assert "permission deny to ann" in failed_import(server, tmp_path, "a/forbidden", ELANUS_TOKEN="ann:secret")
     assert not any("forbidden" in path for _, path in Hub.requests)

@@ -208,7 +208,7 @@ final class ImportCommand implements Command {
     ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
     JsonNode status = client.rest("models/describe", request);
     if (status.path("state").asString().equals("NotInstalled")) {
-      terminal.note("installing the model " + name + " on the server");
+      terminal.note("installing the model " + name + " on the server, which requires an admin");
       status = client.rest("models/install", request);
     }
     try (Progress progress = new Progress(terminal, "downloading", "MB")) {
