@@ -37,10 +37,19 @@ cp -Rp dist/target/elanus/lib deploy/monitoring LICENSE CHANGELOG.md "$stage"
 rm "$stage/lib/.complete"
 
 say "third-party notices"
-maven -T1 -pl dist -am -Dmaven.main.skip -Dprotoc.skip -Dmaven.resources.skip compile \
+# The multithreaded builder of Maven 3.8 hangs on an aggregating goal.
+maven -T1 -b singlethreaded -pl dist -am -Dmaven.main.skip -Dprotoc.skip -Dmaven.resources.skip compile \
   org.codehaus.mojo:license-maven-plugin:2.7.1:aggregate-add-third-party -Dlicense.force -Dlicense.failOnMissing \
   -Dlicense.excludedGroups='^io\.elanus$' -Dlicense.excludedScopes=test,provided,system -Dlicense.outputDirectory="$out"
-cat dist/NOTICE "$out/THIRD-PARTY.txt" >"$stage/NOTICE"
+# The list covers every module, and so has versions that lost the dependency mediation.
+{
+  cat dist/NOTICE
+  echo
+  while read -r line; do
+    [[ $line =~ \([^:\ ]+:([^:\ ]+):([^:\ ]+)\ -\  ]] || continue
+    if [ -n "$(find "$stage/lib" -name "${BASH_REMATCH[1]}-${BASH_REMATCH[2]}*.jar")" ]; then echo "$line"; fi
+  done <"$out/THIRD-PARTY.txt"
+} >"$stage/NOTICE"
 rm "$out/THIRD-PARTY.txt"
 
 say "Java runtime"

@@ -26,7 +26,7 @@ def home(tmp_path_factory):
 def test_every_library_has_a_notice(home):
     notice = (home / "NOTICE").read_text()
     # A jar is named ARTIFACT-VERSION[-CLASSIFIER].jar, and a notice ends with (GROUP:ARTIFACT:VERSION - URL).
-    listed = tuple("-".join(line.rsplit(" - ", 1)[0].split(":")[-2:]) for line in notice.splitlines() if line.startswith("     ("))
+    listed = tuple("-".join(line.rsplit(" - ", 1)[0].split(":")[-2:]) for line in notice.splitlines() if line.startswith("("))
     assert [jar.name for jar in home.glob("lib/**/*.jar") if not jar.name.startswith(("elanus-", *listed))] == []
     assert "Unknown license" not in notice
 
@@ -36,12 +36,9 @@ def test_import_and_search_without_a_jdk(home, tmp_path):
     path.mkdir()
     for tool in TOOLS:
         (path / tool).symlink_to(shutil.which(tool))
-    # With AOTMode=on, the JVM exits if it cannot use the cache.
-    environment = {"PATH": str(path), "HOME": str(tmp_path), "JAVA_OPTS": "-XX:AOTMode=on"}
-    with standalone(tmp_path, launcher=str(home / "bin/elanus"), environment=environment) as server:
-        del server.environment["JAVA_OPTS"]
-        programs = {os.path.realpath(program) for program in Path("/proc").glob(f"{server.pid}/exe")}
-        assert programs == {str((home / "runtime/bin/java").resolve())}
+    with standalone(tmp_path, launcher=str(home / "bin/elanus"), environment={"PATH": str(path), "HOME": str(tmp_path)}) as server:
+        assert Path(f"/proc/{server.pid}/exe").samefile(home / "runtime/bin/java")
+        assert "elanus.aot" in Path(f"/proc/{server.pid}/maps").read_text(), "the JVM rejected the AOT cache"
 
         texts = tmp_path / "texts"
         texts.mkdir()
@@ -51,4 +48,4 @@ def test_import_and_search_without_a_jdk(home, tmp_path):
         server.run("import", texts, "--collection", "notes", "--embed", "text")
         # The first query has no word in common with its passage, so only the model can find it.
         for query, passage in ("raptor hunting rodents", "black-winged kite"), ("patent litigation", "institute patent litigation"):
-            assert passage in " ".join(server.json("search", "notes", query)[0]["text"].split())
+            assert passage in " ".join(server.json("search", "notes", query)[0]["fields"]["text"].split())
