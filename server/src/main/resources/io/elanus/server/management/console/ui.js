@@ -159,7 +159,7 @@ export function Chart({labels, data, format}) {
         {...axis, space: 80, size: 30, values: (_, ticks) => ticks.map(seconds => timeOfDay(seconds * 1000).slice(0, 8))},
         {...axis, size: 64, values: (_, ticks) => ticks.map(format)},
       ],
-      series: [{}, ...labels.map((label, i) => ({label, stroke: COLORS[i], width: 2, points: {show: false}}))],
+      series: [{}, ...labels.map((label, i) => ({label, stroke: COLORS[i], width: 2}))],
     }, data, element.current);
     const observer = new ResizeObserver(() => requestAnimationFrame(() => element.current && plot.current.setSize(size())));
     observer.observe(element.current);

@@ -72,7 +72,11 @@ function Results({db, collection, search: {mode, query, attempt, ...options}}) {
       <${Card} title="Hits">
         <${Table} rows=${hits} empty="No row matches." columns=${[
           ['Score', hit => Number(hit.distance).toPrecision(4), 'number'],
-          ...rowColumns(collection, hits, field => field.name !== 'distance'),
+          ['Row', hit => html`
+            <dl class="fields">
+              ${rowColumns(collection, [hit], field => field.name !== 'distance').map(([name, value]) => html`
+                <div><dt>${name}</dt><dd>${value(hit)}</dd></div>`)}
+            </dl>`],
         ]} />
       <//>
       <${Card} title="Execution"><${Waterfall} root=${explain} /><//>
