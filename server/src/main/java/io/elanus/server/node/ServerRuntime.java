@@ -336,12 +336,7 @@ final class ServerRuntime implements AutoCloseable {
     HttpHandler handler =
         browserGuard(
                 management,
-                new Console(
-                    authenticator,
-                    consoleData(),
-                    BuildVersion.PRODUCT,
-                    blocking,
-                    pages))
+                new Console(authenticator, consoleData(), BuildVersion.PRODUCT, blocking, pages))
             .acceptingOwnOrigin();
     try {
       HttpPort http =

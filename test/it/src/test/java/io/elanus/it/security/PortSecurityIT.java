@@ -178,9 +178,18 @@ class PortSecurityIT {
 
   @Test
   void exposedConsoleServesNoRowsOfALoopbackClientPort() throws Exception {
-    Map<String, String> settings = Map.of("proxy.port", "0", "common.http.managementPort", "0", "elanus.management.bind", "0.0.0.0");
+    Map<String, String> settings =
+        Map.of(
+            "proxy.port",
+            "0",
+            "common.http.managementPort",
+            "0",
+            "elanus.management.bind",
+            "0.0.0.0");
     try (StandaloneNode exposed = StandaloneNode.startInMemory(Settings.of(settings))) {
-      HttpRequest.Builder list = request(exposed.managementPort(), "/api/v1/_console/rest/collections/list", "").POST(HttpRequest.BodyPublishers.ofString("{}"));
+      HttpRequest.Builder list =
+          request(exposed.managementPort(), "/api/v1/_console/rest/collections/list", "")
+              .POST(HttpRequest.BodyPublishers.ofString("{}"));
       assertThat(send(list).body()).contains("less protected than the client port");
     }
   }
