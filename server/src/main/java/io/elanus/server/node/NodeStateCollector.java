@@ -165,7 +165,17 @@ final class NodeStateCollector implements ManagementHandler.Sources {
         .inspect(
             new CallContext(Deadline.after(clock, TIMEOUT), "console"),
             new NodeService.Inspect(view))
-        .thenApply(NodeService.Inspection::json);
+        .handle((inspection, failure) -> {
+          if (failure == null) {
+            return inspection.json();
+          }
+          DbException error = WireStatus.classify(failure);
+          throw error.code() == ErrorCode.DEADLINE_EXCEEDED
+              ? DbException.withMessageSuffix(
+                      ErrorCode.SERVICE_NOT_READY, "no coordinator responds")
+                  .causedBy(error)
+              : error;
+        });
   }
 
   @Override

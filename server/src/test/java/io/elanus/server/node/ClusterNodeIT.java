@@ -526,6 +526,8 @@ class ClusterNodeIT {
             "datanode");
     assertThat(probe(proxy, "/healthz").statusCode()).isEqualTo(200);
 
+    assertThat(probe(proxy, "/api/v1/_console/views/channels").body()).contains("shardCount");
+
     ok("entities/insert", rows(10, 20, 0));
     Objects.requireNonNull(standby).close();
     activeCoordinator().close();
@@ -533,9 +535,9 @@ class ClusterNodeIT {
     assertThat(probe(proxy, "/api/v1/_cluster/nodes").body())
         .contains("querynode", proxy.internalAddress())
         .doesNotContain("\"leader\":true");
-    assertThat(probe(proxy, "/").body())
-        .contains("shown by the active coordinator")
-        .doesNotContain("Collections (0)");
+    assertThat(probe(proxy, "/api/v1/_console/views/channels").body())
+        .contains("coordinator")
+        .doesNotContain("shardCount");
 
     JsonNode rows =
         ok(
@@ -674,7 +676,8 @@ class ClusterNodeIT {
             ClusterNode.start(
                 List.of(Role.DATA_NODE), secured, traces, "memory", _ -> new SharedStorage(wal)));
     HttpRequest.Builder page =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + node.managementPort()));
+        HttpRequest.newBuilder(
+            URI.create("http://127.0.0.1:" + node.managementPort() + "/api/v1/_cluster/info"));
     for (String password : List.of("wrong", "Milvus")) {
       HttpRequest request = page.setHeader("Authorization", "Bearer root:" + password).build();
       assertThat(client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode())
