@@ -75,7 +75,7 @@ class ManagementIT {
         .contains("elanus_wal_sync_time_tick_interval_seconds_count")
         .contains("milvus_querynode_sq_wait_tsafe_latency_bucket")
         .contains("elanus_proxy_timestamp_batch_size_count")
-        .contains("milvus_streamingcoord_broadcaster_task{state=\"pending\"}")
+        .contains("milvus_streamingcoord_broadcaster_task_total{node_id=\"1\",state=\"pending\"}")
         .contains("elanus_broadcaster_ack_callback_retry_total")
         .contains("jvm_memory_used_bytes")
         .contains("jvm_threads_live_threads")

@@ -35,7 +35,7 @@ class TracingIT {
 
   @Test
   void tracesRequestsAndLogsSlowReadWaits() throws Exception {
-    ListAppender<ILoggingEvent> slowLog = captureLog("io.elanus.role.proxy.node.ProxyMetrics");
+    ListAppender<ILoggingEvent> slowLog = captureLog("io.elanus.role.proxy.node.SlowQueryLog");
     RecordedTraces traces = new RecordedTraces();
     try (StandaloneNode node = StandaloneNode.startInMemory(SETTINGS, traces);
         SdkCalls.CloseableClient client = SdkCalls.open("http://127.0.0.1:" + node.port())) {

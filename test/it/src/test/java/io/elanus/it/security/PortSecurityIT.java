@@ -78,7 +78,6 @@ class PortSecurityIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "/log/level",
         "/api/v1/_cluster/slow_query",
         "/api/v1/_cluster/info",
         "/api/v1/_cluster/broadcasts",
@@ -132,6 +131,13 @@ class PortSecurityIT {
     assertThat(console("entities/query", "").body()).contains("\"code\":1800");
     assertThat(console("entities/query", "nobody:secret").body()).contains("permission deny");
     assertThat(console("entities/query", ROOT).body()).contains("\"code\":0");
+  }
+
+  @Test
+  void logLevelRequiresGlobalAccess() throws Exception {
+    assertThat(page("/log/level", "").statusCode()).isEqualTo(401);
+    assertThat(page("/log/level", "nobody:secret").statusCode()).isEqualTo(403);
+    assertThat(page("/log/level", ROOT).body()).contains("the application that embeds the server");
   }
 
   @Test
