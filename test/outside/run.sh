@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 for jdk in "${ELANUS_JAVA_HOME:-}" "${JAVA_HOME:-}" /usr/lib/jvm/* ''; do
   if grep -qsE '^JAVA_VERSION="25[."]' "$jdk/release"; then break; fi
 done
-export JAVA_HOME=${jdk:?no JDK 25 found}
+export JAVA_HOME=${jdk:?no JDK 25 found} PATH=$jdk/bin:$PATH
 
 fail() { echo "outside: $1" >&2; cat "$work/out.txt" >&2; exit 1; }
 outside() { mvn -B -q -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "$@" >"$work/out.txt" 2>&1; }
