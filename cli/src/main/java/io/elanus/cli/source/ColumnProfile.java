@@ -14,7 +14,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/// What a sample reveals about the values of one column.
+/// Statistics of the sampled values of one column.
 ///
 /// Not thread-safe.
 final class ColumnProfile {

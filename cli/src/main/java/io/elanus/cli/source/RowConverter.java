@@ -32,7 +32,7 @@ public final class RowConverter {
   private static final Set<String> KEYWORDS =
       Set.of("and", "or", "not", "in", "like", "is", "null", "true", "false", "exists");
 
-  /// What the server puts around the reason for rejecting rows.
+  /// The prefix and suffix of the error message for rejected rows.
   private static final Pattern BOILERPLATE =
       Pattern.compile("^.*?, error: |: invalid parameter$|,? row number: 0");
 

@@ -41,7 +41,7 @@ public final class SchemaInference {
   /// Shorter lists under another name, such as coordinates, are vectors only if nothing else is.
   private static final int MIN_UNNAMED_DIMENSION = 16;
 
-  /// What the user has decided.
+  /// The schema options from the command line.
   ///
   /// @param key the column of the primary key; null for `id` if it is unique, and empty to generate
   ///   keys
