@@ -12,11 +12,13 @@ import io.elanus.wire.proto.milvus.AllocTimestampRequest;
 import io.elanus.wire.proto.milvus.DeleteRequest;
 import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.DescribeDatabaseRequest;
 import io.elanus.wire.proto.milvus.DropCollectionRequest;
 import io.elanus.wire.proto.milvus.FlushRequest;
 import io.elanus.wire.proto.milvus.FlushResponse;
 import io.elanus.wire.proto.milvus.GetMetricsRequest;
 import io.elanus.wire.proto.milvus.GetMetricsResponse;
+import io.elanus.wire.proto.milvus.ListDatabasesRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -26,6 +28,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -197,6 +201,16 @@ class ManagementIT {
           .doesNotHaveDuplicates();
       assertThat(described.getCreatedUtcTimestamp())
           .isEqualTo(described.getCreatedTimestamp() >>> HybridTs.LOGICAL_BITS);
+      long databaseNanos =
+          stub.describeDatabase(DescribeDatabaseRequest.newBuilder().setDbName("default").build())
+              .getCreatedTimestamp();
+      Instant created = Instant.ofEpochMilli(described.getCreatedUtcTimestamp());
+      assertThat(Instant.EPOCH.plusNanos(databaseNanos))
+          .isBetween(created.minus(Duration.ofDays(1)), created);
+      assertThat(
+              stub.listDatabases(ListDatabasesRequest.getDefaultInstance())
+                  .getCreatedTimestampList())
+          .contains(databaseNanos);
       assertThat(flush.getCollSealTimesOrThrow("stamped"))
           .isEqualTo((flushed >>> HybridTs.LOGICAL_BITS) / 1000);
     } finally {

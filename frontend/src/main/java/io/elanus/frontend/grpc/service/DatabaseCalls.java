@@ -10,6 +10,7 @@ import io.elanus.wire.proto.milvus.ListDatabasesResponse;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.TimeUnit;
 
 /// Handles the RPCs that read databases.
 ///
@@ -31,7 +32,7 @@ final class DatabaseCalls {
               ListDatabasesResponse.newBuilder().setStatus(WireStatus.success());
           for (DatabaseMeta database : list.databases()) {
             out.addDbNames(database.name());
-            out.addCreatedTimestamp(database.createdTs().value());
+            out.addCreatedTimestamp(createdNanos(database));
             out.addDbIds(database.id().value());
           }
           return out.build();
@@ -51,9 +52,15 @@ final class DatabaseCalls {
                 .setStatus(WireStatus.success())
                 .setDbName(database.name())
                 .setDbID(database.id().value())
-                .setCreatedTimestamp(database.createdTs().value())
+                .setCreatedTimestamp(createdNanos(database))
                 .addAllProperties(KeyValuePairs.toList(database.properties()))
                 .build(),
         status -> DescribeDatabaseResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// Unlike that of a collection, Milvus reports the creation time of a database in Unix
+  /// nanoseconds.
+  private static long createdNanos(DatabaseMeta database) {
+    return TimeUnit.MILLISECONDS.toNanos(database.createdTs().physicalMs());
   }
 }

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 /// @param id assigned by the coordinator
 /// @param name unique within the cluster
 /// @param properties the client's unparsed properties, such as quotas and the time zone
-/// @param createdTs the time tick of the creating broadcast
+/// @param createdTs the time tick of the creating broadcast, or the time of the first start for the
+///   default database
 public record DatabaseMeta(
     DatabaseId id, String name, Map<String, String> properties, HybridTs createdTs) {
   public static final String DEFAULT_NAME = "default";

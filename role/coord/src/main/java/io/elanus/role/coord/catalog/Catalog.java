@@ -85,7 +85,10 @@ public final class Catalog implements CatalogView {
   private volatile long shardPartitionCount;
 
   /// Loads the catalog, creating the default database and the RBAC defaults if they are missing.
-  public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults, String clusterId) {
+  ///
+  /// @param now becomes the creation time of a new default database
+  public CompletableFuture<Void> load(
+      FencedStore store, RbacDefaults defaults, String clusterId, HybridTs now) {
     return store
         .prefix(CatalogKeys.ROOT)
         .thenCompose(stored -> {
@@ -96,8 +99,7 @@ public final class Catalog implements CatalogView {
             return CompletableFuture.completedFuture(null);
           }
           DatabaseMeta defaultDatabase =
-              new DatabaseMeta(
-                  DatabaseMeta.DEFAULT_ID, DatabaseMeta.DEFAULT_NAME, Map.of(), HybridTs.ZERO);
+              new DatabaseMeta(DatabaseMeta.DEFAULT_ID, DatabaseMeta.DEFAULT_NAME, Map.of(), now);
           Txn.Builder txn = Txn.builder();
           if (isNew) {
             txn.put(CatalogKeys.database(defaultDatabase.id()), WireJson.write(defaultDatabase));

@@ -4,6 +4,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.secret.Bcrypt;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.AckCallbacks;
 import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
@@ -102,7 +103,8 @@ public final class RootCoord {
   /// Loads the catalog. Must complete before the broadcaster recovers.
   public CompletableFuture<Void> load() {
     return catalog
-        .load(store, defaults, clusterId())
+        .load(
+            store, defaults, clusterId(), HybridTs.of(deps.runtime().threads().clock().wallMs(), 0))
         .thenRun(() -> catalog.collections().forEach(placer::add))
         .thenRun(this::warnIfRootPasswordIsIgnored)
         .thenCompose(_ -> groups.load());
