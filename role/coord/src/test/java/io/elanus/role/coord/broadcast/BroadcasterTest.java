@@ -329,6 +329,41 @@ class BroadcasterTest {
   }
 
   @Test
+  void tracesAttributeTimeToTheBlockedPhase() {
+    BroadcastFixture.Instance instance = start();
+    instance.failingCallback = "1";
+    instance.send("a", "1");
+    CompletableFuture<BroadcastResult> behind = instance.send("a", "2");
+    instance.threads.advance(Duration.ofSeconds(5));
+
+    assertThat(instance.threads.await(instance.broadcaster.traces()))
+        .singleElement()
+        .satisfies(stuck -> assertThat(stuck.phases()).as("Lock to FastAck").hasSize(4));
+
+    instance.failingCallback = "";
+    instance.threads.await(behind, Duration.ofSeconds(20));
+    instance.threads.advance(Duration.ofSeconds(1));
+
+    List<BroadcastTrace> traces = instance.threads.await(instance.broadcaster.traces());
+    assertThat(traces)
+        .hasSize(2)
+        .allSatisfy(trace -> {
+          assertThat(trace.phases()).hasSize(6);
+          assertThat(trace.keys()).contains(ResourceKey.exclusiveCollection("d", "a"));
+        });
+    assertThat(traces.getFirst().phases().getFirst()).as("Lock").isZero();
+    assertThat(traces.getFirst().phases().get(4))
+        .as("AckCallback")
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+    assertThat(traces.getLast().phases().getFirst())
+        .as("Lock")
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+    assertThat(traces.getLast().phases().get(4))
+        .as("AckCallback")
+        .isLessThan(Duration.ofSeconds(1));
+  }
+
+  @Test
   void rerunsCallbackWhenCommitResponseIsLost() {
     BroadcastFixture.Instance instance = start();
     CompletableFuture<BroadcastResult> sent = instance.send("a", "7");
