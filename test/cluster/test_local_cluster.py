@@ -79,6 +79,7 @@ def test_lifecycle(launcher):
     launcher.start()
     assert launcher.call("collections/create", dimension=16)["code"] != 0, "the roles inherit the environment"
     assert launcher.call("collections/create", dimension=2)["code"] == 0
+    assert launcher.call("models/describe", modelName="absent")["data"]["state"] == "NotInstalled", "there is a model directory"
     assert launcher.call("entities/insert", data=[{"id": 1, "vector": [1, 0]}])["code"] == 0
     assert launcher.call("collections/flush")["code"] == 0
     assert launcher.call("entities/insert", data=[{"id": 2, "vector": [0, 1]}])["code"] == 0

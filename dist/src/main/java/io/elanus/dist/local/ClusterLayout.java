@@ -24,6 +24,7 @@ import java.util.function.Consumer;
 final class ClusterLayout {
   private static final int MIN_BUDGET_MB = 512;
   private static final String DRAIN_DELAY = "elanus.cluster.drainDelay";
+  private static final String MODEL_FOLDER = "elanus.model.folder";
 
   private final LocalKafka kafka;
   private final List<Service> stores;
@@ -53,6 +54,9 @@ final class ClusterLayout {
     }
     if (spec.settings().get(DRAIN_DELAY) == null) {
       shared.put(DRAIN_DELAY, "1ms"); // There is no load balancer to wait for.
+    }
+    if (spec.settings().get(MODEL_FOLDER) == null) {
+      shared.put(MODEL_FOLDER, spec.data().resolve("models").toString());
     }
     if (spec.settings().get(MemoryBudget.SETTING) == null && !isHeapSizeChosen()) {
       shared.put(MemoryBudget.SETTING, Long.toString(budgetMb(spec)));
