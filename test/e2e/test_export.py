@@ -106,6 +106,10 @@ def test_migration_preserves_everything(source, tmp_path):
         target.run("migrate", "--from", source.uri, "--collection", "everything")
         assert contents(target, "everything") == contents(source, "everything")
 
+        target.run("export", "everything", "--output", tmp_path / "migrated.parquet")
+        target.run("import", tmp_path / "migrated.parquet", "--collection", "copy")
+        assert "elanus.migration" not in str(target.rest("collections/describe", collectionName="copy")["properties"])
+
 
 def test_migration_reports_what_it_cannot_copy(source, server):
     source.rest("databases/create", dbName="odd")

@@ -49,6 +49,12 @@ def test_a_failed_installation_leaves_nothing(server, tmp_path, model, message):
     assert all(host == "127.0.0.1" for host, _ in Hub.requests)
 
 
+def test_a_dry_run_installs_nothing(server, tmp_path):
+    (tmp_path / "a.txt").write_text("text")
+    assert "would install" in server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr
+    assert not any("a/dry" in path for _, path in Hub.requests)
+
+
 def test_installation_requires_admin(server, tmp_path):
     server.rest("users/create", userName="ann", password="secret")
     server.rest("roles/create", roleName="writer")

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
@@ -179,7 +180,7 @@ final class ImportCommand implements Command {
     Model model =
         embed == null || modelName.equals("none")
             ? null
-            : install(target.client(), modelName, invocation.terminal());
+            : model(invocation, target.client(), modelName);
     return CollectionDefinition.of(inference.schema(target.name(), model), metric);
   }
 
@@ -203,11 +204,20 @@ final class ImportCommand implements Command {
     return types;
   }
 
-  /// Makes the server download the model unless it has it, which only an administrator may do.
-  private static Model install(ApiClient client, String name, Terminal terminal) {
+  /// Makes the server download the model unless it has it, which only an administrator may do. A
+  /// dry run returns null instead.
+  private static @Nullable Model model(Invocation invocation, ApiClient client, String name) {
+    Terminal terminal = invocation.terminal();
     ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
     JsonNode status = client.rest("models/describe", request);
     if (status.path("state").asString().equals("NotInstalled")) {
+      if (invocation.has("dry-run")) {
+        terminal.note(
+            "the import would install the model "
+                + name
+                + " on the server, and add a field for its vectors");
+        return null;
+      }
       terminal.note("installing the model " + name + " on the server, which requires an admin");
       status = client.rest("models/install", request);
     }

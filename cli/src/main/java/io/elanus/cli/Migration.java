@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 final class Migration {
-  private static final String PROPERTY = "elanus.migration";
+
   private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(1);
 
   /// The progress of a migration.
@@ -74,7 +74,7 @@ final class Migration {
               /* rows= */ 0,
               /* verified= */ false);
       Map<String, String> properties = new TreeMap<>(definition.copyProperties());
-      properties.put(PROPERTY, encode(start));
+      properties.put(CollectionDefinition.CHECKPOINT_PROPERTY, encode(start));
       target.create(definition, properties);
     } else {
       terminal.note("resuming " + target + " after " + Terminal.count(start.rows(), "row"));
@@ -101,7 +101,7 @@ final class Migration {
   }
 
   private Checkpoint readCheckpoint() {
-    String json = target.describe().properties().get(PROPERTY);
+    String json = target.describe().properties().get(CollectionDefinition.CHECKPOINT_PROPERTY);
     Checkpoint checkpoint =
         json == null
             ? null
@@ -152,7 +152,7 @@ final class Migration {
   }
 
   private void save(Checkpoint checkpoint) {
-    target.setProperties(Map.of(PROPERTY, encode(checkpoint)));
+    target.setProperties(Map.of(CollectionDefinition.CHECKPOINT_PROPERTY, encode(checkpoint)));
   }
 
   private static String encode(Checkpoint checkpoint) {

@@ -47,6 +47,9 @@ public record CollectionDefinition(
   /// The column of an exported file that holds the partition of each row.
   public static final String PARTITION_COLUMN = "$partition";
 
+  /// The property in which a migration saves its progress. It is not copied to another collection.
+  public static final String CHECKPOINT_PROPERTY = "elanus.migration";
+
   public static final String DEFAULT_PARTITION = "_default";
 
   /// Returns the definition of a new collection with an AUTOINDEX on each vector field.

@@ -125,6 +125,7 @@ public record RemoteCollection(ApiClient client, String database, String name) {
         .filter(field -> !field.getIsDynamic())
         .forEach(schema::addFields);
     Map<String, String> properties = new TreeMap<>(definition.properties());
+    properties.remove(CollectionDefinition.CHECKPOINT_PROPERTY);
     properties.putAll(extraProperties);
     CreateCollectionRequest request =
         CreateCollectionRequest.newBuilder()
