@@ -85,6 +85,21 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <!-- The API of this artifact is one package of the server module. -->
+              <sourcepath>${project.basedir}/../../server/src/main/java</sourcepath>
+              <sourceFileIncludes><include>io/elanus/server/embedded/*.java</include></sourceFileIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- The native code of the build machine is added to that of Linux, where its result may be deployed. -->
     <profile>
       <id>macos</id>

@@ -43,7 +43,11 @@
         <executions>
           <execution>
             <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration><version>[25,)</version></configuration>
+            <configuration>
+              <version>[25,)</version>
+              <!-- Without a toolchain, exec:exec would start the java on the PATH rather than Maven's. -->
+              <useJdk>Never</useJdk>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 for jdk in "${ELANUS_JAVA_HOME:-}" "${JAVA_HOME:-}" /usr/lib/jvm/* ''; do
   if grep -qsE '^JAVA_VERSION="25[."]' "$jdk/release"; then break; fi
 done
-export JAVA_HOME=${jdk:?no JDK 25 found} PATH=$jdk/bin:$PATH
+export JAVA_HOME=${jdk:?no JDK 25 found}
 
 fail() { echo "outside: $1" >&2; cat "$work/out.txt" >&2; exit 1; }
 outside() { mvn -B -q -Dmaven.repo.local="${OUTSIDE_REPOSITORY:-$work/m2}" "$@" >"$work/out.txt" 2>&1; }
@@ -27,7 +27,8 @@ cp -r "$home/examples" "$home/test/outside/application" "$work"
 outside -f "$work/examples/java" compile exec:exec && printed helicopter && printed claustrophobia ||
   fail "the Java example failed"
 
-MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models outside -f "$work/application" test ||
+MODELS=$home/test/testkit/src/main/resources/io/elanus/testkit/models PARQUET=$home/role/data/src/test/resources/parquet/layouts \
+  outside -f "$work/application" test ||
   fail "the tests of the shaded artifacts failed"
 
 for boot in 3.5.16 4.2.0; do
@@ -38,6 +39,9 @@ for boot in 3.5.16 4.2.0; do
   notes && printed "(v$boot)" && printed "Best match: the sea is deep" && [ -d "$app/elanus-data" ] ||
     fail "the Spring AI example failed on Spring Boot $boot"
 done
+rm -r "$app/elanus-data"
+notes --elanus.directory= && printed "Best match: the sea is deep" && [ ! -e "$app/elanus-data" ] ||
+  fail "the starter does not keep the data in memory by default"
 ! notes --elanus.settings.elanus.memory.budgetMb=much && printed "elanus.memory.budgetMb" ||
   fail "the starter did not pass a setting to the server"
 ! notes --elanus.enabled=false && printed "required a bean of type 'io.elanus.server.embedded.Elanus'" ||

@@ -2,8 +2,10 @@ package outside;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.gson.JsonParser;
 import dev.langchain4j.data.embedding.Embedding;
 import dev.langchain4j.data.segment.TextSegment;
 import dev.langchain4j.store.embedding.EmbeddingSearchRequest;
@@ -23,6 +25,7 @@ import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +105,33 @@ class EmbeddedTest {
               """);
 
       assertTrue(response.contains("require com.microsoft.onnxruntime:onnxruntime"), response);
+    }
+  }
+
+  /// Each codec is another library, which is either relocated or has native code.
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"delta-zstd-v2", "dictionary-snappy-v2", "lengths-lz4-v1", "split-brotli-v2"})
+  @Timeout(120)
+  void importsParquet(String layout) throws Exception {
+    try (var server = Elanus.inMemory(Map.of("elanus.import.folder", System.getenv("PARQUET")))) {
+      Support.post(
+          server.uri(),
+          "collections/create",
+          "{'collectionName': 'c', 'dimension': 2, 'vectorFieldName': 'v'}");
+      String created =
+          Support.post(
+              server.uri(),
+              "jobs/import/create",
+              "{'collectionName': 'c', 'files': [['types-%s-7.parquet']]}".formatted(layout));
+      String job = JsonParser.parseString(created).getAsJsonObject().get("data").toString();
+
+      String state;
+      do {
+        state = Support.post(server.uri(), "jobs/import/describe", job);
+      } while (!state.matches("(?s).*\"state\":\"(Completed|Failed)\".*"));
+
+      assertFalse(state.contains("Failed"), state);
     }
   }
 
