@@ -38,11 +38,11 @@ enum Mutation {
   /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
   WAL_WRITES_TWICE("W-04", 11),
   /// The WAL occasionally reorders batches.
-  WAL_SWAPS_BATCHES("W-04", 2),
+  WAL_SWAPS_BATCHES("W-04", 1),
   /// A previous owner of a channel can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 1),
   /// A channel treats a retried write as a new one.
-  WRITES_ARE_NOT_DEDUPLICATED("W-12", 25),
+  WRITES_ARE_NOT_DEDUPLICATED("W-12", 173),
   /// A channel applies a partial update without checking its precondition.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
@@ -66,7 +66,7 @@ enum Mutation {
   /// Proxy caches remain stale after a DDL operation.
   CACHES_ARE_NOT_INVALIDATED("R-11", 1),
   /// A proxy keeps serving after its session has expired.
-  EXPIRED_PROXIES_KEEP_SERVING("R-11", 5),
+  EXPIRED_PROXIES_KEEP_SERVING("R-11", 104),
   /// The second replica's delegator does not pass deletes on to its sealed segments.
   SECOND_REPLICA_MISSES_DELETES("R-15", 2),
   /// Reads do not wait for their guarantee timestamp.
@@ -90,7 +90,7 @@ enum Mutation {
   /// The replication stream occasionally repeats an insert.
   STREAM_REPEATS_INSERTS("X-01", 1),
   /// The replication stream confirms writes before the secondary has them, so DDL overtakes them.
-  STREAM_CONFIRMS_EARLY("X-02", 1),
+  STREAM_CONFIRMS_EARLY("X-02", 3),
   /// The initial copy omits delta logs.
   COPY_LOSES_DELTAS("X-03", 1);
 
