@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.rest.RestAuthenticator;
 import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
@@ -153,13 +154,13 @@ public final class Console implements HttpHandler {
         .authenticate(call)
         .thenCompose(user ->
             (authenticator.isAuthenticationRequired()
-                    ? authenticator.canSeeAllCollections(call.context(), user)
-                    : CompletableFuture.completedFuture(true))
-                .thenApply(monitor ->
+                    ? authenticator.managementAccess(call.context(), user)
+                    : CompletableFuture.completedFuture(ManagementAccess.ADMIN))
+                .thenApply(access ->
                     json(
                         new Session(
                             user,
-                            monitor,
+                            /* monitor= */ access != ManagementAccess.NONE,
                             data instanceof Data.Unavailable(String reason) ? reason : null,
                             version))))
         .exceptionally(failure -> {

@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /// Protects the management port when authorization is enabled. Health and metrics are open. Every
-/// other path, including any added later, needs a user who may see all collections of all
-/// databases. The [Console] precedes this handler.
+/// other path, including any added later, needs a user with management access. The [Console]
+/// precedes this handler.
 ///
 /// Thread-safe.
 public final class ManagementAuthentication implements HttpHandler {
@@ -35,7 +35,10 @@ public final class ManagementAuthentication implements HttpHandler {
 
   private static final HttpReply FORBIDDEN =
       HttpReply.text(
-          403, "this page requires the admin role or a grant on all collections of all databases");
+          403,
+          "this page requires the admin role or the Query privilege on all collections of all databases");
+  private static final HttpReply ADMIN_REQUIRED =
+      HttpReply.text(403, "a change requires the admin role");
 
   private final Authenticator authenticator;
   private final RestAuthenticator restAuthenticator;
@@ -54,12 +57,18 @@ public final class ManagementAuthentication implements HttpHandler {
     }
     return restAuthenticator
         .authenticate(call)
-        .thenCompose(user -> authenticator.canSeeAllCollections(call.context(), user))
-        .handle((permitted, failure) -> {
+        .thenCompose(user -> authenticator.managementAccess(call.context(), user))
+        .handle((access, failure) -> {
           if (failure != null) {
             return CompletableFuture.completedFuture(rejection(WireStatus.classify(failure)));
           }
-          return permitted ? next.handle(call) : CompletableFuture.completedFuture(FORBIDDEN);
+          boolean isRead = call.method().equals("GET") || call.method().equals("HEAD");
+          return switch (access) {
+            case NONE -> CompletableFuture.completedFuture(FORBIDDEN);
+            case MONITOR ->
+                isRead ? next.handle(call) : CompletableFuture.completedFuture(ADMIN_REQUIRED);
+            case ADMIN -> next.handle(call);
+          };
         })
         .thenCompose(response -> response);
   }

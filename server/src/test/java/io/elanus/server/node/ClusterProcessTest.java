@@ -180,7 +180,7 @@ final class ClusterProcessTest {
     losesResponses.set(true);
     threads.advance(TTL);
 
-    CompletableFuture<?> rejected = api.authenticator().canSeeAllCollections(CONTEXT, "root");
+    CompletableFuture<?> rejected = api.authenticator().managementAccess(CONTEXT, "root");
     threads.advance(TTL);
     assertThat(rejected.exceptionNow()).hasMessageContaining("not part of the cluster");
 

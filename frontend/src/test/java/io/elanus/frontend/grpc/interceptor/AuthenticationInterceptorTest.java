@@ -6,6 +6,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.proto.milvus.ListCredUsersRequest;
@@ -47,7 +48,8 @@ class AuthenticationInterceptorTest {
         }
 
         @Override
-        public CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user) {
+        public CompletableFuture<ManagementAccess> managementAccess(
+            CallContext context, String user) {
           throw new AssertionError();
         }
       };

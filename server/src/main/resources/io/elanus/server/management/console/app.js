@@ -40,7 +40,7 @@ function useRoute() {
 /** Returns why the user cannot open a view, or null. */
 function obstacle(view, session) {
   if (view.needs === 'data') return session.dataUnavailable;
-  return session.monitor ? null : 'This view requires the admin role or a grant on all collections of all databases.';
+  return session.monitor ? null : 'This view requires the admin role or the Query privilege on all collections of all databases.';
 }
 
 function Login({onSignedIn}) {

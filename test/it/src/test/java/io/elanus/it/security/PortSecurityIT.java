@@ -93,18 +93,22 @@ class PortSecurityIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"tenant, default, 403", "monitor, *, 200"})
-  void onlyAGrantOnAllDatabasesShowsTheStatus(String name, String database, int status)
-      throws Exception {
+  @CsvSource({"tenant, Query, default, 403", "loader, Insert, *, 403", "monitor, Query, *, 200"})
+  void onlyAReaderOfAllDatabasesSeesTheStatus(
+      String name, String privilege, String database, int status) throws Exception {
     post("users/create", "{'userName': '%s', 'password': 'secret'}".formatted(name));
     post("roles/create", "{'roleName': '%s'}".formatted(name));
     post("users/grant_role", "{'userName': '%s', 'roleName': '%s'}".formatted(name, name));
     post(
         "roles/grant_privilege_v2",
-        "{'roleName': '%s', 'privilege': 'Query', 'dbName': '%s', 'collectionName': '*'}"
-            .formatted(name, database));
+        "{'roleName': '%s', 'privilege': '%s', 'dbName': '%s', 'collectionName': '*'}"
+            .formatted(name, privilege, database));
 
     assertThat(page(INFO, name + ":secret").statusCode()).isEqualTo(status);
+    HttpRequest.Builder change =
+        request(node.managementPort(), "/log/level", name + ":secret")
+            .PUT(HttpRequest.BodyPublishers.ofString("level=debug"));
+    assertThat(send(change).statusCode()).isEqualTo(403);
   }
 
   @ParameterizedTest

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.UserUpdate;
@@ -220,7 +221,7 @@ public final class AccessManager implements Authenticator, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user) {
-    return users.get(context).thenApply(snapshot -> snapshot.canSeeAllCollections(user, config));
+  public CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user) {
+    return users.get(context).thenApply(snapshot -> snapshot.managementAccess(user, config));
   }
 }

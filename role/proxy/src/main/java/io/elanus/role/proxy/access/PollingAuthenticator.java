@@ -6,6 +6,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -51,8 +52,8 @@ public final class PollingAuthenticator implements Authenticator, AutoCloseable 
   }
 
   @Override
-  public CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user) {
-    return snapshot(context).thenApply(snapshot -> snapshot.canSeeAllCollections(user, config));
+  public CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user) {
+    return snapshot(context).thenApply(snapshot -> snapshot.managementAccess(user, config));
   }
 
   private synchronized CompletableFuture<RbacSnapshot> snapshot(CallContext context) {

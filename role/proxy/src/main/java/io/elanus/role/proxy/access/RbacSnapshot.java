@@ -1,5 +1,7 @@
 package io.elanus.role.proxy.access;
 
+import io.elanus.role.proxy.api.ManagementAccess;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.UserMeta;
@@ -32,8 +34,13 @@ final class RbacSnapshot {
         : privilegesByUser.computeIfAbsent(name, _ -> EffectivePrivileges.of(user, rbac));
   }
 
-  boolean canSeeAllCollections(String name, AccessConfig config) {
-    return (name.equals(UserMeta.ROOT) && !config.rootShouldBindRole())
-        || privilegesOf(name).canSeeCollection(GrantMeta.ANY, GrantMeta.ANY);
+  ManagementAccess managementAccess(String name, AccessConfig config) {
+    EffectivePrivileges privileges = privilegesOf(name);
+    if (privileges.isAdmin() || (name.equals(UserMeta.ROOT) && !config.rootShouldBindRole())) {
+      return ManagementAccess.ADMIN;
+    }
+    return privileges.allows(Operation.QUERY, GrantMeta.ANY, GrantMeta.ANY)
+        ? ManagementAccess.MONITOR
+        : ManagementAccess.NONE;
   }
 }

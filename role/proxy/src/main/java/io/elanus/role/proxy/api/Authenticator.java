@@ -18,6 +18,6 @@ public interface Authenticator {
   ///   after too many failed attempts for the user or from `peer`.
   CompletableFuture<Boolean> authenticate(CallContext context, Credentials credentials, Peer peer);
 
-  /// Returns whether `user` may see every collection of every database.
-  CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user);
+  /// Returns what `user` may do on the management port.
+  CompletableFuture<ManagementAccess> managementAccess(CallContext context, String user);
 }

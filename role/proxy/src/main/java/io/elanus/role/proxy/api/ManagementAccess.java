@@ -1,0 +1,15 @@
+package io.elanus.role.proxy.api;
+
+/// What a user may do on the management port, beyond the paths that are open to everyone.
+///
+/// Immutable.
+public enum ManagementAccess {
+  NONE,
+
+  /// May read the state of the cluster. That includes the filters of other users' slow reads, so it
+  /// requires the privilege to query every collection of every database.
+  MONITOR,
+
+  /// May also change the process, for example its log level.
+  ADMIN
+}
