@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
+import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.http.OriginList;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,8 +67,8 @@ final class ModelDownload {
         ModelStatus.State.DOWNLOADING, downloadedBytes.get(), totalBytes.get(), /* dimension= */ 0);
   }
 
-  /// Installs the model as `target`. Throws PARAMETER_INVALID if the hub has no such model, and
-  /// SERVICE_UNAVAILABLE if the transfer fails.
+  /// Installs the model as `target`. Throws PARAMETER_INVALID if the hub has no such model or it is
+  /// unusable, and SERVICE_UNAVAILABLE if the transfer fails.
   void run(Path target, Threads threads) {
     Path parent = Objects.requireNonNull(target.getParent());
     // Also removes what a crash has left behind.
@@ -78,6 +79,8 @@ final class ModelDownload {
       deleteTree(temporary);
       try {
         fetchAll(temporary);
+        // An installed model is never downloaded again.
+        LocalModels.check(temporary, name);
         Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
       } finally {
         deleteTree(temporary);
@@ -100,7 +103,7 @@ final class ModelDownload {
     if (!fetch("tokenizer.json", directory)
         || !(fetch("onnx/model.onnx", directory) || fetch("model.onnx", directory))) {
       throw DbException.invalid(
-          "%s has no public model [%s] with tokenizer.json and onnx/model.onnx"
+          "%s has no public model [%s] with tokenizer.json and onnx/model.onnx; expected a name such as Xenova/all-MiniLM-L6-v2"
               .formatted(config.hub(), name));
     }
     for (String file : OPTIONAL_FILES) {

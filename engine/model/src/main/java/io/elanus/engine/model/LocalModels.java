@@ -94,18 +94,27 @@ public final class LocalModels implements AutoCloseable {
   }
 
   private Transformer model(String name) {
+    return loaded.computeIfAbsent(
+        ModelDirectory.find(Path.of(rootDirectory), name),
+        path -> {
+          long startNanos = clock.nanoTime();
+          Transformer model = load(path, name);
+          log.atInfo()
+              .addKeyValue("model", path)
+              .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
+              .log("model loaded");
+          return model;
+        });
+  }
+
+  /// Throws PARAMETER_INVALID unless `directory` holds a model that can be loaded. Blocks.
+  public static void check(Path directory, String name) {
+    load(directory, name).close();
+  }
+
+  private static Transformer load(Path directory, String name) {
     try {
-      return loaded.computeIfAbsent(
-          ModelDirectory.find(Path.of(rootDirectory), name),
-          path -> {
-            long startNanos = clock.nanoTime();
-            Transformer model = Transformer.load(name, ModelDirectory.read(path, name));
-            log.atInfo()
-                .addKeyValue("model", path)
-                .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
-                .log("model loaded");
-            return model;
-          });
+      return Transformer.load(name, ModelDirectory.read(directory, name));
     } catch (LinkageError e) {
       throw DbException.invalid(
               "local models require com.microsoft.onnxruntime:onnxruntime and"
