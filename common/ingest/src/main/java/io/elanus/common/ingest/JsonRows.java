@@ -24,6 +24,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.node.POJONode;
+import tools.jackson.databind.util.RawValue;
 
 /// JSON rows from a REST request or an import file, converted to columns. Keys that are not schema
 /// fields go to the dynamic field. Errors that Milvus also reports keep its wording.
@@ -49,7 +51,15 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     /// Any field may be omitted, but all rows must have the same fields.
     PARTIAL,
     /// Rows may contain `$meta` itself. Unknown keys are ignored if there is no dynamic field.
-    IMPORT
+    IMPORT,
+
+    /// Like [#IMPORT], for rows that a server has returned. Their arrays may hold NaN and infinity,
+    /// as those of a gRPC insert may.
+    COPY;
+
+    private boolean isFromFile() {
+      return this == IMPORT || this == COPY;
+    }
   }
 
   /// Converts a JSON array of rows, or a single row, like [#read(CollectionSchema, List, Mode)].
@@ -101,7 +111,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
         columns.add(NamedColumn.of(field, column(field, rows, mode).build()));
       }
     }
-    if (schema.dynamicFieldEnabled() || mode != Mode.IMPORT) {
+    if (schema.dynamicFieldEnabled() || !mode.isFromFile()) {
       addDynamic(schema, rows, fieldNames, columns, mode);
     }
     return new JsonRows(columns, rows.size());
@@ -164,13 +174,17 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
         }
         out.addNull();
       } else {
-        add(field, mode == Mode.IMPORT ? value : RestValues.canonical(field.type(), value), out);
+        add(
+            field,
+            mode.isFromFile() ? value : RestValues.canonical(field.type(), value),
+            mode,
+            out);
       }
     }
     return out;
   }
 
-  private static void add(FieldSchema field, JsonNode value, ColumnBuilder out) {
+  private static void add(FieldSchema field, JsonNode value, Mode mode, ColumnBuilder out) {
     switch (field.type()) {
       case BOOL -> {
         if (!value.isBoolean()) {
@@ -192,7 +206,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
         out.addString(requireWellFormed(field.name(), value.stringValue()));
       }
       case JSON -> out.addString(jsonText(field.name(), value));
-      case ARRAY -> addArray(field, value, out);
+      case ARRAY -> addArray(field, value, mode, out);
       case FLOAT_VECTOR,
           BINARY_VECTOR,
           FLOAT16_VECTOR,
@@ -281,7 +295,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
   }
 
   /// Appends an array. Unlike scalar values, elements are never parsed from strings.
-  private static void addArray(FieldSchema field, JsonNode value, ColumnBuilder out) {
+  private static void addArray(FieldSchema field, JsonNode value, Mode mode, ColumnBuilder out) {
     if (!value.isArray()) {
       throw mismatch(field, value);
     }
@@ -292,7 +306,9 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
         array.addString(requireWellFormed(field.name(), item.stringValue()));
       } else if (element == DataType.BOOL && item.isBoolean()) {
         array.addBool(item.booleanValue());
-      } else if (element.isFloating() && item.isNumber() && isFinite(element, item)) {
+      } else if (element.isFloating()
+          && item.isNumber()
+          && (mode == Mode.COPY || isFinite(element, item))) {
         array.addReal(JsonText.toDouble(item));
       } else if (element.isInteger() && fits(element, item)) {
         array.addInteger(item.longValue());
@@ -330,13 +346,14 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     for (JsonNode row : rows) {
       ObjectNode dynamic = JsonNodeFactory.instance.objectNode();
       for (Map.Entry<String, JsonNode> member : row.properties()) {
-        if (mode == Mode.IMPORT && member.getKey().equals(CollectionSchema.DYNAMIC_FIELD)) {
+        if (mode.isFromFile() && member.getKey().equals(CollectionSchema.DYNAMIC_FIELD)) {
           for (Map.Entry<String, JsonNode> inner :
               parseDynamicField(member.getValue()).properties()) {
             addOnce(dynamic, inner.getKey(), inner.getValue());
           }
         } else if (!fieldNames.contains(member.getKey())) {
-          addOnce(dynamic, member.getKey(), requireFinite(member.getKey(), member.getValue()));
+          addOnce(
+              dynamic, member.getKey(), requireRepresentable(member.getKey(), member.getValue()));
         }
       }
       hasDynamicKeys |= !dynamic.isEmpty();
@@ -374,7 +391,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
       return JsonNodeFactory.instance.objectNode();
     }
     if (parsed instanceof ObjectNode members) {
-      requireFinite(CollectionSchema.DYNAMIC_FIELD, members);
+      requireRepresentable(CollectionSchema.DYNAMIC_FIELD, members);
       return members;
     }
     throw invalidData(CollectionSchema.DYNAMIC_FIELD + " should be a JSON object, got " + value);
@@ -388,7 +405,7 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
             && JsonText.findValueError(value.stringValue().getBytes(StandardCharsets.UTF_8))
                 == null;
     return requireWellFormed(
-        name, isDocument ? value.stringValue() : requireFinite(name, value).toString());
+        name, isDocument ? value.stringValue() : requireRepresentable(name, value).toString());
   }
 
   /// Rejects unpaired surrogates, which encoding to UTF-8 would replace with question marks.
@@ -405,14 +422,22 @@ public record JsonRows(List<NamedColumn> columns, int rows) {
     return text;
   }
 
-  /// Returns `value` after checking that no number in it overflowed a `double`, which would not
-  /// round-trip.
-  private static JsonNode requireFinite(String name, JsonNode value) {
-    if (value.isDouble() && Double.isInfinite(value.doubleValue())) {
-      throw invalidData("field " + name + " holds a number beyond the range of a double");
+  /// Returns `value` after checking that JSON can represent all of it. Otherwise it would be
+  /// serialized as a string.
+  private static JsonNode requireRepresentable(String name, JsonNode value) {
+    if ((value.isDouble() || value.isFloat()) && !Double.isFinite(value.doubleValue())) {
+      throw invalidData(
+          "field "
+              + name
+              + (Double.isNaN(value.doubleValue())
+                  ? " holds NaN, which JSON cannot represent"
+                  : " holds a number beyond the range of a double"));
+    }
+    if (value instanceof POJONode node && !(node.getPojo() instanceof RawValue)) {
+      throw invalidData("field " + name + " holds " + node.getPojo());
     }
     for (JsonNode member : value) {
-      requireFinite(name, member);
+      requireRepresentable(name, member);
     }
     return value;
   }

@@ -51,7 +51,7 @@ final class ParquetTypes {
       case UNSIGNED, DECIMAL -> numeric;
       case FLOAT16 -> type.isFloating();
       case TIMESTAMP, LOCAL_TIMESTAMP -> type == DataType.TIMESTAMPTZ;
-      case UUID -> type == DataType.VARCHAR;
+      case UUID, DATE, TIME -> type == DataType.VARCHAR;
       case UNSUPPORTED -> false;
       case NONE, STRING ->
           switch (column.physical()) {

@@ -7,6 +7,9 @@ import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
@@ -17,7 +20,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /// Immutable.
 ///
 /// @param widthBytes the size of a plain value; 0 for booleans and variable-length values
-/// @param scale the decimal places of a decimal, or of the seconds of a timestamp
+/// @param scale the decimal places of a decimal, or of the seconds of a time or timestamp
 public record LeafType(Physical physical, int widthBytes, Logical logical, int scale) {
   /// The physical types. Ordinals match the format's Type enum.
   public enum Physical {
@@ -40,6 +43,8 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
     FLOAT16,
     TIMESTAMP,
     LOCAL_TIMESTAMP,
+    DATE,
+    TIME,
     UUID,
     NULL,
     UNSUPPORTED
@@ -91,6 +96,9 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       case 1, 4, 12 -> withLogical(Logical.STRING, /* newScale= */ 0);
       // DECIMAL: field 1 is the scale.
       case 5 -> withLogical(Logical.DECIMAL, union.struct(id).nonNegativeInt(1));
+      case 6 -> withLogical(Logical.DATE, /* newScale= */ 0);
+      // TIME: field 2 is the unit, as in TIMESTAMP.
+      case 7 -> withLogical(Logical.TIME, 3 * union.struct(id).struct(2).unionId());
       // TIMESTAMP: field 1 is isAdjustedToUTC, field 2 the unit (1 millis, 2 micros, 3 nanos).
       case 8 ->
           withLogical(
@@ -113,6 +121,9 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
       case 0, 4, 19 -> withLogical(Logical.STRING, /* newScale= */ 0); // UTF8, ENUM, JSON
       case 5 ->
           withLogical(Logical.DECIMAL, element.has(SCALE) ? element.nonNegativeInt(SCALE) : 0);
+      case 6 -> withLogical(Logical.DATE, /* newScale= */ 0);
+      case 7 -> withLogical(Logical.TIME, /* newScale= */ 3);
+      case 8 -> withLogical(Logical.TIME, /* newScale= */ 6);
       case 9 -> withLogical(Logical.TIMESTAMP, /* newScale= */ 3);
       case 10 -> withLogical(Logical.TIMESTAMP, /* newScale= */ 6);
       case 11, 12, 13, 14 -> withLogical(Logical.UNSIGNED, /* newScale= */ 0);
@@ -148,6 +159,13 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
               : NODES.numberNode(new BigInteger(Long.toUnsignedString(value)));
       case DECIMAL -> decimal(BigInteger.valueOf(value));
       case TIMESTAMP, LOCAL_TIMESTAMP -> timestamp(Instant.EPOCH.plus(value, timeUnit()));
+      case DATE ->
+          physical == Physical.INT32
+              ? NODES.stringNode(LocalDate.ofEpochDay(value).toString())
+              : unsupported();
+      case TIME ->
+          NODES.stringNode(
+              DateTimeFormatter.ISO_LOCAL_TIME.format(LocalTime.MIDNIGHT.plus(value, timeUnit())));
       default -> unsupported();
     };
   }
@@ -183,7 +201,7 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
     };
   }
 
-  /// Returns a placeholder that no field accepts, so that a date is not mistaken for a number.
+  /// Returns a placeholder that no field accepts, so that an interval is not mistaken for bytes.
   /// Throwing instead would reject structs in which such a member is unused.
   private static JsonNode unsupported() {
     return NODES.pojoNode("a value of an unsupported logical type");
