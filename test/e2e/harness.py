@@ -50,13 +50,16 @@ class Server:
         self.port, self.management_port = free_port(), free_port()
         self.uri, self.console = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.management_port}"
 
-    def rest(self, route, **body):
-        """Returns the `data` of a REST call that must succeed."""
+    def response(self, route, **body):
+        """Returns the response of a REST call that must succeed."""
         request = urllib.request.Request(f"{self.uri}/v2/vectordb/{route}", json.dumps(body).encode(), {"Authorization": f"Bearer {self.token}"})
         with HTTP.open(request, timeout=TIMEOUT_SECONDS) as response:
             result = json.load(response)
         assert result["code"] == 0, result
-        return result["data"]
+        return result
+
+    def rest(self, route, **body):
+        return self.response(route, **body)["data"]
 
     def rows(self, collection, fields=("*",)):
         return self.rest("entities/query", collectionName=collection, outputFields=fields, consistencyLevel="Strong")

@@ -178,6 +178,7 @@ def test_channels_show_a_read_that_waits_for_its_guarantee(page, site):
     expect(page.locator(".card", has_text="PChannels").get_by_role("row").nth(3)).to_contain_text("dml_2")
     threading.Thread(target=read, daemon=True).start()
     expect(page.locator(".card", has_text="Waiting reads").get_by_role("row").nth(1)).to_contain_text("(+10 min)")
+    expect(row(page, "(+10 min)")).to_contain_text("default.birds")
     screenshot(page, "channels")
 
 

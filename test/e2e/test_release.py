@@ -49,3 +49,6 @@ def test_import_and_search_without_a_jdk(home, tmp_path):
         # The first query has no word in common with its passage, so only the model can find it.
         for query, passage in ("raptor hunting rodents", "black-winged kite"), ("patent litigation", "institute patent litigation"):
             assert passage in " ".join(server.json("search", "notes", query)[0]["fields"]["text"].split())
+
+        explain = server.response("entities/search", collectionName="notes", annsField="text_dense", data=["bread"], explain=True)["explain"]
+        assert explain["steps"][0]["step"] == "Proxy-EmbedQuery"

@@ -35,6 +35,12 @@ public record VChannel(String name) implements Comparable<VChannel> {
     return name.equals(pchannel().name());
   }
 
+  /// Returns the collection of a shard's channel. Throws a runtime exception for any other channel.
+  public CollectionId collection() {
+    return new CollectionId(
+        Long.parseLong(name, name.lastIndexOf('_') + 1, name.lastIndexOf('v'), 10));
+  }
+
   /// Returns the physical channel that carries this channel.
   public PChannel pchannel() {
     int tail = name.lastIndexOf('_');

@@ -103,10 +103,12 @@ public record NodeState(
 
   /// The ServiceTime of a loaded shard and its lag behind the wall clock.
   ///
+  /// @param collection its database and name, or null if it has been dropped
   /// @param waitingReads the number of reads that wait for their guarantee timestamp
   /// @param highestGuarantee the highest of those timestamps, or null
   public record Shard(
       String name,
+      @Nullable String collection,
       String serviceTime,
       long lagMs,
       int waitingReads,

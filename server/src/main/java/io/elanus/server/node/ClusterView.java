@@ -21,6 +21,7 @@ import io.elanus.server.management.NodeState.Progress;
 import io.elanus.server.management.NodeState.Shard;
 import io.elanus.server.management.NodeState.Waiting;
 import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
 import io.elanus.wire.service.DelegatorService.WaitingReads;
@@ -116,12 +117,14 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
         .toList();
   }
 
-  private static Shard shard(ShardStatus status, long now) {
+  private Shard shard(ShardStatus status, long now) {
     HybridTs serviceTime = status.serviceTime();
     VChannel vchannel = status.vchannel();
     WaitingReads waiting = status.waiting();
+    CollectionMeta collection = coordinator.catalogView().collection(vchannel.collection());
     return new Shard(
         vchannel.name(),
+        collection == null ? null : collection.owner().databaseName() + "." + collection.name(),
         serviceTime.toString(),
         Math.max(0, now - serviceTime.physicalMs()),
         waiting == null ? 0 : waiting.count(),

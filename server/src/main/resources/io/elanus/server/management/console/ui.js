@@ -112,12 +112,13 @@ export function PagedTable({rows, ...table}) {
 }
 
 /** A value of a row. A long one is shortened until it is opened. */
-export function Value({value, length = 120}) {
+export function Value({value, type = '', length = 120}) {
   if (value === null || value === undefined) return html`<span class="muted">${value === null ? 'null' : ''}</span>`;
   // The REST API wraps the elements of an ARRAY field in their type.
-  const wrapped = value.Data && Object.values(value.Data)[0]?.data;
+  const wrapped = type === 'Array' ? Object.values(value.Data ?? {})[0]?.data : undefined;
   const text = typeof value === 'object' ? JSON.stringify(wrapped ?? value) : String(value);
-  if (text.length <= 24) return text;
+  if (text.length <= 24) return html`<span class="short">${text}</span>`;
+  if (type.endsWith('Vector')) return html`<details class="vector"><summary>${text.slice(0, 12)}…</summary>${text}</details>`;
   return text.length <= length ? html`<div class="value">${text}</div>` : html`<details class="value"><summary>${text.slice(0, length)}…</summary>${text}</details>`;
 }
 
@@ -130,11 +131,11 @@ export function rowColumns(collection, rows, isShown = () => true) {
     .filter(field => isShown(field) && rows.some(row => Object.hasOwn(row, field.name)))
     .map(({name, type, primaryKey}) => [
       name,
-      row => Object.hasOwn(row, name) && html`<${Value} value=${row[name]} length=${type.endsWith('Vector') ? 28 : 140} />`,
+      row => Object.hasOwn(row, name) && html`<${Value} value=${row[name]} type=${type} length=${140} />`,
       primaryKey ? 'key' : '']);
 }
 
-const COLORS = ['#2563eb', '#d97706', '#059669', '#dc2626'];
+const COLORS = ['#2563eb', '#059669', '#dc2626', '#d97706'];
 
 /** A line chart. `data` is a list of Unix seconds followed by one list of values per label. */
 export function Chart({labels, data, format}) {

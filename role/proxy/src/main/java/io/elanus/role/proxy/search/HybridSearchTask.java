@@ -86,7 +86,7 @@ public final class HybridSearchTask {
     return deps.resolveCollection(
             context, request.target().database(), request.target().collection())
         .thenCompose(collection ->
-            QueryEmbedder.embed(deps, collection, request.searches(), context.deadline())
+            QueryEmbedder.embed(deps, collection, request.searches(), context)
                 .thenApply(request::withSearches)
                 .thenCompose(prepared ->
                     deps.runInlineOrOnPool(

@@ -4,11 +4,11 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
-import io.elanus.base.time.Deadline;
 import io.elanus.common.inference.TextEmbeddings;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ final class QueryEmbedder {
   private QueryEmbedder() {}
 
   static CompletableFuture<SearchRequest> embed(
-      ProxyDeps deps, CachedCollection collection, SearchRequest request, Deadline deadline) {
+      ProxyDeps deps, CachedCollection collection, SearchRequest request, CallContext context) {
     SearchRequest.Queries queries = request.queries();
     if (queries.type() != DataType.VARCHAR) {
       return CompletableFuture.completedFuture(request);
@@ -32,9 +32,15 @@ final class QueryEmbedder {
       return CompletableFuture.completedFuture(request);
     }
     List<String> texts = QueryVectors.decodeStrings(queries, FunctionType.TEXT_EMBEDDING);
-    return deps.models()
-        .embeddings()
-        .embed(function, field, texts, /* areQueries= */ true, deadline)
+    CompletableFuture<List<byte[]>> embedded =
+        deps.models()
+            .embeddings()
+            .embed(function, field, texts, /* areQueries= */ true, context.deadline());
+    return context
+        .span()
+        .child("Proxy-EmbedQuery")
+        .with("field", field.name())
+        .endAfter(embedded)
         .thenApply(vectors ->
             request.withQueries(
                 new SearchRequest.Queries(field.type(), vectors, queries.declaredCount())));
@@ -45,9 +51,9 @@ final class QueryEmbedder {
       ProxyDeps deps,
       CachedCollection collection,
       List<SearchRequest> requests,
-      Deadline deadline) {
+      CallContext context) {
     List<CompletableFuture<SearchRequest>> all = new ArrayList<>(requests.size());
-    requests.forEach(request -> all.add(embed(deps, collection, request, deadline)));
+    requests.forEach(request -> all.add(embed(deps, collection, request, context)));
     return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
         .thenApply(_ -> all.stream().map(CompletableFuture::join).toList());
   }

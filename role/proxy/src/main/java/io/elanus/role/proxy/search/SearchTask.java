@@ -78,7 +78,7 @@ public final class SearchTask {
   /// Embeds query strings if necessary. Planning then moves to a pool if an analyzer could block.
   private CompletableFuture<SearchResponse> embedAndRun(
       CallContext context, CachedCollection collection, SearchRequest request) {
-    return QueryEmbedder.embed(deps, collection, request, context.deadline())
+    return QueryEmbedder.embed(deps, collection, request, context)
         .thenCompose(prepared ->
             deps.runInlineOrOnPool(
                 context, collection, /* bytes= */ 0, () -> run(context, collection, prepared)));

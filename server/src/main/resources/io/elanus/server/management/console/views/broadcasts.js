@@ -44,19 +44,7 @@ function Timeline({trace: {axis, ageUs, totalUs, phasesUs}}) {
 const Keys = ({keys}) => keys.filter(key => !(key.shared && key.name.startsWith('CLUSTER'))).map(key =>
   html`<${Badge} tone=${key.shared ? '' : 'strong'}>${key.name.replace(/:$/, '')}${key.shared ? ' (shared)' : ''}<//> `);
 
-const Ddl = ({traces, pending, locks}) => html`
-  <${Card} title="Recent broadcasts" hint="Each bar has its own scale, except that broadcasts that ran concurrently share a time axis.">
-    <p class="legend">
-      ${PHASES.map((phase, i) => html`<span><i class="phase${i + 1}" /> ${phase}</span>`)}<span><i class="locked" /> Locks held</span>
-    </p>
-    <${PagedTable} rows=${withAxes(traces.map(withDuration))} empty="This coordinator has not run a DDL operation yet." columns=${[
-      ['Started', trace => `${duration(Math.round(trace.ageUs / 1000))} ago`, 'number'],
-      ['Operation', trace => html`<span title="Request ${trace.request}">${trace.type}</span> ${trace.isRunning && html`<${Badge} tone="warn">running<//>`}`, 'key'],
-      ['Locks', trace => html`<${Keys} keys=${trace.keys} />`],
-      ['Duration', trace => duration(trace.totalUs / 1000), 'number'],
-      ['Phases', trace => html`<${Timeline} trace=${trace} />`, 'fill'],
-    ]} />
-  <//>
+const Unfinished = ({pending, locks}) => html`
   <${Card} title="In progress">
     <${PagedTable} rows=${pending.broadcasts} empty="No broadcast is in progress." columns=${[
       ['Request', each => each.request],
@@ -85,6 +73,23 @@ const Ddl = ({traces, pending, locks}) => html`
       ]} />
     <//>
   </div>`;
+
+const Ddl = ({traces, pending, locks}) => html`
+  ${pending.broadcasts.length + pending.waiting.length + locks.length > 0
+    ? html`<${Unfinished} pending=${pending} locks=${locks} />`
+    : html`<p class="card muted">No broadcast is in progress, and no lock is held.</p>`}
+  <${Card} title="Recent broadcasts" hint="Each bar has its own scale, except that broadcasts that ran concurrently share a time axis.">
+    <p class="legend">
+      ${PHASES.map((phase, i) => html`<span><i class="phase${i + 1}" /> ${phase}</span>`)}<span><i class="locked" /> Locks held</span>
+    </p>
+    <${PagedTable} rows=${withAxes(traces.map(withDuration))} empty="This coordinator has not run a DDL operation yet." columns=${[
+      ['Started', trace => `${duration(Math.round(trace.ageUs / 1000))} ago`, 'number'],
+      ['Operation', trace => html`<span title="Request ${trace.request}">${trace.type}</span> ${trace.isRunning && html`<${Badge} tone="warn">running<//>`}`, 'key'],
+      ['Locks', trace => html`<${Keys} keys=${trace.keys} />`],
+      ['Duration', trace => duration(trace.totalUs / 1000), 'number'],
+      ['Phases', trace => html`<${Timeline} trace=${trace} />`, 'fill'],
+    ]} />
+  <//>`;
 
 export function Broadcasts() {
   return html`

@@ -20,7 +20,8 @@ function Shards({shards}) {
   return html`
     <p class="legend"><span><i class="phase3" /> Applied, up to ServiceTime</span><span><i class="phase1" /> Awaited by reads</span></p>
     <${PagedTable} rows=${shards} empty="No collection is loaded." columns=${[
-      ['Shard', shard => shard.name, 'key'],
+      ['Collection', shard => shard.collection, 'key'],
+      ['Shard', shard => html`<span title=${shard.name}>${shard.name.replace(/^.*_(\d+)_\d+v(\d+)$/, '$2 on PChannel $1')}</span>`, 'key'],
       ['ServiceTime', shard => time(shard.serviceTime), 'number'],
       ['Lag', shard => duration(shard.lagMs), 'number'],
       ['Waiting reads', shard => (shard.waitingReads ? html`<${Badge} tone="warn">${number(shard.waitingReads)}<//>` : 0), 'number'],

@@ -83,7 +83,7 @@ function Indexes({request, collection}) {
       ['Type', index => index.indexType],
       ['Metric', index => index.metricType],
       ['State', index => html`<${Badge} tone=${tones[index.indexState] ?? 'warn'}>${index.indexState}<//> ${index.failReason}`],
-      ['Flushed rows indexed', index =>
+      ['Flushed rows indexed', index => index.totalRows === 0 ? html`<span class="muted">No rows are flushed yet.</span>` :
         html`<${Progress} value=${index.indexedRows} max=${index.totalRows} label="${number(index.indexedRows)} of ${number(index.totalRows)}" />`],
     ]} />`}<//></div>`;
 }

@@ -1,7 +1,7 @@
 // Imports, restores and index builds, with their progress and failures.
 
 import * as api from '../api.js';
-import {Badge, Card, Loaded, PagedTable, Progress, html, link, naturalOrder, number, useLoad} from '../ui.js';
+import {Badge, Card, Empty, Loaded, PagedTable, Progress, html, link, naturalOrder, number, useLoad} from '../ui.js';
 import {DatabaseSelect} from './collections.js';
 
 const INTERVAL_MS = 2000;
@@ -11,6 +11,7 @@ const collectionLink = (db, name, tab = 'rows') => html`<a href=${link('collecti
 function JobTable({db, route, empty}) {
   const state = useLoad(() => api.rest(route, {dbName: db}), [db], INTERVAL_MS);
   const tone = job => (job.state.endsWith('Completed') ? 'good' : job.state.endsWith('Failed') ? 'bad' : 'warn');
+  if (state.error?.message.includes('permission deny')) return html`<${Empty}>You do not have the privilege to list these jobs.<//>`;
   return html`<${Loaded} state=${state}>${({records}) => html`
     <${PagedTable} empty=${empty}
       rows=${records.filter(job => !job.dbName || job.dbName === db).sort((a, b) => naturalOrder(b.jobId, a.jobId))} columns=${[
@@ -39,7 +40,9 @@ export function Jobs({params: {db = 'default'}, session}) {
   return html`
     <h1>Jobs</h1>
     <div class="toolbar"><${DatabaseSelect} db=${db} onChange=${next => location.assign(link('jobs', {db: next}))} /></div>
-    <${Card} title="Imports"><${JobTable} db=${db} route="jobs/import/list" empty="There are no recent import jobs." /><//>
+    <${Card} title="Bulk imports" hint="The command elanus import sends ordinary inserts, and shows its progress itself.">
+      <${JobTable} db=${db} route="jobs/import/list" empty="There are no recent import jobs." />
+    <//>
     <${Card} title="Snapshot restores"><${JobTable} db=${db} route="jobs/snapshot/list" empty="There are no recent restore jobs." /><//>
     ${session.monitor && html`<${Card} title="Index builds in all databases"><${IndexBuilds} /><//>`}`;
 }

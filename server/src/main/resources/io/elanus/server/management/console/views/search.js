@@ -11,6 +11,7 @@ const PLACEHOLDERS = {text: 'What are you looking for?', vector: '[0.1, 0.2, …
 function stepName(step) {
   switch (step.step) {
     case 'Read': return 'total';
+    case 'Proxy-EmbedQuery': return 'embed the query';
     case 'Delegator-Search': case 'Delegator-Query': return 'shard';
     case 'Delegator-waitTSafe': return 'wait for ServiceTime';
     case 'Delegator-Merge': return 'merge, fetch output fields';
@@ -27,7 +28,7 @@ function stepDetails({step, startUs, us, steps, failure, ...facts}) {
     has('index', index => `index ${index}`),
     has('rows.indexed', rows => `${number(rows)} vectors quantized`),
   ] : step === 'Delegator-waitTSafe' ? [
-    has('guarantee.timetick', tick => `ServiceTime was ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} behind the guarantee`),
+    has('guarantee.timetick', tick => `until a time tick advanced it by ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} or more`),
   ] : Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`);
   return [...parts, failure && `failed: ${failure}`].filter(Boolean).join(' · ');
 }
