@@ -2,6 +2,9 @@
 
 Requires pymilvus, pyarrow, numpy and ml_dtypes.
 """
+import shutil
+import time
+
 import ml_dtypes
 import numpy
 import pyarrow.parquet
@@ -99,6 +102,29 @@ def test_export_then_import_preserves_everything(source, tmp_path):
     assert contents(source, "copy") == contents(source, "everything")
     assert source.json("search", "copy", "word7", "--output", "text")[0]["fields"]["text"] == "word7"
     assert source.json("export", "copy", "--output", file, "--force", "--filter", "text == 'word7'")["rows"] == 1
+    shutil.copy(file, tmp_path / "again.parquet")
+    assert "same primary key" in source.run("import", tmp_path, "--collection", "twice", status=1).stderr
+
+
+def test_export_keeps_extreme_values_and_warns_of_what_it_cannot_keep(source, tmp_path):
+    client = MilvusClient(source.uri)
+    schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)
+    schema.add_field("at", DataType.TIMESTAMPTZ).add_field("text", DataType.VARCHAR, max_length=10)
+    schema.add_field("reals", DataType.ARRAY, element_type=DataType.DOUBLE, max_capacity=2)
+    client.create_collection("odd", schema=schema, index_params=client.prepare_index_params("vector"), properties={"timezone": "Asia/Tokyo"})
+    row = {"id": 1, "vector": [1, 0], "at": "9999-12-31T23:59:59Z", "text": "0123456789", "reals": [float("nan"), float("inf")]}
+    client.insert("odd", [row])
+    export = ["export", "odd", "--output", tmp_path / "odd.parquet", "--force"]
+
+    assert "warning" not in source.run(*export).stderr
+    source.run("import", tmp_path / "odd.parquet", "--collection", "odd_copy")
+    original, copy = (str(client.query(name, "id > 0", consistency_level="Strong")[0]) for name in ("odd", "odd_copy"))
+    assert "nan, inf" in copy and copy == original
+
+    client.insert("odd", [row])
+    client.alter_collection_field("odd", "text", {"max_length": 3})
+    warnings = source.run(*export).stderr
+    assert "share a primary key" in warnings and "earlier schema" in warnings
 
 
 def test_migration_preserves_everything(source, tmp_path):
@@ -128,3 +154,25 @@ def test_migration_reports_what_it_cannot_copy(source, server):
     assert "differs in the field vector" in server.run(*command, "--collection", "duplicates", "--merge-duplicates", status=1).stderr
     server.rest("collections/drop", dbName="odd", collectionName="duplicates")
     assert server.json(*command, "--collection", "duplicates", "--merge-duplicates")[0]["rows"] == 1
+
+    source.rest("entities/delete", dbName="odd", collectionName="duplicates", filter="id == 1")
+    assert "now counts 0" in server.run(*command, "--collection", "duplicates", status=1).stderr
+    assert "same server" in source.run(*command, "--collection", "taken", status=1).stderr
+    source.rest("aliases/create", dbName="odd", collectionName="taken", aliasName="other")
+    assert "no collection other" in server.run(*command, "--collection", "other", status=1).stderr
+
+
+def test_migration_drops_the_rows_that_expire_meanwhile(source, server):
+    client = MilvusClient(source.uri)
+    schema = client.create_schema().add_field("id", DataType.INT64, is_primary=True).add_field("vector", DataType.FLOAT_VECTOR, dim=2)
+    client.create_collection("cache", schema=schema, index_params=client.prepare_index_params("vector"))
+    # The rows expire one after another, in scattered key order, while the command runs.
+    start = time.monotonic()
+    for step in range(400):
+        client.insert("cache", [{"id": step * 151 % 400, "vector": [1, 0]}])
+        time.sleep(0.04)
+    client.alter_collection_properties("cache", {"collection.ttl.seconds": int(time.monotonic() - start)})
+
+    [result] = server.json("migrate", "--from", source.uri, "--collection", "cache")
+
+    assert result["verified"] and server.rows("cache", ["count(*)"])[0]["count(*)"] <= result["rows"] < 400

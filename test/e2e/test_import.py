@@ -1,5 +1,7 @@
 """Tests `elanus import`, `search` and `collections` as a user runs them. Requires pyarrow and numpy."""
 import contextlib
+import datetime
+import decimal
 import json
 import os
 import pty
@@ -37,13 +39,60 @@ def test_parquet_and_append(server, tmp_path):
     assert types(server.json("import", tmp_path / "a.parquet", "--collection", "parts")) == {
         "id": "VarChar", "embedding": "FloatVector(2)", "n": "Int64", "s": "JSON"}
     more = tmp_path / "more.jsonl"
-    more.write_text('{"id": "b", "embedding": [1, 1], "n": 7, "extra": true}\n{"id": "c", "embedding": [1]}\n')
+    more.write_text('{"id": "b", "embedding": [1, 1], "n": 7}\n{"id": "c", "embedding": [1]}\n')
     assert "exists already" in server.run("import", more, "--collection", "parts", status=1).stderr
     assert "more.jsonl, line 2" in server.run("import", more, "--collection", "parts", "--append", status=1).stderr
     assert [row["n"] for row in server.rows("parts")] == [1, None]
     more.write_text(more.read_text().replace("[1]", "[2, 1]"))
-    server.run("import", more, "--collection", "parts", "--append")
-    assert [(row["id"], row["n"], row.get("extra")) for row in server.rows("parts")] == [("a", 1, None), ("b", 7, True), ("c", None, None)]
+    assert "no column for [s]" in server.run("import", more, "--collection", "parts", "--append").stderr
+    assert [(row["id"], row["n"]) for row in server.rows("parts")] == [("a", 1), ("b", 7), ("c", None)]
+    more.write_text('{"id": "b", "embedding": [1, 1], "N": 8}')
+    assert "no field for the column 'N'" in server.run("import", more, "--collection", "parts", "--append", status=1).stderr
+
+
+def test_invalid_rows_are_skipped_on_request_and_a_collection_is_replaced(server, tmp_path):
+    file = tmp_path / "a.csv"
+    file.write_text("id,text,day\n1,Rain jackets,2025-08-16\n2,,\n3,A lamp for reading,\n3,Repeated,\n4,Boots,soon\n")
+    command = ["import", file, "--collection", "n" * 255, "--embed", "text", "--model", "none", "--primary-key", "id", "--type", "day=Timestamptz"]
+    assert "line 3: field text has no value; --skip-invalid" in server.run(*command, status=1).stderr
+    result = server.run(*command, "--skip-invalid")
+    assert "Skipped 3 invalid rows" in result.stdout and all(f"line {line}: " in result.stderr for line in (3, 5, 6))
+    assert [hit["fields"] for hit in server.json("search", "n" * 255, "a jacket for rain")] == [
+        {"id": 1, "text": "Rain jackets", "day": "2025-08-16T00:00:00Z"}]
+
+    server.run(*command, "--replace", status=1)
+    assert len(server.rows("n" * 255)) == 2
+    file.write_text("id,text,day\n7,New,\n")
+    server.run(*command, "--replace")
+    assert [row["id"] for row in server.rows("n" * 255)] == [7]
+    with open("/dev/full", "w") as full:
+        assert subprocess.run(server.command("collections"), stdout=full).returncode == 1
+
+
+def test_parquet_values_are_kept_or_rejected(server, tmp_path):
+    day, price = datetime.date(2020, 1, 31), decimal.Decimal("12345678901234567890.12")
+    columns = {"vector": [[1.0, 0.0]], "day": [day], "at": [datetime.time(7, 30)], "nested": [{"day": day}], "price": [price], "distance": [42]}
+    pyarrow.parquet.write_table(pyarrow.table(columns), tmp_path / "a.parquet")
+    server.run("import", tmp_path / "a.parquet", "--collection", "typed")
+    hit = json.loads(server.run("search", "typed", "[1, 0]", "--json").stdout, parse_float=decimal.Decimal)[0]
+    del hit["fields"]["id"]
+    assert hit == {"score": 1, "fields": {"day": "2020-01-31", "at": "07:30:00", "nested": {"day": "2020-01-31"}, "price": price, "distance": 42}}
+
+    pyarrow.parquet.write_table(pyarrow.table(columns | {"nested": [{"x": float("nan")}]}), tmp_path / "a.parquet")
+    assert "row 1: field nested holds NaN" in server.run("import", tmp_path / "a.parquet", "--collection", "nan", status=1).stderr
+
+    pyarrow.parquet.write_table(pyarrow.table(columns | {"id": [1]}), tmp_path / "a.parquet")
+    assert "generates the field id" in server.run("import", tmp_path / "a.parquet", "--collection", "typed", "--append", status=1).stderr
+
+
+def test_append_replaces_a_row_of_another_partition(server, tmp_path):
+    server.rest("collections/create", collectionName="split", dimension=2)
+    server.rest("partitions/create", collectionName="split", partitionName="old")
+    server.rest("entities/insert", collectionName="split", partitionName="old", data=[{"id": key, "vector": [1, 0], "n": 1} for key in (1, 2)])
+    (tmp_path / "a.jsonl").write_text('{"id": 1, "vector": [1, 0], "n": 9}')
+    server.run("import", tmp_path / "a.jsonl", "--collection", "split", "--append")
+    assert [row["n"] for row in server.rows("split")] == [9, 1]
+    assert server.rows("split", ["count(*)"]) == [{"count(*)": 2}]
 
 
 def test_documents_are_searched_by_keywords_without_a_model(server, tmp_path):

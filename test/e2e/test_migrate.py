@@ -85,4 +85,4 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
     assert not expected
     assert {row["id"]: row["tenant"] for row in server.rest("entities/query", dbName="tenants", collectionName="keyed")} == {
         key: i for i, key in enumerate(ODD_KEYS)}
-    assert "verified earlier" in server.run("migrate", "--from", milvus).stderr
+    assert "verified earlier" in server.run("migrate", "--from", milvus).stdout

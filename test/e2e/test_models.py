@@ -1,10 +1,11 @@
 """Installs models from a hub that misbehaves. test_release.py installs a real one."""
 import http.server
+import shutil
 import threading
 
 import pytest
 
-from harness import standalone
+from harness import ROOT, standalone
 
 
 class Hub(http.server.BaseHTTPRequestHandler):
@@ -17,6 +18,7 @@ class Hub(http.server.BaseHTTPRequestHandler):
             "elsewhere": (302, {"Location": f"http://localhost:{self.server.server_port}/a/secret"}),
             "loop": (302, {"Location": self.path}),
             "huge": (200, {"Content-Length": 3 << 30}),
+            "empty": (200, {"Content-Length": 0}),
             "truncated": (200, {"Content-Length": 100}),
         }.get(model, (401, {}))
         self.send_response(status)
@@ -41,7 +43,8 @@ def failed_import(server, directory, model, **variables):
 
 @pytest.mark.parametrize("model, message", [
     ("a/absent", "no public model"), ("a/elsewhere", "hubRedirectDomains"), ("a/loop", "too many redirects"), ("a/huge", "limit of 2 GB"),
-    ("a/truncated", "cannot download"), ("../objects", "NAME or OWNER/NAME"), ("/etc", "NAME or OWNER/NAME")])
+    ("a/truncated", "cannot download"), ("a/empty", "can't be loaded"),
+    ("../objects", "NAME or OWNER/NAME"), ("/etc", "NAME or OWNER/NAME")])
 def test_a_failed_installation_leaves_nothing(server, tmp_path, model, message):
     assert message in failed_import(server, tmp_path, model)
     assert server.rest("collections/list") == []
@@ -53,6 +56,17 @@ def test_a_dry_run_installs_nothing(server, tmp_path):
     (tmp_path / "a.txt").write_text("text")
     assert "would install" in server.run("import", tmp_path, "--collection", "notes", "--model", "a/dry", "--dry-run").stderr
     assert not any("a/dry" in path for _, path in Hub.requests)
+
+
+def test_an_exported_schema_installs_its_model(tmp_path, server):
+    models = ROOT / "test/testkit/src/main/resources/io/elanus/testkit/models"
+    shutil.copytree(models / "embedder", tmp_path / "models/a/tiny")
+    (tmp_path / "a.txt").write_text("text")
+    with standalone(tmp_path / "source", f"elanus.model.folder={tmp_path}/models") as source:
+        source.run("import", tmp_path / "a.txt", "--collection", "tiny", "--model", "a/tiny")
+        source.run("export", "tiny", "--output", tmp_path / "tiny.parquet")
+        assert "no public model [a/tiny]" in server.run("migrate", "--from", source.uri, status=1).stderr
+    assert "no public model [a/tiny]" in server.run("import", tmp_path / "tiny.parquet", "--collection", "tiny", status=1).stderr
 
 
 def test_installation_requires_admin(server, tmp_path):

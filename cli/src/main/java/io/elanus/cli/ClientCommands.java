@@ -83,7 +83,11 @@ public final class ClientCommands {
               SystemClock.INSTANCE);
       try (Invocation invocation = new Invocation(line, host.environment(), terminal)) {
         host.onShutdown().accept(invocation);
-        return command.run(invocation) ? 0 : 1;
+        boolean succeeded = command.run(invocation);
+        if (host.out().checkError()) {
+          throw new CommandException("cannot write the result to standard output");
+        }
+        return succeeded ? 0 : 1;
       }
     } catch (UsageError | ParseException | InvalidPathException e) {
       host.err().println("elanus: " + e.getMessage() + "; see 'elanus " + name + " --help'");

@@ -1,5 +1,7 @@
 package io.elanus.cli;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.Page;
@@ -7,11 +9,14 @@ import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.client.RowScanner;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
+import io.elanus.common.ingest.RowAssembler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /// `elanus export`: writes a snapshot of a collection to a Parquet file.
@@ -48,6 +53,9 @@ final class ExportCommand implements Command {
     RemoteCollection collection = invocation.collection(invocation.argument(0));
     CollectionDefinition definition = collection.describe();
     Path file = Path.of(invocation.option("output", collection.name() + ".parquet"));
+    if (!file.toString().toLowerCase(Locale.ROOT).endsWith(".parquet")) {
+      throw new UsageError("the file has the Parquet format, so --output must end in .parquet");
+    }
     if (Files.exists(file) && !(invocation.has("force") && Files.isRegularFile(file))) {
       throw new CommandException(
           file + " exists already; choose another --output, or add --force to replace a file");
@@ -84,15 +92,19 @@ final class ExportCommand implements Command {
       ExportFile file)
       throws IOException {
     String filter = invocation.option("filter", "");
+    CollectionSchema schema = definition.schema();
     RowScanner scanner = new RowScanner(collection, definition);
     long rows = 0;
+    long total;
+    String problem = null;
     try (Progress progress = new Progress(invocation.terminal(), "exporting", "rows")) {
-      long total = collection.count(filter);
+      total = collection.count(filter);
       for (String partition : definition.scanUnits()) {
         for (Page page = scanner.next(partition, /* after= */ null, filter);
             page != null;
             page = scanner.next(partition, page.lastKey(), filter)) {
           file.write(page, partition);
+          problem = problem == null ? findProblem(schema, page) : problem;
           rows += page.rows();
           progress.update(rows, total);
         }
@@ -102,6 +114,30 @@ final class ExportCommand implements Command {
       throw e;
     }
     file.finish();
+    if (rows != total) {
+      invocation
+          .terminal()
+          .note(
+              "warning: the collection counted %s; either it has changed meanwhile, or rows share a primary key and only the latest of each partition was exported"
+                  .formatted(Terminal.count(total, "row")));
+    }
+    if (problem != null) {
+      invocation
+          .terminal()
+          .note(
+              "warning: 'elanus import' will reject rows that were written under an earlier schema: "
+                  + problem);
+    }
     return rows;
+  }
+
+  /// Returns why the rows could not be inserted again, or null if they could.
+  private static @Nullable String findProblem(CollectionSchema schema, Page page) {
+    try {
+      RowAssembler.validate(schema, page.columns(), page.rows());
+      return null;
+    } catch (DbException e) {
+      return e.getMessage();
+    }
   }
 }

@@ -2,19 +2,18 @@ package io.elanus.cli;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
-import io.elanus.cli.client.ApiClient;
 import io.elanus.cli.client.CollectionDefinition;
 import io.elanus.cli.client.CommandException;
 import io.elanus.cli.client.RemoteCollection;
+import io.elanus.cli.source.CsvDialect;
 import io.elanus.cli.source.Input;
+import io.elanus.cli.source.RowConverter;
 import io.elanus.cli.source.SchemaInference;
 import io.elanus.cli.source.SchemaInference.Choices;
 import io.elanus.cli.source.SchemaInference.Model;
-import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -22,8 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -36,7 +33,9 @@ import tools.jackson.databind.node.ObjectNode;
 final class ImportCommand implements Command {
   private static final String DEFAULT_MODEL = "Xenova/all-MiniLM-L6-v2";
   private static final String STAGING_INFIX = "__importing_";
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  /// Leaves room for the rest of the staging name within the limit of 255 characters.
+  private static final int MAX_STAGING_PREFIX = 230;
 
   private static final List<DataType> CHOOSABLE_TYPES =
       List.of(
@@ -57,7 +56,7 @@ final class ImportCommand implements Command {
 
   /// The options that shape a new schema.
   private static final List<String> SCHEMA_OPTIONS =
-      List.of("embed", "model", "primary-key", "auto-id", "type", "metric");
+      List.of("embed", "model", "analyzer", "primary-key", "auto-id", "type", "metric");
 
   @Override
   public String help() {
@@ -74,11 +73,17 @@ final class ImportCommand implements Command {
       --model NAME           The embedding model: a Hugging Face repository with an ONNX file, which the
                              server downloads, or a model in the server's model directory. With 'none', only
                              keywords are searched (default: Xenova/all-MiniLM-L6-v2).
+      --analyzer NAME        Splits the text into keywords: english (default), standard, chinese, or the
+                             parameters of an analyzer as JSON.
       --primary-key COLUMN   The primary key (default: the column id if it is unique, else generated keys).
       --auto-id              Generates the primary keys.
       --type COLUMN=TYPE     Overrides an inferred type, such as zip=VarChar. Can be repeated.
       --metric NAME          COSINE (default), L2 or IP.
+      --delimiter CHARACTER  The separator in CSV files, or tab (default: detected).
+      --quotes yes|no        Whether double quotes enclose values in CSV files (default: yes).
+      --skip-invalid         Omits the rows with an invalid value or a repeated key instead of failing.
       --dry-run              Prints the schema and checks every row, but creates no collection.
+      --replace              Drops an existing collection of that name once the new one is complete.
       --append               Writes to an existing collection, after checking every row. Rows replace those
                              with the same primary key.
     """;
@@ -99,7 +104,12 @@ final class ImportCommand implements Command {
         "auto-id",
         "type=",
         "metric=",
+        "delimiter=",
+        "quotes=",
+        "analyzer=",
+        "skip-invalid",
         "dry-run",
+        "replace",
         "append");
   }
 
@@ -107,7 +117,7 @@ final class ImportCommand implements Command {
   public boolean run(Invocation invocation) {
     RemoteCollection target = invocation.collection(invocation.required("collection"));
     Terminal terminal = invocation.terminal();
-    Input input = Input.of(Path.of(invocation.argument(0)));
+    Input input = Input.of(Path.of(invocation.argument(0)), dialect(invocation));
     if (input.skippedFiles() > 0) {
       terminal.note(
           "reading %s and skipping %s of other types"
@@ -116,16 +126,14 @@ final class ImportCommand implements Command {
                   Terminal.number(input.skippedFiles())));
     }
     boolean appends = invocation.has("append");
-    if (target.exists() != appends) {
-      throw new CommandException(
-          appends
-              ? "collection " + target + " does not exist; omit --append to create it"
-              : "collection " + target + " exists already; choose another name, or add --append");
-    }
+    checkTarget(invocation, target);
+    boolean isDryRun = invocation.has("dry-run");
+    ServerModels models = new ServerModels(target.client(), terminal, isDryRun);
     CollectionDefinition exported = input.exportedCollection();
     CollectionDefinition definition = appends ? target.describe() : exported;
+    boolean isInferred = definition == null;
     if (definition == null) {
-      definition = infer(invocation, input, target);
+      definition = infer(invocation, input, target, models);
     } else if (SCHEMA_OPTIONS.stream().anyMatch(invocation::has)) {
       throw new UsageError(
           "the schema is that of the "
@@ -133,13 +141,22 @@ final class ImportCommand implements Command {
               + " collection, so options cannot change it");
     }
     CollectionSchema schema = definition.schema();
+    if (!isInferred && !appends) {
+      models.installFor(schema);
+    }
     if (!terminal.json()) {
       terminal.out().println(SchemaReport.table(schema) + System.lineSeparator());
     }
-    RowWriter writer = new RowWriter(input, definition, /* isExport= */ exported != null, terminal);
-    boolean isDryRun = invocation.has("dry-run");
+    RowConverter converter =
+        isInferred
+            ? RowConverter.forInferred(schema, types(invocation).keySet())
+            : RowConverter.forDeclared(schema, /* isExport= */ exported != null);
+    RowWriter writer =
+        new RowWriter(input, definition, converter, invocation.has("skip-invalid"), terminal);
     long rows =
-        isDryRun || appends ? writer.check() : create(invocation, target, definition, writer);
+        isDryRun || appends
+            ? writer.check(appends)
+            : create(invocation, target, definition, writer);
     if (appends && !isDryRun) {
       rows = writer.append(target);
     }
@@ -148,17 +165,49 @@ final class ImportCommand implements Command {
             .objectNode()
             .put("collection", target.name())
             .put("rows", rows)
+            .put("skipped", writer.skippedRows())
             .put("imported", !isDryRun);
     terminal.result(
         json.set("fields", SchemaReport.json(schema)),
-        isDryRun
-            ? "Checked " + Terminal.count(rows, "row") + "; nothing was imported."
-            : "Imported " + Terminal.count(rows, "row") + " into " + target + ".");
+        (isDryRun
+                ? "Checked " + Terminal.count(rows, "row") + "; nothing was imported."
+                : "Imported " + Terminal.count(rows, "row") + " into " + target + ".")
+            + (writer.skippedRows() == 0
+                ? ""
+                : " Skipped " + Terminal.count(writer.skippedRows(), "invalid row") + "."));
     return true;
   }
 
+  private static void checkTarget(Invocation invocation, RemoteCollection target) {
+    if (invocation.has("append") && invocation.has("replace")) {
+      throw new UsageError("--append and --replace exclude each other");
+    }
+    if (!invocation.has("replace") && target.exists() != invocation.has("append")) {
+      throw new CommandException(
+          invocation.has("append")
+              ? "collection " + target + " does not exist; omit --append to create it"
+              : "collection "
+                  + target
+                  + " exists already; choose another name, or add --append or --replace");
+    }
+  }
+
+  private static CsvDialect dialect(Invocation invocation) {
+    String delimiter = invocation.option("delimiter");
+    String quotes = invocation.option("quotes");
+    if (delimiter != null && !delimiter.matches("tab|[\\x01-\\uffff&&[^\"\\r\\n]]")) {
+      throw new UsageError("--delimiter needs one character, or tab");
+    }
+    if (quotes != null && !quotes.matches("yes|no")) {
+      throw new UsageError("--quotes needs yes or no");
+    }
+    return new CsvDialect(
+        delimiter == null ? null : delimiter.replace("tab", "\t").charAt(0),
+        quotes == null ? null : quotes.equals("yes"));
+  }
+
   private static CollectionDefinition infer(
-      Invocation invocation, Input input, RemoteCollection target) {
+      Invocation invocation, Input input, RemoteCollection target, ServerModels models) {
     if (invocation.has("auto-id") && invocation.has("primary-key")) {
       throw new UsageError("--auto-id and --primary-key exclude each other");
     }
@@ -167,21 +216,32 @@ final class ImportCommand implements Command {
       throw new UsageError("--metric needs COSINE, L2 or IP");
     }
     String embed = invocation.has("embed") ? invocation.option("embed") : input.passageColumn();
-    if (embed == null && invocation.has("model")) {
-      throw new UsageError("--model needs --embed");
+    if (embed == null && (invocation.has("model") || invocation.has("analyzer"))) {
+      throw new UsageError("--model and --analyzer need --embed");
     }
+    String analyzer = invocation.option("analyzer", "english");
     Choices choices =
         new Choices(
             invocation.has("auto-id") ? "" : invocation.option("primary-key"),
             embed,
+            analyzer.startsWith("{")
+                ? analyzer
+                : JsonNodeFactory.instance.objectNode().put("type", analyzer).toString(),
             types(invocation));
+    if (embed != null
+        && choices.types().getOrDefault(embed, DataType.VARCHAR) != DataType.VARCHAR) {
+      throw new UsageError("the column of --embed is a VarChar; --type cannot change that");
+    }
     SchemaInference inference = new SchemaInference(input, choices, invocation.terminal()::note);
     String modelName = invocation.option("model", DEFAULT_MODEL);
-    Model model =
-        embed == null || modelName.equals("none")
-            ? null
-            : model(invocation, target.client(), modelName);
-    return CollectionDefinition.of(inference.schema(target.name(), model), metric);
+    Model model = embed == null || modelName.equals("none") ? null : models.install(modelName);
+    CollectionSchema schema = inference.schema(target.name(), model);
+    if (invocation.has("metric")
+        && modelName.equals("none")
+        && schema.fields().stream().noneMatch(field -> field.type() == DataType.FLOAT_VECTOR)) {
+      throw new UsageError("--metric applies to dense vectors, and the collection has none");
+    }
+    return CollectionDefinition.of(schema, metric);
   }
 
   private static Map<String, DataType> types(Invocation invocation) {
@@ -204,48 +264,15 @@ final class ImportCommand implements Command {
     return types;
   }
 
-  /// Makes the server download the model unless it has it, which only an administrator may do. A
-  /// dry run returns null instead.
-  private static @Nullable Model model(Invocation invocation, ApiClient client, String name) {
-    Terminal terminal = invocation.terminal();
-    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
-    JsonNode status = client.rest("models/describe", request);
-    if (status.path("state").asString().equals("NotInstalled")) {
-      if (invocation.has("dry-run")) {
-        terminal.note(
-            "the import would install the model "
-                + name
-                + " on the server, and add a field for its vectors");
-        return null;
-      }
-      terminal.note("installing the model " + name + " on the server, which requires an admin");
-      status = client.rest("models/install", request);
-    }
-    try (Progress progress = new Progress(terminal, "downloading", "MB")) {
-      while (status.path("state").asString().equals("Downloading")) {
-        progress.update(
-            status.path("downloadedBytes").asLong() >> 20,
-            status.path("totalBytes").asLong() >> 20);
-        ApiClient.pause(POLL_INTERVAL);
-        status = client.rest("models/describe", request);
-      }
-    }
-    if (!status.path("state").asString().equals("Ready")) {
-      throw new CommandException(
-          "the model "
-              + name
-              + " is not installed; in a cluster, all proxies must share elanus.model.folder");
-    }
-    return new Model(name, status.path("dimension").asInt());
-  }
-
   private static long create(
       Invocation invocation,
       RemoteCollection target,
       CollectionDefinition definition,
       RowWriter writer) {
     Terminal terminal = invocation.terminal();
-    String prefix = target.name() + STAGING_INFIX;
+    String prefix =
+        target.name().substring(0, Math.min(target.name().length(), MAX_STAGING_PREFIX))
+            + STAGING_INFIX;
     for (String name : CollectionsCommand.names(target.client(), target.database())) {
       if (name.matches(Pattern.quote(prefix) + "\\p{XDigit}{8}")) {
         terminal.note("dropping " + name + ", which an unfinished import has left");
@@ -255,8 +282,8 @@ final class ImportCommand implements Command {
     RemoteCollection staging =
         target.sibling(prefix + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
     Map<String, String> temporary = writer.isExport() ? definition.copyProperties() : Map.of();
-    staging.create(definition, temporary);
     invocation.onAbort(() -> discard(staging, terminal));
+    staging.create(definition, temporary);
     staging.createParts(definition, terminal::note);
     long rows = writer.insert(staging);
     staging.resetProperties(temporary.keySet(), definition);
@@ -265,6 +292,15 @@ final class ImportCommand implements Command {
     // Rows with a time to live may have expired already.
     if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
       throw new CommandException("the server has %d rows instead of %d".formatted(stored, rows));
+    }
+    if (invocation.has("replace") && target.exists()) {
+      target.drop();
+      invocation.onAbort(() ->
+          terminal.note(
+              "the old collection was dropped; unless "
+                  + target
+                  + " exists, the new rows are in "
+                  + staging));
     }
     target
         .client()

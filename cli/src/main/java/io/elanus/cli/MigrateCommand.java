@@ -74,10 +74,16 @@ final class MigrateCommand implements Command {
                 .toList();
     ArrayNode results = JsonNodeFactory.instance.arrayNode();
     for (String database : databases) {
+      List<String> existing = collections(source, database);
       List<String> names =
-          invocation.has("collection")
-              ? invocation.options("collection")
-              : collections(source, database);
+          invocation.has("collection") ? invocation.options("collection") : existing;
+      for (String name : names) {
+        if (!existing.contains(name)) {
+          throw new CommandException(
+              "the source has no collection %s in the database %s; for an alias, name its collection"
+                  .formatted(name, database));
+        }
+      }
       createDatabase(target, database);
       for (String name : names) {
         ObjectNode result = results.addObject().put("database", database).put("collection", name);
@@ -87,9 +93,11 @@ final class MigrateCommand implements Command {
                   new RemoteCollection(source, database, name),
                   new RemoteCollection(target, database, name),
                   invocation.terminal());
+          Migration.Result outcome = migration.run(invocation.has("merge-duplicates"));
           result
-              .put("rows", migration.run(invocation.has("merge-duplicates")))
-              .put("verified", true);
+              .put("rows", outcome.rows())
+              .put("verified", true)
+              .put("skipped", outcome.isSkipped());
         } catch (CommandException | DbException e) {
           result.put("verified", false).put("error", e.getMessage());
           invocation.terminal().note("elanus: " + database + "." + name + ": " + e.getMessage());
@@ -134,6 +142,10 @@ final class MigrateCommand implements Command {
         result.path("database").asString(),
         result.path("collection").asString(),
         result.has("rows") ? Terminal.number(result.path("rows").asLong()) : "",
-        result.has("error") ? "FAILED: " + result.path("error").asString() : "every row verified");
+        result.has("error")
+            ? "FAILED: " + result.path("error").asString()
+            : result.path("skipped").asBoolean()
+                ? "skipped: verified earlier, not compared again"
+                : "every row verified");
   }
 }

@@ -40,6 +40,9 @@ final class Migration {
       long rows,
       boolean verified) {}
 
+  /// The number of verified rows, and whether an earlier run has verified them.
+  record Result(long rows, boolean isSkipped) {}
+
   private final RemoteCollection source;
   private final RemoteCollection target;
   private final Terminal terminal;
@@ -54,12 +57,12 @@ final class Migration {
     this.sourceId = definition.description().getCollectionID();
   }
 
-  /// Returns the number of verified rows, or throws [CommandException].
-  long run(boolean mergesDuplicates) {
+  /// Copies the collection unless that is done, or throws [CommandException].
+  Result run(boolean mergesDuplicates) {
     Checkpoint start = target.exists() ? readCheckpoint() : null;
     if (start != null && start.verified()) {
-      terminal.note(target + " was migrated and verified earlier");
-      return start.rows();
+      checkUnchanged(start.rows(), mergesDuplicates);
+      return new Result(start.rows(), /* isSkipped= */ true);
     }
     if (!source.isLoaded()) {
       throw new CommandException(
@@ -75,6 +78,8 @@ final class Migration {
               /* verified= */ false);
       Map<String, String> properties = new TreeMap<>(definition.copyProperties());
       properties.put(CollectionDefinition.CHECKPOINT_PROPERTY, encode(start));
+      new ServerModels(target.client(), terminal, /* isDryRun= */ false)
+          .installFor(definition.schema());
       target.create(definition, properties);
     } else {
       terminal.note("resuming " + target + " after " + Terminal.count(start.rows(), "row"));
@@ -85,7 +90,10 @@ final class Migration {
     target.load(terminal);
     long rows = new Verification(source, target, definition, terminal).run(total);
     long counted = source.count("");
-    if (counted != rows && !(mergesDuplicates && counted > rows)) {
+    if (counted > rows && mergesDuplicates) {
+      terminal.note(
+          "%s counts %d rows, of which its queries return %d".formatted(source, counted, rows));
+    } else if (counted > rows || (counted < rows && !definition.hasTimeToLive())) {
       throw new CommandException(
           "the source counts %d rows, but has %d distinct keys; if rows share a key, --merge-duplicates keeps one of each"
               .formatted(counted, rows));
@@ -97,11 +105,27 @@ final class Migration {
     save(
         new Checkpoint(
             sourceId, /* partition= */ null, /* after= */ null, rows, /* verified= */ true));
-    return rows;
+    return new Result(rows, /* isSkipped= */ false);
+  }
+
+  /// Fails if the source's row count shows that it was written after the migration.
+  private void checkUnchanged(long migrated, boolean mergesDuplicates) {
+    long counted = source.isLoaded() ? source.count("") : migrated;
+    if (counted > migrated
+        ? !mergesDuplicates
+        : counted < migrated && !definition.hasTimeToLive()) {
+      throw new CommandException(
+          "%d rows were migrated earlier, but the source now counts %d; to copy it again, drop the collection on the target"
+              .formatted(migrated, counted));
+    }
   }
 
   private Checkpoint readCheckpoint() {
-    String json = target.describe().properties().get(CollectionDefinition.CHECKPOINT_PROPERTY);
+    CollectionDefinition existing = target.describe();
+    if (existing.description().getCollectionID() == sourceId) {
+      throw new CommandException("--from and --uri name the same server, or a replica of it");
+    }
+    String json = existing.properties().get(CollectionDefinition.CHECKPOINT_PROPERTY);
     Checkpoint checkpoint =
         json == null
             ? null

@@ -1,5 +1,6 @@
 package io.elanus.cli;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionType;
@@ -16,6 +17,10 @@ import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// Passes over the rows of an input in batches, to check or to write them. It holds one batch in
 /// memory, whatever the size of the input.
@@ -24,6 +29,7 @@ import java.util.List;
 final class RowWriter {
   private static final long BATCH_BYTES = 4 << 20;
   private static final int BATCH_ROWS = 10_000;
+  private static final int MAX_REPORTED_ROWS = 10;
 
   /// Small enough for the progress bar to move while a model embeds the rows.
   private static final int EMBEDDED_BATCH_ROWS = 128;
@@ -39,18 +45,24 @@ final class RowWriter {
   private final RowConverter converter;
   private final Terminal terminal;
   private final int batchRows;
+  private final boolean skipsInvalid;
   private long finishedRows;
+  private long skippedRows;
+  private int passes;
 
-  /// Creates a writer.
-  ///
-  /// @param isExport whether the input comes from `elanus export`
-  RowWriter(Input input, CollectionDefinition definition, boolean isExport, Terminal terminal) {
+  RowWriter(
+      Input input,
+      CollectionDefinition definition,
+      RowConverter converter,
+      boolean skipsInvalid,
+      Terminal terminal) {
     CollectionSchema schema = definition.schema();
     this.input = input;
     this.definition = definition;
     this.key = schema.primaryKey();
-    this.isExport = isExport;
-    this.converter = new RowConverter(schema, isExport);
+    this.isExport = converter.isExport();
+    this.converter = converter;
+    this.skipsInvalid = skipsInvalid;
     this.terminal = terminal;
     boolean embeds =
         !isExport
@@ -59,22 +71,67 @@ final class RowWriter {
     this.batchRows = embeds ? EMBEDDED_BATCH_ROWS : BATCH_ROWS;
   }
 
+  /// Returns the number of invalid rows that the last pass omitted.
+  long skippedRows() {
+    return skippedRows;
+  }
+
   boolean isExport() {
     return isExport;
   }
 
   /// Validates all rows without writing them, and returns their number.
-  long check() {
+  ///
+  /// @param isExisting whether the rows are for an existing collection, whose properties may forbid
+  ///   some fields
+  long check(boolean isExisting) {
     return pass(
         "checking",
         BATCH_ROWS,
-        (rows, _) -> {
+        (rows, columns) -> {
           converter.validate(rows);
+          if (isExisting) {
+            columns.forEach(column -> rejectGenerated(rows.getFirst(), column.name()));
+          }
+          if (isExisting && finishedRows == 0) {
+            describeAppend(columns);
+          }
           String partition = partitionOf(rows.getFirst());
           if (!partition.isEmpty() && !definition.partitions().contains(partition)) {
             throw rows.getFirst().invalid("the collection has no partition " + partition);
           }
         });
+  }
+
+  /// Reports what a user may not expect of appending rows with these columns.
+  private void describeAppend(List<NamedColumn> columns) {
+    List<String> names = columns.stream().map(NamedColumn::name).toList();
+    List<String> missing =
+        definition.schema().fields().stream()
+            .filter(field -> field.isNullable() || field.defaultValue() != null)
+            .map(FieldSchema::name)
+            .filter(name -> !names.contains(name))
+            .toList();
+    if (!missing.isEmpty()) {
+      terminal.note(
+          "the input has no column for " + missing + ", so its rows get null or the default there");
+    }
+    if (!isExport && columns.stream().anyMatch(NamedColumn::dynamic)) {
+      terminal.note("columns that match no field go to the dynamic field");
+    }
+    if (key.isAutoId()) {
+      terminal.note(
+          "the collection generates its keys, so no row is replaced; --replace starts over instead");
+    }
+  }
+
+  private void rejectGenerated(Row row, String name) {
+    String property = definition.propertyToSupply(name);
+    if (property != null && !Booleans.isTrue(definition.properties().get(property))) {
+      throw row.invalid(
+          "the collection generates the field %s; remove that column, or set the collection's property %s to true"
+              .formatted(name, property));
+    }
   }
 
   /// Inserts all rows into a new collection, and returns their number.
@@ -99,10 +156,12 @@ final class RowWriter {
           "importing",
           batchRows,
           (rows, columns) -> {
+            String partition = partitionOf(rows.getFirst());
             if (key.isAutoId()) {
-              target.insert(partitionOf(rows.getFirst()), columns, rows.size());
+              target.insert(partition, columns, rows.size());
             } else {
-              target.upsert(partitionOf(rows.getFirst()), columns, rows.size());
+              target.upsert(partition, columns, rows.size());
+              deleteFromOtherPartitions(target, partition, columns);
             }
           });
     } catch (CommandException e) {
@@ -118,8 +177,27 @@ final class RowWriter {
     }
   }
 
+  /// An upsert replaces rows only within its own partition.
+  private void deleteFromOtherPartitions(
+      RemoteCollection target, String partition, List<NamedColumn> columns) {
+    if (definition.partitions().size() < 2) {
+      return;
+    }
+    Page page = Objects.requireNonNull(pageOf(columns));
+    String filter =
+        IntStream.range(0, page.rows())
+            .mapToObj(page::key)
+            .collect(Collectors.joining(",", key.name() + " in [", "]"));
+    String own = partition.isEmpty() ? CollectionDefinition.DEFAULT_PARTITION : partition;
+    definition.partitions().stream()
+        .filter(other -> !other.equals(own))
+        .forEach(other -> target.delete(other, filter));
+  }
+
   private long pass(String label, int maxRows, Sink sink) {
     finishedRows = 0;
+    skippedRows = 0;
+    passes++;
     KeySet keys = new KeySet();
     try (Input.Cursor cursor = input.open();
         Progress progress = new Progress(terminal, label, "rows")) {
@@ -136,14 +214,37 @@ final class RowWriter {
           batch.add(next);
           bytes += next.sizeBytes();
         }
-        List<NamedColumn> columns = converter.convert(batch);
-        rejectRepeatedKeys(keys, batch, columns);
-        sink.accept(batch, columns);
-        finishedRows += batch.size();
+        process(skipsInvalid ? converter.withoutInvalid(batch, this::reject) : batch, keys, sink);
         progress.updateFraction(finishedRows, cursor.fraction());
       }
     }
+    if (finishedRows == 0 && skippedRows > 0) {
+      throw new CommandException("every row is invalid");
+    }
     return finishedRows;
+  }
+
+  private void process(List<Row> rows, KeySet keys, Sink sink) {
+    if (rows.isEmpty()) {
+      return;
+    }
+    List<NamedColumn> columns = converter.convert(rows);
+    List<Row> distinct = withoutRepeatedKeys(keys, rows, columns);
+    if (!distinct.isEmpty()) {
+      sink.accept(distinct, distinct.size() == rows.size() ? columns : converter.convert(distinct));
+      finishedRows += distinct.size();
+    }
+  }
+
+  /// Throws the error of a row, unless invalid rows are skipped.
+  private void reject(CommandException error) {
+    if (!skipsInvalid) {
+      throw error;
+    }
+    if (++skippedRows <= MAX_REPORTED_ROWS && passes == 1) {
+      terminal.note(
+          "skipping " + String.valueOf(error.getMessage()).replace(RowConverter.SKIP_HINT, ""));
+    }
   }
 
   private String partitionOf(Row row) {
@@ -151,18 +252,34 @@ final class RowWriter {
   }
 
   /// The server would store both rows, but return only one of them.
-  private void rejectRepeatedKeys(KeySet seen, List<Row> rows, List<NamedColumn> columns) {
-    for (NamedColumn column : columns) {
-      for (int i = 0; !isExport && column.name().equals(key.name()) && i < rows.size(); i++) {
-        if (!seen.add(column.column(), i)) {
-          String value = new Page(columns, column.column()).key(i);
-          throw rows.get(i)
-              .invalid(
-                  "an earlier row has the same primary key "
-                      + value
-                      + "; --auto-id generates keys instead");
-        }
+  private List<Row> withoutRepeatedKeys(KeySet seen, List<Row> rows, List<NamedColumn> columns) {
+    Page page = pageOf(columns);
+    // One exported file repeats a key only where the collection did, in different partitions.
+    if (page == null || (isExport && input.fileCount() == 1)) {
+      return rows;
+    }
+    List<Row> distinct = new ArrayList<>();
+    for (int i = 0; i < rows.size(); i++) {
+      if (seen.add(page.keys(), i)) {
+        distinct.add(rows.get(i));
+      } else {
+        reject(
+            rows.get(i)
+                .invalid(
+                    "an earlier row has the same primary key "
+                        + page.key(i)
+                        + (isExport ? "" : "; --auto-id generates keys instead")));
       }
     }
+    return distinct;
+  }
+
+  /// Returns null if the columns have no keys.
+  private @Nullable Page pageOf(List<NamedColumn> columns) {
+    return columns.stream()
+        .filter(column -> column.name().equals(key.name()))
+        .findFirst()
+        .map(column -> new Page(columns, column.column()))
+        .orElse(null);
   }
 }

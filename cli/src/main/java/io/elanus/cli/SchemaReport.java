@@ -19,7 +19,7 @@ final class SchemaReport {
   static String table(CollectionSchema schema) {
     return Terminal.table(
         List.of("FIELD", "TYPE", "NOTE"),
-        declaredFields(schema)
+        schema.fields().stream()
             .map(field -> List.of(field.name(), type(field), note(schema, field)))
             .toList());
   }
@@ -48,6 +48,9 @@ final class SchemaReport {
   }
 
   private static String note(CollectionSchema schema, FieldSchema field) {
+    if (field.isDynamic()) {
+      return "dynamic field, for all other keys";
+    }
     FunctionSchema function = schema.functionOf(field);
     if (function != null) {
       return function.params().getOrDefault("model_name", function.type().wireName())

@@ -6,9 +6,12 @@ import io.elanus.cli.client.RemoteCollection;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.ExactJson;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
@@ -22,6 +25,9 @@ import tools.jackson.databind.node.ObjectNode;
 /// Thread-safe: stateless.
 final class SearchCommand implements Command {
   private static final int MAX_LIMIT = 16_384;
+
+  /// The member of a REST hit that holds its score, even if a field has that name.
+  private static final String SCORE = "distance";
 
   /// Each search of a hybrid search returns at least this many candidates for the fusion.
   private static final int MIN_CANDIDATES = 50;
@@ -78,7 +84,17 @@ final class SearchCommand implements Command {
             .client()
             .rest(searches.size() == 1 ? "entities/search" : "entities/hybrid_search", request);
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
-    hits.forEach(hit -> json.add(simplify(hit, fields)));
+    Map<String, JsonNode> shadowed =
+        outputs.contains(SCORE) ? shadowedValues(collection, hits, fields) : Map.of();
+    for (JsonNode hit : hits) {
+      ObjectNode row = (ObjectNode) hit;
+      JsonNode score = Objects.requireNonNull(row.remove(SCORE));
+      JsonNode own = shadowed.get(row.path(keyField(fields)).asString(""));
+      if (own != null) {
+        row.set(SCORE, own);
+      }
+      json.addObject().set("score", score).set("fields", simplify(row, fields));
+    }
     invocation
         .terminal()
         .result(json, json.isEmpty() ? "No row matches." : format(json, textField(described)));
@@ -151,14 +167,39 @@ final class SearchCommand implements Command {
         .toList();
   }
 
-  /// Returns `{"score": ..., "fields": {...}}`, with plain arrays and JSON values in schema order.
+  private static String keyField(List<JsonNode> fields) {
+    return fields.stream()
+        .filter(field -> field.path("primaryKey").asBoolean())
+        .findFirst()
+        .orElseThrow()
+        .path("name")
+        .asString();
+  }
+
+  /// Reads the values of the field [#SCORE] by primary key.
+  private static Map<String, JsonNode> shadowedValues(
+      RemoteCollection collection, JsonNode hits, List<JsonNode> fields) {
+    String key = keyField(fields);
+    Map<String, JsonNode> values = new HashMap<>();
+    if (!hits.isEmpty() && !key.equals(SCORE)) {
+      ObjectNode request = collection.request().put("consistencyLevel", "Strong");
+      request.putArray("id").addAll(hits.valueStream().map(hit -> hit.path(key)).toList());
+      request.putArray("outputFields").add(SCORE);
+      collection
+          .client()
+          .rest("entities/get", request)
+          .forEach(row -> values.put(row.path(key).asString(), row.get(SCORE)));
+    }
+    return values;
+  }
+
+  /// Returns the fields of a hit in schema order, with plain arrays and JSON values.
   private static ObjectNode simplify(JsonNode hit, List<JsonNode> fields) {
-    ObjectNode json = JsonNodeFactory.instance.objectNode().set("score", hit.path("distance"));
-    ObjectNode values = json.putObject("fields");
+    ObjectNode values = JsonNodeFactory.instance.objectNode();
     for (JsonNode field : fields) {
       String name = field.path("name").asString();
       JsonNode value = hit.get(name);
-      if (value != null && !name.equals("distance")) {
+      if (value != null) {
         values.set(
             name,
             value.isNull()
@@ -170,10 +211,8 @@ final class SearchCommand implements Command {
                 });
       }
     }
-    hit.properties().stream()
-        .filter(member -> !member.getKey().equals("distance"))
-        .forEach(member -> values.putIfAbsent(member.getKey(), member.getValue()));
-    return json;
+    hit.properties().forEach(member -> values.putIfAbsent(member.getKey(), member.getValue()));
+    return values;
   }
 
   private static String textField(JsonNode described) {

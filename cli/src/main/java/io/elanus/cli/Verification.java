@@ -12,7 +12,9 @@ import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.ExactJson;
 import io.elanus.common.ingest.NamedColumn;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,10 +23,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Compares every value of a source collection with its copy.
+/// Compares every value of a source collection with its copy. Rows that have expired on the source
+/// since they were copied are deleted from the copy, where their time to live has started again.
 ///
 /// Not thread-safe.
 final class Verification {
+  private final RemoteCollection source;
   private final RemoteCollection target;
   private final CollectionDefinition definition;
   private final CollectionSchema schema;
@@ -37,6 +41,7 @@ final class Verification {
       RemoteCollection target,
       CollectionDefinition definition,
       Terminal terminal) {
+    this.source = source;
     this.target = target;
     this.definition = definition;
     this.schema = definition.schema();
@@ -59,10 +64,13 @@ final class Verification {
           rows += page.rows();
           progress.update(rows, expectedRows);
         }
+        if (definition.hasTimeToLive()) {
+          target.delete(partition, originals.keysAfter(after));
+        }
       }
     }
     long stored = target.count("");
-    if (stored != rows) {
+    if (stored > rows || (stored < rows && !definition.hasTimeToLive())) {
       throw difference("the copy has %d rows, and the source %d".formatted(stored, rows));
     }
     return rows;
@@ -75,8 +83,14 @@ final class Verification {
     }
     String range = schema.primaryKey().name() + " <= " + original.lastKey();
     String position = after;
+    List<String> expired = new ArrayList<>();
     while (!pending.isEmpty()) {
       Page copy = copies.next(partition, position, range);
+      if (copy == null
+          && definition.hasTimeToLive()
+          && source.count(keyIn(pending.keySet())) == 0) {
+        break;
+      }
       if (copy == null) {
         throw difference("the copy lacks the row " + pending.keySet().iterator().next());
       }
@@ -84,6 +98,10 @@ final class Verification {
       copy.columns().forEach(column -> columns.put(column.name(), column.column()));
       for (int row = 0; row < copy.rows(); row++) {
         Integer match = pending.remove(copy.key(row));
+        if (match == null && definition.hasTimeToLive()) {
+          expired.add(copy.key(row));
+          continue;
+        }
         if (match == null) {
           throw difference("the source lacks the row " + copy.key(row));
         }
@@ -94,7 +112,15 @@ final class Verification {
         }
       }
       position = copy.lastKey();
+      if (!expired.isEmpty()) {
+        target.delete(partition, keyIn(expired));
+        expired.clear();
+      }
     }
+  }
+
+  private String keyIn(Collection<String> keys) {
+    return schema.primaryKey().name() + " in [" + String.join(",", keys) + "]";
   }
 
   private boolean isEqual(NamedColumn named, int row, Column copy, int copyRow) {

@@ -111,7 +111,7 @@ public final class ApiClient implements AutoCloseable {
     return new CommandException(
         uri()
             + (endpoint.token().isEmpty()
-                ? " requires a token, USER:PASSWORD; see --help"
+                ? " requires a token, USER:PASSWORD, in --token or, for the source of a migration, in --from-token"
                 : " rejected the token"),
         ErrorCode.NEED_AUTHENTICATE.number());
   }

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -142,19 +143,29 @@ public record CollectionDefinition(
 
   /// Returns whether rows expire.
   public boolean hasTimeToLive() {
-    return properties().keySet().stream().anyMatch(key -> key.contains("ttl"));
+    return PropertyKeys.ttlMs(properties()) > 0 || properties().containsKey(PropertyKeys.TTL_FIELD);
   }
 
   /// Returns the properties that let a copy keep generated keys and computed vectors.
   public Map<String, String> copyProperties() {
     Map<String, String> needed = new TreeMap<>();
-    if (schema().primaryKey().isAutoId()) {
-      needed.put(PropertyKeys.ALLOW_INSERT_AUTO_ID, "true");
-    }
-    if (schema().functions().stream().anyMatch(function -> function.type() != FunctionType.BM25)) {
-      needed.put(RowAssembler.ALLOW_FUNCTION_OUTPUTS, "true");
-    }
+    storedFields().stream()
+        .map(this::propertyToSupply)
+        .filter(Objects::nonNull)
+        .forEach(property -> needed.put(property, "true"));
     return needed;
+  }
+
+  /// Returns the property that lets a client supply a field that the server generates, or null for
+  /// any other field.
+  public @Nullable String propertyToSupply(String name) {
+    FieldSchema field = schema().field(name);
+    if (field == null) {
+      return null;
+    }
+    return field.isAutoId()
+        ? PropertyKeys.ALLOW_INSERT_AUTO_ID
+        : field.flags().functionOutput() ? RowAssembler.ALLOW_FUNCTION_OUTPUTS : null;
   }
 
   /// Returns JSON with the messages in Base64.

@@ -3,6 +3,7 @@ package io.elanus.cli.client;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.frontend.grpc.convert.FieldDataCodec;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
@@ -60,6 +61,8 @@ public final class RowScanner {
             .addQueryParams(KeyValuePairs.of("limit", Integer.toString(pageRows)))
             .addQueryParams(KeyValuePairs.of("iterator", "True"))
             .addQueryParams(KeyValuePairs.of("reduce_stop_for_best", "True"))
+            // In another zone, a timestamp may fall outside the years 1 to 9999.
+            .addQueryParams(KeyValuePairs.of(PropertyKeys.TIMEZONE, "UTC"))
             .setGuaranteeTimestamp(snapshotTs);
     if (!partition.isEmpty()) {
       request.addPartitionNames(partition);

@@ -2,6 +2,7 @@ package io.elanus.cli.source;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.ExactJson;
+import java.math.BigDecimal;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -37,7 +38,7 @@ final class ColumnProfile {
   private static final Pattern INTEGER = Pattern.compile("-?(0|[1-9][0-9]*)");
 
   private static final Pattern REAL =
-      Pattern.compile("-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])([eE][-+]?[0-9]{1,2})?");
+      Pattern.compile("-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])([eE]([0-9]{1,2}|[-+][0-9]{1,3}))?");
   private static final Set<Kind> NUMBER_LISTS =
       EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
 
@@ -46,6 +47,8 @@ final class ColumnProfile {
   private final Map<Integer, Integer> listLengths = new TreeMap<>();
   private final Set<String> distinctKeys = new HashSet<>();
   private boolean isText;
+  private @Nullable String firstInexact;
+  private boolean hasLargeElements;
   private int values;
 
   void add(JsonNode raw, Row row, boolean mayBeKey) {
@@ -59,8 +62,16 @@ final class ColumnProfile {
     if (counts.merge(kind, 1, Integer::sum) == 1) {
       firstLocations.put(kind, row.location());
     }
+    if (firstInexact == null && !fitsDouble(value)) {
+      firstInexact = row.location();
+    }
     if (value.isArray()) {
       listLengths.merge(value.size(), 1, Integer::sum);
+      hasLargeElements |=
+          kind == Kind.INTEGER_LIST
+              && value
+                  .valueStream()
+                  .anyMatch(element -> (long) (float) element.longValue() != element.longValue());
     }
     if (mayBeKey) {
       distinctKeys.add(raw.toString());
@@ -78,12 +89,26 @@ final class ColumnProfile {
       } else if (INTEGER.matcher(text).matches()) {
         return nodes.numberNode(Long.parseLong(text));
       }
-      return REAL.matcher(text).matches()
-          ? nodes.numberNode(Double.parseDouble(text))
-          : nodes.stringNode(text);
+      double real = REAL.matcher(text).matches() ? Double.parseDouble(text) : Double.NaN;
+      return Double.isFinite(real) ? nodes.numberNode(real) : nodes.stringNode(text);
     } catch (JacksonException | NumberFormatException e) {
       return nodes.stringNode(text);
     }
+  }
+
+  /// Returns false if `value` is or contains an integer or a decimal that a `double` would round.
+  static boolean fitsDouble(JsonNode value) {
+    if (value.isArray()) {
+      return value.valueStream().allMatch(ColumnProfile::fitsDouble);
+    }
+    if (!value.isIntegralNumber() && !value.isBigDecimal()) {
+      return true;
+    }
+    double rounded = value.numberValue().doubleValue();
+    return Double.isFinite(rounded)
+        && (value.isIntegralNumber() ? new BigDecimal(rounded) : BigDecimal.valueOf(rounded))
+                .compareTo(value.decimalValue())
+            == 0;
   }
 
   private static Kind kindOf(JsonNode value) {
@@ -119,7 +144,9 @@ final class ColumnProfile {
 
   /// Returns whether most values are lists of numbers. The others are then invalid rows.
   boolean hasNumberLists() {
-    return dimension() >= 2
+    // Integers that a float would round are ids rather than coordinates.
+    return !hasLargeElements
+        && dimension() >= 2
         && 2 * NUMBER_LISTS.stream().mapToInt(kind -> counts.getOrDefault(kind, 0)).sum() > values;
   }
 
@@ -142,6 +169,8 @@ final class ColumnProfile {
   DataType type() {
     if (hasOnly(Kind.BOOLEAN)) {
       return DataType.BOOL;
+    } else if (roundedNumber() != null) {
+      return isText && listLengths.isEmpty() ? DataType.VARCHAR : DataType.JSON;
     } else if (hasOnly(Kind.INTEGER, Kind.REAL)) {
       return counts.containsKey(Kind.REAL) ? DataType.DOUBLE : DataType.INT64;
     } else if (elementType() != null) {
@@ -168,5 +197,15 @@ final class ColumnProfile {
   @Nullable String strayString() {
     int numbers = counts.getOrDefault(Kind.INTEGER, 0) + counts.getOrDefault(Kind.REAL, 0);
     return 2 * numbers > values ? firstLocations.get(Kind.STRING) : null;
+  }
+
+  /// Returns the location of a number that keeps a column with fractions from being Double, or
+  /// null.
+  @Nullable String roundedNumber() {
+    boolean hasFractions =
+        counts.containsKey(Kind.REAL)
+            ? hasOnly(Kind.INTEGER, Kind.REAL)
+            : counts.containsKey(Kind.REAL_LIST) && NUMBER_LISTS.containsAll(counts.keySet());
+    return hasFractions ? firstInexact : null;
   }
 }

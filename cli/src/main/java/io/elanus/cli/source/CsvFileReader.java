@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.commons.csv.CSVException;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVRecord;
@@ -28,17 +29,23 @@ final class CsvFileReader implements FileReader {
   private static final int HEADER_PROBE_BYTES = 1 << 16;
 
   private final Path file;
+  private final boolean suspectsQuotes;
   private final CountingInput input;
   private final CSVParser parser;
   private final Iterator<CSVRecord> records;
   private @Nullable List<String> header;
   private long line;
 
-  CsvFileReader(Path file) throws IOException {
+  CsvFileReader(Path file, CsvDialect dialect) throws IOException {
     this.file = file;
-    char separator = separator(file);
+    char separator = dialect.delimiter() == null ? separator(file) : dialect.delimiter();
+    this.suspectsQuotes = separator == '\t' && dialect.quoted() == null;
     this.input = new CountingInput(file);
-    this.parser = CSVFormat.RFC4180.builder().setDelimiter(separator).get().parse(input.reader());
+    CSVFormat.Builder format = CSVFormat.RFC4180.builder().setDelimiter(separator);
+    if (Boolean.FALSE.equals(dialect.quoted())) {
+      format.setQuote((Character) null);
+    }
+    this.parser = format.get().parse(input.reader());
     this.records = parser.iterator();
   }
 
@@ -46,11 +53,12 @@ final class CsvFileReader implements FileReader {
     try (InputStream in = Files.newInputStream(file)) {
       String first =
           new String(in.readNBytes(HEADER_PROBE_BYTES), StandardCharsets.ISO_8859_1)
+              .replaceAll("\"[^\"]*\"", "")
               .lines()
               .findFirst()
               .orElse("");
       return Stream.of(Format.extension(file).equals("tsv") ? '\t' : ',', ',', ';', '\t')
-          .max(Comparator.comparingLong(each -> first.chars().filter(c -> c == each).count()))
+          .max(Comparator.comparingLong(each -> count(first, each)))
           .orElseThrow();
     }
   }
@@ -73,10 +81,27 @@ final class CsvFileReader implements FileReader {
     ObjectNode row = JsonNodeFactory.instance.objectNode();
     long size = 0;
     for (int i = 0; i < values.size(); i++) {
+      if (suspectsQuotes && spansRows(values.get(i), names.size())) {
+        throw Row.invalid(
+            file,
+            line,
+            "a quoted value seems to contain whole rows; add --quotes=no if quotes are ordinary characters in this file, or else --quotes=yes");
+      }
       row.put(names.get(i), values.get(i).isEmpty() ? null : values.get(i));
       size += values.get(i).length() + 1;
     }
     return new Row(row, file, line, size);
+  }
+
+  /// Returns whether a value has as many tabs as its line breaks would bring if they ended rows.
+  private static boolean spansRows(String value, int columns) {
+    return columns > 1
+        && value.indexOf('\n') >= 0
+        && count(value, '\t') == count(value, '\n') * (columns - 1);
+  }
+
+  private static long count(String text, char character) {
+    return text.chars().filter(each -> each == character).count();
   }
 
   private List<String> readHeader() {
@@ -100,8 +125,14 @@ final class CsvFileReader implements FileReader {
           return null;
         }
       } catch (UncheckedIOException e) {
+        IOException cause = Objects.requireNonNull(e.getCause());
         throw Row.invalid(
-            file, line, String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()));
+            file,
+            line,
+            cause.getMessage()
+                + (cause instanceof CSVException
+                    ? "; if quotes are ordinary characters in this file, add --quotes=no"
+                    : ""));
       }
       List<String> values = records.next().toList();
       if (values.stream().anyMatch(value -> value.contains(CountingInput.MALFORMED))) {

@@ -24,15 +24,17 @@ public final class Input {
   private final Path root;
   private final List<Entry> entries;
   private final int skippedFiles;
+  private final CsvDialect dialect;
 
-  private Input(Path root, List<Entry> entries, int skippedFiles) {
+  private Input(Path root, List<Entry> entries, int skippedFiles, CsvDialect dialect) {
+    this.dialect = dialect;
     this.root = root;
     this.entries = entries;
     this.skippedFiles = skippedFiles;
   }
 
   /// Finds the files at `path`. In a directory, hidden files and symbolic links are ignored.
-  public static Input of(Path path) {
+  public static Input of(Path path, CsvDialect dialect) {
     try {
       List<Path> files =
           Files.readAttributes(path, BasicFileAttributes.class).isDirectory()
@@ -53,7 +55,11 @@ public final class Input {
       List<Entry> tables = known.stream().filter(entry -> entry.format != Format.TEXT).toList();
       List<Entry> chosen =
           tables.isEmpty() || totalBytes(documents) > totalBytes(tables) ? documents : tables;
-      return new Input(path, chosen, files.size() - chosen.size());
+      if (!dialect.equals(CsvDialect.DETECTED)
+          && chosen.stream().noneMatch(entry -> entry.format == Format.CSV)) {
+        throw new CommandException("--delimiter and --quotes apply only to CSV files");
+      }
+      return new Input(path, chosen, files.size() - chosen.size(), dialect);
     } catch (IOException e) {
       throw CommandException.of(path, e);
     }
@@ -90,6 +96,12 @@ public final class Input {
 
   private static long totalBytes(List<Entry> entries) {
     return entries.stream().mapToLong(Entry::sizeBytes).sum();
+  }
+
+  /// Returns whether every row has the same columns as the first.
+  public boolean hasFixedColumns() {
+    Format format = entries.getFirst().format;
+    return format == Format.TEXT || (entries.size() == 1 && format != Format.JSON);
   }
 
   public int fileCount() {
@@ -156,7 +168,7 @@ public final class Input {
     private FileReader open(Entry entry) throws IOException {
       Path name = entry.file.equals(root) ? root.getFileName() : root.relativize(entry.file);
       return switch (entry.format) {
-        case CSV -> new CsvFileReader(entry.file);
+        case CSV -> new CsvFileReader(entry.file, dialect);
         case JSON -> new JsonFileReader(entry.file);
         case PARQUET -> new ParquetFileReader(entry.file);
         case TEXT ->

@@ -7,17 +7,23 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.cli.client.CollectionDefinition;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.JsonRows;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.RowAssembler;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -31,6 +37,13 @@ import tools.jackson.databind.node.ObjectNode;
 public final class RowConverter {
   private static final Set<String> KEYWORDS =
       Set.of("and", "or", "not", "in", "like", "is", "null", "true", "false", "exists");
+  private static final Set<String> SYSTEM_FIELDS = Set.of("RowID", "Timestamp");
+  private static final Pattern ACCENT = Pattern.compile("(?<=[A-Za-z])\\p{M}+");
+  private static final Pattern NOT_IN_NAME = Pattern.compile("\\W");
+  private static final Pattern DATE = Pattern.compile("\\d{4}-\\d{2}-\\d{2}");
+
+  /// Ends the message of a row that lacks a value.
+  public static final String SKIP_HINT = "; --skip-invalid omits such rows";
 
   /// The prefix and suffix of the error message for rejected rows.
   private static final Pattern BOILERPLATE =
@@ -38,27 +51,61 @@ public final class RowConverter {
 
   private final CollectionSchema schema;
   private final boolean isExport;
+
+  /// The fields whose type is a guess. A value must fit it exactly, while a type that the user has
+  /// declared also takes `007` as 7 and rounds.
+  private final Set<String> inferredFields;
+
   private final Map<String, String> fieldNames = new HashMap<>();
 
-  /// Creates a converter.
-  ///
-  /// @param isExport whether the rows come from `elanus export`, in which JSON values are strings
-  public RowConverter(CollectionSchema schema, boolean isExport) {
+  private RowConverter(CollectionSchema schema, boolean isExport, Set<String> inferredFields) {
     this.schema = schema;
     this.isExport = isExport;
+    this.inferredFields = inferredFields;
   }
 
-  /// Returns a valid field name that resembles `column`.
+  /// Returns a converter to a schema from [SchemaInference].
+  ///
+  /// @param typedColumns the columns whose type the user has chosen
+  public static RowConverter forInferred(CollectionSchema schema, Set<String> typedColumns) {
+    Set<String> inferred = new HashSet<>();
+    schema.fields().forEach(field -> inferred.add(field.name()));
+    typedColumns.forEach(column -> inferred.remove(fieldName(column)));
+    return new RowConverter(schema, /* isExport= */ false, inferred);
+  }
+
+  /// Returns a converter to the schema of an existing or exported collection.
+  ///
+  /// @param isExport whether the rows come from `elanus export`, in which JSON values are strings
+  public static RowConverter forDeclared(CollectionSchema schema, boolean isExport) {
+    return new RowConverter(schema, isExport, Set.of());
+  }
+
+  public boolean isExport() {
+    return isExport;
+  }
+
+  /// Returns a valid field name for a column. Accents are dropped, and letters without an ASCII
+  /// form are written as code points, so that different names stay different.
   static String fieldName(String column) {
-    String name = column.strip().replaceAll("\\W", "_");
+    String plain =
+        ACCENT.matcher(Normalizer.normalize(column.strip(), Normalizer.Form.NFKD)).replaceAll("");
+    String name =
+        NOT_IN_NAME
+            .matcher(Normalizer.normalize(plain, Normalizer.Form.NFC))
+            .replaceAll(match -> {
+              int character = match.group().codePointAt(0);
+              return Character.isLetterOrDigit(character) ? "u%04x".formatted(character) : "_";
+            });
     return name.isEmpty()
             || Character.isDigit(name.charAt(0))
             || KEYWORDS.contains(name.toLowerCase(Locale.ROOT))
+            || SYSTEM_FIELDS.contains(name)
         ? "_" + name
         : name;
   }
 
-  /// Returns the columns of `rows`, or throws the `CommandException` of the first invalid one.
+  /// Returns the columns of a batch, or throws [CommandException] for its first invalid row.
   public List<NamedColumn> convert(List<Row> rows) {
     try {
       return columns(rows);
@@ -88,19 +135,37 @@ public final class RowConverter {
     }
   }
 
+  /// Returns the valid rows, and passes the error of each other one to `errors`.
+  public List<Row> withoutInvalid(List<Row> rows, Consumer<CommandException> errors) {
+    try {
+      validate(rows);
+      return rows;
+    } catch (CommandException e) {
+      if (rows.size() == 1) {
+        errors.accept(e);
+        return List.of();
+      }
+      List<Row> valid = new ArrayList<>(withoutInvalid(rows.subList(0, rows.size() / 2), errors));
+      valid.addAll(withoutInvalid(rows.subList(rows.size() / 2, rows.size()), errors));
+      return valid;
+    }
+  }
+
   private void requireTexts(Row row) {
     for (FunctionSchema function : schema.functions()) {
       String input = function.inputs().getFirst();
       if (function.type() == FunctionType.TEXT_EMBEDDING
           && valuesOf(row).path(input).asString("").isEmpty()) {
-        throw row.invalid("field " + input + " is empty, so it cannot be embedded");
+        throw row.invalid("field " + input + " is empty, so it cannot be embedded" + SKIP_HINT);
       }
     }
   }
 
   private List<NamedColumn> columns(List<Row> rows) {
     return JsonRows.read(
-            schema, rows.stream().<JsonNode>map(this::valuesOf).toList(), JsonRows.Mode.IMPORT)
+            schema,
+            rows.stream().<JsonNode>map(this::valuesOf).toList(),
+            isExport ? JsonRows.Mode.COPY : JsonRows.Mode.IMPORT)
         .columns();
   }
 
@@ -109,13 +174,27 @@ public final class RowConverter {
     boolean isText = row.isText();
     for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
       String name = fieldOf(cell.getKey());
-      if (values.replace(name, convert(row, schema.field(name), cell.getValue(), isText)) != null) {
+      if (isExport && name.equals(CollectionDefinition.PARTITION_COLUMN)) {
+        continue;
+      }
+      if (!schema.dynamicFieldEnabled() && !schema.hasFieldOrStruct(name)) {
+        throw row.invalid(
+            "the collection has no field for the column '%s'; its fields are %s"
+                .formatted(name, schema.fields().stream().map(FieldSchema::name).toList()));
+      }
+      FieldSchema field = schema.field(name);
+      JsonNode value = convert(row, cell.getKey(), field, cell.getValue(), isText);
+      if (field != null && inferredFields.contains(name) && !fitsExactly(field, value)) {
+        throw row.invalid(
+            "field %s has the inferred type %s, which cannot hold %s exactly; choose a type with --type '%s=TYPE'"
+                .formatted(
+                    name, field.type().wireName(), Terminal.cell(value.toString()), cell.getKey()));
+      }
+      if (values.replace(name, value) != null) {
         throw row.invalid("two columns belong to the field " + name);
       }
     }
-    if (isExport) {
-      values.remove(CollectionDefinition.PARTITION_COLUMN);
-    }
+
     for (FieldSchema field : schema.fields()) {
       boolean isOptional =
           field.isNullable()
@@ -127,7 +206,7 @@ public final class RowConverter {
           && field.type() != DataType.JSON
           && schema.structOf(field) == null
           && !values.hasNonNull(field.name())) {
-        throw row.invalid("field " + field.name() + " has no value");
+        throw row.invalid("field " + field.name() + " has no value" + SKIP_HINT);
       }
     }
     return values;
@@ -147,16 +226,30 @@ public final class RowConverter {
     return name;
   }
 
-  private JsonNode convert(Row row, @Nullable FieldSchema field, JsonNode value, boolean isText) {
+  private static boolean fitsExactly(FieldSchema field, JsonNode value) {
+    return switch (field.type()) {
+      case INT64 -> !value.isString();
+      case DOUBLE -> !value.isString() && ColumnProfile.fitsDouble(value);
+      case ARRAY -> field.elementType() != DataType.DOUBLE || ColumnProfile.fitsDouble(value);
+      default -> true;
+    };
+  }
+
+  private JsonNode convert(
+      Row row, String column, @Nullable FieldSchema field, JsonNode value, boolean isText) {
     if (value.isPojo()) {
-      throw row.invalid(
-          "the Parquet type of a column is not supported; convert dates, times and intervals to strings or timestamps");
+      throw row.invalid("the Parquet type of the column " + column + " is not supported");
     }
     if (value.isBinary() && field != null && !field.type().isVector()) {
       return JsonNodeFactory.instance.stringNode(decode(row, field, value.binaryValue()));
     }
     if (!value.isString() || (field == null && !isText)) {
       return value;
+    }
+    if (field != null
+        && field.type() == DataType.TIMESTAMPTZ
+        && DATE.matcher(value.stringValue()).matches()) {
+      return JsonNodeFactory.instance.stringNode(value.stringValue() + "T00:00:00");
     }
     DataType type = field == null ? DataType.JSON : field.type().clientType();
     if (type == DataType.VARCHAR || (type == DataType.JSON && isExport)) {

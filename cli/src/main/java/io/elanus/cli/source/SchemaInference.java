@@ -36,7 +36,10 @@ public final class SchemaInference {
   private static final String MAX_LENGTH = "65535";
   private static final String MAX_CAPACITY = "4096";
   private static final String DEFAULT_KEY = "id";
-  private static final Pattern VECTOR_NAME = Pattern.compile("(?i).*(vec|emb).*");
+
+  /// The abbreviations count only as whole words, so that `members` is no vector.
+  private static final Pattern VECTOR_NAME =
+      Pattern.compile(".*((?i:vector|embed)|((?<![A-Za-z])(?i:vec|emb)|Vec|Emb)s?(?![a-z])).*");
 
   /// Shorter lists under another name, such as coordinates, are vectors only if nothing else is.
   private static final int MIN_UNNAMED_DIMENSION = 16;
@@ -46,9 +49,10 @@ public final class SchemaInference {
   /// @param key the column of the primary key; null for `id` if it is unique, and empty to generate
   ///   keys
   /// @param embed the column to search by meaning and by keywords, or null
+  /// @param analyzer the JSON parameters of the analyzer of that column
   /// @param types overrides the types of columns
   public record Choices(
-      @Nullable String key, @Nullable String embed, Map<String, DataType> types) {}
+      @Nullable String key, @Nullable String embed, String analyzer, Map<String, DataType> types) {}
 
   /// The local model `name`, whose vectors have the length `dimension`.
   public record Model(String name, int dimension) {}
@@ -58,6 +62,10 @@ public final class SchemaInference {
   private final Consumer<String> notes;
   private int rows;
 
+  /// Whether rows may have columns that get no field. Without a dynamic field, a misspelled name in
+  /// a later request is an error.
+  private boolean needsDynamicField;
+
   /// Reads the sample, and throws [CommandException] if it does not fit the choices.
   ///
   /// @param notes receives the decisions that may surprise the user
@@ -65,6 +73,7 @@ public final class SchemaInference {
     this.choices = choices;
     this.notes = notes;
     String key = Objects.requireNonNullElse(choices.key(), DEFAULT_KEY);
+    needsDynamicField = !input.hasFixedColumns();
     long bytes = 0;
     try (Input.Cursor cursor = input.open()) {
       for (Row row = cursor.next(); row != null; row = cursor.next()) {
@@ -74,6 +83,8 @@ public final class SchemaInference {
             columns
                 .computeIfAbsent(name, _ -> new ColumnProfile())
                 .add(cell.getValue(), row, name.equalsIgnoreCase(key));
+          } else {
+            needsDynamicField = true;
           }
         }
         bytes += row.sizeBytes();
@@ -152,7 +163,7 @@ public final class SchemaInference {
               + ", add --embed COLUMN");
     }
     return new CollectionSchema(
-        name, "", /* dynamicFieldEnabled= */ true, /* version= */ 0, all, List.of(), functions);
+        name, "", needsDynamicField, /* version= */ 0, all, List.of(), functions);
   }
 
   private static FunctionSchema function(
@@ -213,8 +224,16 @@ public final class SchemaInference {
     }
     if (!isEmbedded && !choices.types().containsKey(column) && profile.strayString() != null) {
       notes.accept(
-          "the column %s is not numeric because of a string at %s; --type overrides that"
+          "the column %s is kept as text, because the value at %s is no number or starts with 0 or +; --type overrides that"
               .formatted(column, profile.strayString()));
+    }
+    if (!isEmbedded
+        && !isVector
+        && !choices.types().containsKey(column)
+        && profile.roundedNumber() != null) {
+      notes.accept(
+          "the column %s is not Double, which would round the number at %s; --type overrides that"
+              .formatted(column, profile.roundedNumber()));
     }
     DataType element = type == DataType.ARRAY ? profile.elementType() : null;
     Map<String, String> params = new TreeMap<>();
@@ -229,6 +248,7 @@ public final class SchemaInference {
     }
     if (isEmbedded) {
       params.put("enable_analyzer", "true");
+      params.put("analyzer_params", choices.analyzer());
     }
     FieldSchema.Flags flags =
         isKey

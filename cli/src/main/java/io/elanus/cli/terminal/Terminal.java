@@ -5,6 +5,7 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
@@ -18,6 +19,9 @@ public record Terminal(
     PrintStream out, PrintStream err, boolean isInteractive, boolean json, Clock clock) {
   private static final int MAX_CELL_LENGTH = 100;
 
+  /// The control characters that JSON does not have to escape.
+  private static final Pattern UNESCAPED_CONTROL = Pattern.compile("[\\x7f-\\x9f]");
+
   /// Prints a message about the command's work.
   public void note(String message) {
     err.println((isInteractive ? Progress.CLEAR_LINE : "") + printable(message));
@@ -25,7 +29,12 @@ public record Terminal(
 
   /// Prints the result of the command in one of its two forms.
   public void result(JsonNode value, String text) {
-    out.println(json ? value.toPrettyString() : text);
+    out.println(
+        json
+            ? UNESCAPED_CONTROL
+                .matcher(value.toPrettyString())
+                .replaceAll(match -> "\\\\u%04x".formatted((int) match.group().charAt(0)))
+            : text);
   }
 
   /// Formats rows as a table. Columns of numbers are aligned to the right, and long values are
@@ -46,7 +55,8 @@ public record Terminal(
         .collect(Collectors.joining(System.lineSeparator()));
   }
 
-  private static String cell(String value) {
+  /// Returns a value as one printable line of limited length.
+  public static String cell(String value) {
     String line = printable(value.replaceAll("\\s+", " "));
     return line.codePointCount(0, line.length()) <= MAX_CELL_LENGTH
         ? line

@@ -1,0 +1,70 @@
+package io.elanus.cli;
+
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.cli.client.ApiClient;
+import io.elanus.cli.client.CommandException;
+import io.elanus.cli.source.SchemaInference.Model;
+import io.elanus.cli.terminal.Progress;
+import io.elanus.cli.terminal.Terminal;
+import java.time.Duration;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Makes a server download the local models that it lacks, which only an administrator may do.
+/// Methods block and throw [CommandException].
+///
+/// Confined to the command's thread.
+///
+/// @param isDryRun whether a missing model is only reported
+record ServerModels(ApiClient client, Terminal terminal, boolean isDryRun) {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+  /// Only a repository of the hub can be downloaded. For any other name, creating the collection
+  /// tells whether the server has the model.
+  private static final Pattern REPOSITORY = Pattern.compile("\\w[\\w.-]*/\\w[\\w.-]*");
+
+  /// Installs the models that the functions of `schema` use.
+  void installFor(CollectionSchema schema) {
+    for (FunctionSchema function : schema.functions()) {
+      String name = function.params().getOrDefault("model_name", "");
+      if ("onnx".equalsIgnoreCase(function.params().get("provider"))
+          && REPOSITORY.matcher(name).matches()) {
+        install(name);
+      }
+    }
+  }
+
+  /// Returns the model once it is ready, or null if a dry run finds it missing.
+  @Nullable Model install(String name) {
+    ObjectNode request = JsonNodeFactory.instance.objectNode().put("modelName", name);
+    JsonNode status = client.rest("models/describe", request);
+    if (status.path("state").asString().equals("NotInstalled")) {
+      if (isDryRun) {
+        terminal.note("the import would install the model " + name + " on the server");
+        return null;
+      }
+      terminal.note("installing the model " + name + " on the server, which requires an admin");
+      status = client.rest("models/install", request);
+    }
+    try (Progress progress = new Progress(terminal, "downloading", "MB")) {
+      while (status.path("state").asString().equals("Downloading")) {
+        progress.update(
+            status.path("downloadedBytes").asLong() >> 20,
+            status.path("totalBytes").asLong() >> 20);
+        ApiClient.pause(POLL_INTERVAL);
+        status = client.rest("models/describe", request);
+      }
+    }
+    if (!status.path("state").asString().equals("Ready")) {
+      throw new CommandException(
+          "the model "
+              + name
+              + " is not installed; in a cluster, all proxies must share elanus.model.folder");
+    }
+    return new Model(name, status.path("dimension").asInt());
+  }
+}
