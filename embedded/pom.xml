@@ -91,14 +91,4 @@
       </plugins>
     </pluginManagement>
   </build>
-  <profiles>
-    <profile>
-      <id>release</id>
-      <properties>
-        <!-- The shaded jars get the sources of what they contain, with the same relocations. -->
-        <createSourcesJar>true</createSourcesJar>
-        <shadeSourcesContent>true</shadeSourcesContent>
-      </properties>
-    </profile>
-  </profiles>
 </project>

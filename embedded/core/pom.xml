@@ -90,11 +90,27 @@
       <build>
         <plugins>
           <plugin>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>sources</id>
+                <goals><goal>jar</goal></goals>
+                <configuration>
+                  <classifier>sources</classifier>
+                  <classesDirectory>${project.basedir}/../../server/src/main/java</classesDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
               <!-- The API of this artifact is one package of the server module. -->
               <sourcepath>${project.basedir}/../../server/src/main/java</sourcepath>
               <sourceFileIncludes><include>io/elanus/server/embedded/*.java</include></sourceFileIncludes>
+              <additionalDependencies>
+                <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><version>${junit.version}</version></dependency>
+              </additionalDependencies>
             </configuration>
           </plugin>
         </plugins>
