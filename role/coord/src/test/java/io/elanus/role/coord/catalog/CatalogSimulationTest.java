@@ -17,6 +17,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;
@@ -179,7 +180,8 @@ class CatalogSimulationTest {
           .load(
               new FencedStore(fixture.backingStore),
               new RbacDefaults(CoordConfig.DEFAULT, () -> new UserMeta("nobody", "", "")),
-              /* clusterId= */ "by-dev")
+              /* clusterId= */ "by-dev",
+              HybridTs.ZERO)
           .join();
       assertThat(catalog.collections()).isEqualTo(stored.collections());
       assertThat(catalog.loads()).isEqualTo(stored.loads());
