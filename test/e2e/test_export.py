@@ -154,6 +154,7 @@ def test_migration_reports_what_it_cannot_copy(source, server):
     assert "differs in the field vector" in server.run(*command, "--collection", "duplicates", "--merge-duplicates", status=1).stderr
     server.rest("collections/drop", dbName="odd", collectionName="duplicates")
     assert server.json(*command, "--collection", "duplicates", "--merge-duplicates")[0]["rows"] == 1
+    assert server.json(*command, "--collection", "duplicates")[0]["skipped"]
 
     source.rest("entities/delete", dbName="odd", collectionName="duplicates", filter="id == 1")
     assert "now counts 0" in server.run(*command, "--collection", "duplicates", status=1).stderr

@@ -83,6 +83,10 @@ def test_parquet_values_are_kept_or_rejected(server, tmp_path):
 
     pyarrow.parquet.write_table(pyarrow.table(columns | {"id": [1]}), tmp_path / "a.parquet")
     assert "generates the field id" in server.run("import", tmp_path / "a.parquet", "--collection", "typed", "--append", status=1).stderr
+    server.rest("collections/alter_properties", collectionName="typed", properties={"allow_insert_auto_id": "true"})
+    pyarrow.parquet.write_table(pyarrow.table(columns | {"id": [int(server.rows("typed")[0]["id"])]}), tmp_path / "a.parquet")
+    server.run("import", tmp_path / "a.parquet", "--collection", "typed", "--append")
+    assert server.rows("typed", ["count(*)"]) == [{"count(*)": 1}]
 
 
 def test_append_replaces_a_row_of_another_partition(server, tmp_path):
@@ -93,6 +97,12 @@ def test_append_replaces_a_row_of_another_partition(server, tmp_path):
     server.run("import", tmp_path / "a.jsonl", "--collection", "split", "--append")
     assert [row["n"] for row in server.rows("split")] == [9, 1]
     assert server.rows("split", ["count(*)"]) == [{"count(*)": 2}]
+
+    server.rest("entities/insert", collectionName="split", partitionName="old", data=[{"id": 1, "vector": [1, 0]}])
+    server.run("export", "split", "--output", tmp_path / "a.parquet")
+    assert "same primary key 1" in server.run("import", tmp_path / "a.parquet", "--collection", "split", "--append", status=1).stderr
+    server.rest("aliases/create", collectionName="split", aliasName="current")
+    assert "aliases [current]" in server.run("import", tmp_path / "a.jsonl", "--collection", "split", "--replace", status=1).stderr
 
 
 def test_documents_are_searched_by_keywords_without_a_model(server, tmp_path):

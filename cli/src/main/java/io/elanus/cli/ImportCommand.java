@@ -190,6 +190,15 @@ final class ImportCommand implements Command {
                   + target
                   + " exists already; choose another name, or add --append or --replace");
     }
+    if (invocation.has("replace") && target.exists()) {
+      List<String> aliases = target.describe().description().getAliasesList();
+      if (!aliases.isEmpty()) {
+        throw new CommandException(
+            "a collection with the aliases "
+                + aliases
+                + " cannot be dropped; import under a new name and move them there");
+      }
+    }
   }
 
   private static CsvDialect dialect(Invocation invocation) {

@@ -12,6 +12,7 @@ import io.elanus.wire.codec.WireJson;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -32,12 +33,14 @@ final class Migration {
   /// @param partition the partition that is being copied, or null before the first
   /// @param after the last key that was copied from it, or null
   /// @param rows the number of rows up to that key
+  /// @param sourceRows the source's row count when the copy was verified, or null before
   /// @param verified whether the migration is complete, after which the target is never changed
   record Checkpoint(
       long sourceId,
       @Nullable String partition,
       @Nullable String after,
       long rows,
+      @Nullable Long sourceRows,
       boolean verified) {}
 
   /// The number of verified rows, and whether an earlier run has verified them.
@@ -61,7 +64,7 @@ final class Migration {
   Result run(boolean mergesDuplicates) {
     Checkpoint start = target.exists() ? readCheckpoint() : null;
     if (start != null && start.verified()) {
-      checkUnchanged(start.rows(), mergesDuplicates);
+      checkUnchanged(Objects.requireNonNullElse(start.sourceRows(), start.rows()));
       return new Result(start.rows(), /* isSkipped= */ true);
     }
     if (!source.isLoaded()) {
@@ -75,6 +78,7 @@ final class Migration {
               /* partition= */ null,
               /* after= */ null,
               /* rows= */ 0,
+              /* sourceRows= */ null,
               /* verified= */ false);
       Map<String, String> properties = new TreeMap<>(definition.copyProperties());
       properties.put(CollectionDefinition.CHECKPOINT_PROPERTY, encode(start));
@@ -104,18 +108,21 @@ final class Migration {
     target.resetProperties(definition.copyProperties().keySet(), definition);
     save(
         new Checkpoint(
-            sourceId, /* partition= */ null, /* after= */ null, rows, /* verified= */ true));
+            sourceId,
+            /* partition= */ null,
+            /* after= */ null,
+            rows,
+            counted,
+            /* verified= */ true));
     return new Result(rows, /* isSkipped= */ false);
   }
 
   /// Fails if the source's row count shows that it was written after the migration.
-  private void checkUnchanged(long migrated, boolean mergesDuplicates) {
+  private void checkUnchanged(long migrated) {
     long counted = source.isLoaded() ? source.count("") : migrated;
-    if (counted > migrated
-        ? !mergesDuplicates
-        : counted < migrated && !definition.hasTimeToLive()) {
+    if (counted > migrated || (counted < migrated && !definition.hasTimeToLive())) {
       throw new CommandException(
-          "%d rows were migrated earlier, but the source now counts %d; to copy it again, drop the collection on the target"
+          "the source had %d rows when it was migrated, but now counts %d; to copy it again, drop the collection on the target"
               .formatted(migrated, counted));
     }
   }
@@ -160,7 +167,14 @@ final class Migration {
             page != null;
             page = scanner.next(partition, after, "")) {
           if (nextSave.hasPassed(terminal.clock())) {
-            save(new Checkpoint(sourceId, partition, after, rows, /* verified= */ false));
+            save(
+                new Checkpoint(
+                    sourceId,
+                    partition,
+                    after,
+                    rows,
+                    /* sourceRows= */ null,
+                    /* verified= */ false));
             nextSave = Deadline.after(terminal.clock(), CHECKPOINT_INTERVAL);
           }
           target.insert(partition, page.columns(), page.rows());
@@ -169,7 +183,9 @@ final class Migration {
           progress.update(rows, total);
         }
         if (after != null) {
-          save(new Checkpoint(sourceId, partition, after, rows, /* verified= */ false));
+          save(
+              new Checkpoint(
+                  sourceId, partition, after, rows, /* sourceRows= */ null, /* verified= */ false));
         }
       }
     }

@@ -17,7 +17,6 @@ import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +48,7 @@ final class RowWriter {
   private long finishedRows;
   private long skippedRows;
   private int passes;
+  private boolean appends;
 
   RowWriter(
       Input input,
@@ -85,6 +85,7 @@ final class RowWriter {
   /// @param isExisting whether the rows are for an existing collection, whose properties may forbid
   ///   some fields
   long check(boolean isExisting) {
+    appends = isExisting;
     return pass(
         "checking",
         BATCH_ROWS,
@@ -119,7 +120,7 @@ final class RowWriter {
     if (!isExport && columns.stream().anyMatch(NamedColumn::dynamic)) {
       terminal.note("columns that match no field go to the dynamic field");
     }
-    if (key.isAutoId()) {
+    if (key.isAutoId() && !names.contains(key.name())) {
       terminal.note(
           "the collection generates its keys, so no row is replaced; --replace starts over instead");
     }
@@ -157,11 +158,16 @@ final class RowWriter {
           batchRows,
           (rows, columns) -> {
             String partition = partitionOf(rows.getFirst());
-            if (key.isAutoId()) {
+            Page page = pageOf(columns);
+            if (page == null) {
+              target.insert(partition, columns, rows.size());
+            } else if (key.isAutoId()) {
+              // An upsert would generate new keys.
+              target.delete(/* partition= */ "", keysOf(page));
               target.insert(partition, columns, rows.size());
             } else {
               target.upsert(partition, columns, rows.size());
-              deleteFromOtherPartitions(target, partition, columns);
+              deleteFromOtherPartitions(target, partition, page);
             }
           });
     } catch (CommandException e) {
@@ -178,20 +184,18 @@ final class RowWriter {
   }
 
   /// An upsert replaces rows only within its own partition.
-  private void deleteFromOtherPartitions(
-      RemoteCollection target, String partition, List<NamedColumn> columns) {
-    if (definition.partitions().size() < 2) {
-      return;
-    }
-    Page page = Objects.requireNonNull(pageOf(columns));
-    String filter =
-        IntStream.range(0, page.rows())
-            .mapToObj(page::key)
-            .collect(Collectors.joining(",", key.name() + " in [", "]"));
+  private void deleteFromOtherPartitions(RemoteCollection target, String partition, Page page) {
     String own = partition.isEmpty() ? CollectionDefinition.DEFAULT_PARTITION : partition;
     definition.partitions().stream()
         .filter(other -> !other.equals(own))
-        .forEach(other -> target.delete(other, filter));
+        .forEach(other -> target.delete(other, keysOf(page)));
+  }
+
+  /// Returns the filter for the keys of `page`.
+  private String keysOf(Page page) {
+    return IntStream.range(0, page.rows())
+        .mapToObj(page::key)
+        .collect(Collectors.joining(",", key.name() + " in [", "]"));
   }
 
   private long pass(String label, int maxRows, Sink sink) {
@@ -254,8 +258,9 @@ final class RowWriter {
   /// The server would store both rows, but return only one of them.
   private List<Row> withoutRepeatedKeys(KeySet seen, List<Row> rows, List<NamedColumn> columns) {
     Page page = pageOf(columns);
-    // One exported file repeats a key only where the collection did, in different partitions.
-    if (page == null || (isExport && input.fileCount() == 1)) {
+    // One exported file repeats a key only where the collection did, in different partitions. A new
+    // collection keeps those rows, but in an append one would replace the other.
+    if (page == null || (isExport && input.fileCount() == 1 && !appends)) {
       return rows;
     }
     List<Row> distinct = new ArrayList<>();

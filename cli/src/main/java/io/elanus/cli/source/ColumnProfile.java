@@ -39,6 +39,7 @@ final class ColumnProfile {
 
   private static final Pattern REAL =
       Pattern.compile("-?(0|[1-9][0-9]*)?(\\.[0-9]+)?(?<=[0-9])([eE]([0-9]{1,2}|[-+][0-9]{1,3}))?");
+  private static final Pattern NONZERO = Pattern.compile("[-0.]*[1-9]");
   private static final Set<Kind> NUMBER_LISTS =
       EnumSet.of(Kind.INTEGER_LIST, Kind.REAL_LIST, Kind.EMPTY_LIST);
 
@@ -90,7 +91,8 @@ final class ColumnProfile {
         return nodes.numberNode(Long.parseLong(text));
       }
       double real = REAL.matcher(text).matches() ? Double.parseDouble(text) : Double.NaN;
-      return Double.isFinite(real) ? nodes.numberNode(real) : nodes.stringNode(text);
+      boolean underflows = real == 0 && NONZERO.matcher(text).lookingAt();
+      return Double.isFinite(real) && !underflows ? nodes.numberNode(real) : nodes.stringNode(text);
     } catch (JacksonException | NumberFormatException e) {
       return nodes.stringNode(text);
     }

@@ -53,7 +53,7 @@ final class CsvFileReader implements FileReader {
     try (InputStream in = Files.newInputStream(file)) {
       String first =
           new String(in.readNBytes(HEADER_PROBE_BYTES), StandardCharsets.ISO_8859_1)
-              .replaceAll("\"[^\"]*\"", "")
+              .replaceAll("\"[^\"\\r\\n]*\"", "")
               .lines()
               .findFirst()
               .orElse("");

@@ -243,6 +243,12 @@ public final class RowConverter {
     if (value.isBinary() && field != null && !field.type().isVector()) {
       return JsonNodeFactory.instance.stringNode(decode(row, field, value.binaryValue()));
     }
+    if (field != null
+        && field.type() == DataType.VARCHAR
+        && !inferredFields.contains(field.name())
+        && (value.isIntegralNumber() || value.isBigDecimal())) {
+      return JsonNodeFactory.instance.stringNode(value.decimalValue().toPlainString());
+    }
     if (!value.isString() || (field == null && !isText)) {
       return value;
     }

@@ -37,9 +37,9 @@ public final class SchemaInference {
   private static final String MAX_CAPACITY = "4096";
   private static final String DEFAULT_KEY = "id";
 
-  /// The abbreviations count only as whole words, so that `members` is no vector.
+  /// The abbreviations count only at the end of a word, so that `members` is no vector.
   private static final Pattern VECTOR_NAME =
-      Pattern.compile(".*((?i:vector|embed)|((?<![A-Za-z])(?i:vec|emb)|Vec|Emb)s?(?![a-z])).*");
+      Pattern.compile(".*((?i:vector|embed)|([Vv]ec|[Ee]mb)s?(?![a-z])|(VEC|EMB)S?(?![A-Z])).*");
 
   /// Shorter lists under another name, such as coordinates, are vectors only if nothing else is.
   private static final int MIN_UNNAMED_DIMENSION = 16;
@@ -79,7 +79,9 @@ public final class SchemaInference {
       for (Row row = cursor.next(); row != null; row = cursor.next()) {
         for (Map.Entry<String, JsonNode> cell : row.values().properties()) {
           String name = cell.getKey();
-          if (columns.size() < MAX_COLUMNS || columns.containsKey(name) || isChosen(name)) {
+          if (name.equals(CollectionSchema.DYNAMIC_FIELD)) {
+            needsDynamicField = true;
+          } else if (columns.size() < MAX_COLUMNS || columns.containsKey(name) || isChosen(name)) {
             columns
                 .computeIfAbsent(name, _ -> new ColumnProfile())
                 .add(cell.getValue(), row, name.equalsIgnoreCase(key));
@@ -160,7 +162,7 @@ public final class SchemaInference {
                   .filter(column ->
                       Objects.requireNonNull(columns.get(column)).type() == DataType.VARCHAR)
                   .toList()
-              + ", add --embed COLUMN");
+              + ", add --embed COLUMN, or name the vectors with --type COLUMN=FloatVector");
     }
     return new CollectionSchema(
         name, "", needsDynamicField, /* version= */ 0, all, List.of(), functions);

@@ -77,14 +77,16 @@ class ImportedValuesTest {
       delimiter = '|',
       textBlock =
           """
-          1                | 2.5    | DOUBLE
-          1e-300           | 2.5    | DOUBLE
-          12e345           | 1      | VARCHAR
-          007              | 8      | VARCHAR
-          9007199254740993 | 1      | INT64
-          9007199254740992 | 0.5    | DOUBLE
-          9007199254740993 | 0.5    | VARCHAR
-          [9007199254740993] | [0.5] | JSON
+              1                | 2.5    | DOUBLE
+              1e-300           | 2.5    | DOUBLE
+              1e-400           | 2.5    | VARCHAR
+          0e-400           | 2.5    | DOUBLE
+          12e345            | 1      | VARCHAR
+              007              | 8      | VARCHAR
+              9007199254740993 | 1      | INT64
+              9007199254740992 | 0.5    | DOUBLE
+              9007199254740993 | 0.5    | VARCHAR
+              [9007199254740993] | [0.5] | JSON
           """)
   void infersATypeThatHoldsEverySampledValue(String first, String second, DataType type)
       throws IOException {
@@ -116,6 +118,8 @@ class ImportedValuesTest {
     "vec, 1, FLOAT_VECTOR",
     "docEmb, 1, FLOAT_VECTOR",
     "myvectors, 1, FLOAT_VECTOR",
+    "docvec, 1, FLOAT_VECTOR",
+    "MEMBER_IDS, 1, ARRAY",
     "emb_1, 1, FLOAT_VECTOR",
     "member_ids, 1, ARRAY",
     "embargo, 1, ARRAY",
@@ -133,6 +137,31 @@ class ImportedValuesTest {
         read("a.csv", csv(Stream.of("007")), CsvDialect.DETECTED, Map.of("x", DataType.INT64));
 
     assertThat(imported.column("x").longAt(0)).isEqualTo(7);
+  }
+
+  @Test
+  void keepsTheDigitsOfANumberDeclaredAsText() throws IOException {
+    Imported imported =
+        read(
+            "a.jsonl",
+            "{\"vec\": [1, 2], \"x\": 18446744073709551615}",
+            CsvDialect.DETECTED,
+            Map.of("x", DataType.VARCHAR));
+
+    assertThat(imported.column("x").stringAt(0)).isEqualTo("18446744073709551615");
+  }
+
+  @Test
+  void readsTheDynamicFieldFromItsColumn() throws IOException {
+    Imported imported = read("a.csv", "vec;$meta\n[1,2];{\"color\": \"red\"}");
+
+    assertThat(imported.schema().dynamicFieldEnabled()).isTrue();
+    assertThat(imported.column("$meta").stringAt(0)).isEqualTo("{\"color\":\"red\"}");
+  }
+
+  @Test
+  void detectsTheDelimiterAfterAStrayQuote() throws IOException {
+    assertThat(read("a.csv", "x\";vec\n\"a\";[1,2,3,4]").column("x_").stringAt(0)).isEqualTo("a");
   }
 
   @Test
