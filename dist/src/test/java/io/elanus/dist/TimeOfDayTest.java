@@ -33,6 +33,7 @@ class TimeOfDayTest {
         .containsOnly(
             Map.entry("CollectionCalls", 2L), // created_utc_timestamp(s)
             Map.entry("PartitionCalls", 1L), // created_utc_timestamps
+            Map.entry("DatabaseCalls", 1L), // created_timestamp
             Map.entry("FlushCalls", 1L), // coll_seal_times
             Map.entry("ClusterView", 1L)); // ServiceTime lag
   }
