@@ -17,7 +17,6 @@ import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -186,16 +185,17 @@ final class RowWriter {
   /// An upsert replaces rows only within its own partition.
   private void deleteFromOtherPartitions(RemoteCollection target, String partition, Page page) {
     String own = partition.isEmpty() ? CollectionDefinition.DEFAULT_PARTITION : partition;
-    definition.partitions().stream()
-        .filter(other -> !other.equals(own))
-        .forEach(other -> target.delete(other, keysOf(page)));
+    List<String> others =
+        definition.partitions().stream().filter(other -> !other.equals(own)).toList();
+    if (!others.isEmpty()) {
+      String filter = keysOf(page);
+      others.forEach(other -> target.delete(other, filter));
+    }
   }
 
   /// Returns the filter for the keys of `page`.
   private String keysOf(Page page) {
-    return IntStream.range(0, page.rows())
-        .mapToObj(page::key)
-        .collect(Collectors.joining(",", key.name() + " in [", "]"));
+    return Page.keyFilter(key.name(), IntStream.range(0, page.rows()).mapToObj(page::key).toList());
   }
 
   private long pass(String label, int maxRows, Sink sink) {

@@ -84,12 +84,13 @@ final class SearchCommand implements Command {
             .client()
             .rest(searches.size() == 1 ? "entities/search" : "entities/hybrid_search", request);
     ArrayNode json = JsonNodeFactory.instance.arrayNode();
+    String key = keyField(fields);
     Map<String, JsonNode> shadowed =
-        outputs.contains(SCORE) ? shadowedValues(collection, hits, fields) : Map.of();
+        outputs.contains(SCORE) ? shadowedValues(collection, hits, key) : Map.of();
     for (JsonNode hit : hits) {
       ObjectNode row = (ObjectNode) hit;
       JsonNode score = Objects.requireNonNull(row.remove(SCORE));
-      JsonNode own = shadowed.get(row.path(keyField(fields)).asString(""));
+      JsonNode own = shadowed.get(row.path(key).asString(""));
       if (own != null) {
         row.set(SCORE, own);
       }
@@ -178,8 +179,7 @@ final class SearchCommand implements Command {
 
   /// Reads the values of the field [#SCORE] by primary key.
   private static Map<String, JsonNode> shadowedValues(
-      RemoteCollection collection, JsonNode hits, List<JsonNode> fields) {
-    String key = keyField(fields);
+      RemoteCollection collection, JsonNode hits, String key) {
     Map<String, JsonNode> values = new HashMap<>();
     if (!hits.isEmpty() && !key.equals(SCORE)) {
       ObjectNode request = collection.request().put("consistencyLevel", "Strong");

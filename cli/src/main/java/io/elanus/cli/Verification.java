@@ -120,7 +120,7 @@ final class Verification {
   }
 
   private String keyIn(Collection<String> keys) {
-    return schema.primaryKey().name() + " in [" + String.join(",", keys) + "]";
+    return Page.keyFilter(schema.primaryKey().name(), keys);
   }
 
   private boolean isEqual(NamedColumn named, int row, Column copy, int copyRow) {

@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -31,6 +32,11 @@ public record Page(List<NamedColumn> columns, Column keys) {
       }
     }
     return literal.append('"').toString();
+  }
+
+  /// Returns the filter that matches `literals`, which are results of [#key], in `field`.
+  public static String keyFilter(String field, Collection<String> literals) {
+    return field + " in [" + String.join(",", literals) + "]";
   }
 
   /// Returns the largest key, in the server's order, as [#key] does. The page must not be empty.

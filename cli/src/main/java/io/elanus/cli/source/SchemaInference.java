@@ -226,7 +226,7 @@ public final class SchemaInference {
     }
     if (!isEmbedded && !choices.types().containsKey(column) && profile.strayString() != null) {
       notes.accept(
-          "the column %s is kept as text, because the value at %s is no number or starts with 0 or +; --type overrides that"
+          "the column %s is kept as text, because the value at %s is not a number or starts with 0 or +; --type overrides that"
               .formatted(column, profile.strayString()));
     }
     if (!isEmbedded

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.api;
 
-/// What a user may do on the management port, beyond the paths that are open to everyone.
+/// A user's authorization level for the management port's endpoints that require authentication.
 ///
 /// Immutable.
 public enum ManagementAccess {
