@@ -62,17 +62,17 @@
     <nullaway.version>0.14.3</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <assertj.version>3.27.3</assertj.version>
+    <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.18</logback.version>
-    <netty.version>4.2.16.Final</netty.version>
-    <jackson.version>3.0.2</jackson.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <jackson.version>3.3.1</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
     <rocksdb.version>10.10.1.1</rocksdb.version>
-    <caffeine.version>3.2.2</caffeine.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <commons-cli.version>1.11.0</commons-cli.version>
-    <snakeyaml.version>2.10</snakeyaml.version>
+    <snakeyaml.version>3.2</snakeyaml.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-csv.version>1.14.1</commons-csv.version>
@@ -87,14 +87,14 @@
     <onnxruntime.version>1.28.0</onnxruntime.version>
     <tokenizers.version>0.40.0</tokenizers.version>
     <milvus.sdk.version>2.6.22</milvus.sdk.version>
-    <jackson.annotations.version>2.22</jackson.annotations.version>
+    <jackson.annotations.version>2.23</jackson.annotations.version>
     <jetcd.version>0.8.7</jetcd.version>
     <kafka.version>4.3.1</kafka.version>
     <!-- Compression codecs for Parquet import, shared with the Kafka client. -->
     <brotli.version>0.1.2</brotli.version>
-    <lz4.version>1.10.2</lz4.version>
-    <snappy.version>1.1.10.7</snappy.version>
-    <zstd.version>1.5.7-9</zstd.version>
+    <lz4.version>1.16.0</lz4.version>
+    <snappy.version>1.1.10.12</snappy.version>
+    <zstd.version>1.5.7-29</zstd.version>
     <!-- Writes Parquet for `elanus export`; earlier versions only read. -->
     <hardwood.version>1.1.0.Beta3</hardwood.version>
     <awssdk.version>2.59.1</awssdk.version>

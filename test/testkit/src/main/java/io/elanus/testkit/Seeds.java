@@ -5,7 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /// Runs reproducible randomized tests. A failure reports its seed, which `-Delanus.seed=<seed>`
-/// replays. `-Delanus.rounds=<n>` overrides the number of rounds.
+/// replays. `-Delanus.rounds=<n>` overrides the number of rounds. In a [long run][Scale], all rounds
+/// run, and `elanus.seed` is the seed from which theirs are derived.
 ///
 /// Thread-safe: stateless.
 public final class Seeds {
@@ -15,12 +16,12 @@ public final class Seeds {
   /// `test`.
   public static void forEach(String test, int rounds, Consumer<Rng> body) {
     Long fixed = Long.getLong("elanus.seed");
-    if (fixed != null) {
+    if (fixed != null && !Scale.isLong()) {
       run(test, fixed, body);
       return;
     }
     int count = Integer.getInteger("elanus.rounds", rounds);
-    Rng seeds = new Rng(0x5EED).split(test);
+    Rng seeds = new Rng(fixed == null ? 0x5EED : fixed).split(test);
     for (int i = 0; i < count; i++) {
       run(test, seeds.nextLong(), body);
     }
