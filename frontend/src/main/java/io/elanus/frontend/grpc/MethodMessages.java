@@ -12,6 +12,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /// Operations on the messages of any gRPC method, for the transport's admission control.
@@ -22,8 +23,14 @@ public final class MethodMessages {
 
   /// Estimates the heap, in bytes, that parsing `request` allocates in addition to the array
   /// itself.
+  ///
+  /// @throws io.grpc.StatusRuntimeException INTERNAL, like [#parse], if it is malformed
   public static long estimateHeapBytes(MethodDescriptor<?, ?> method, byte[] request) {
-    return RequestHeapEstimator.estimate(request, schemaOf(method).getInputType());
+    try {
+      return RequestHeapEstimator.estimate(request, schemaOf(method).getInputType());
+    } catch (IOException e) {
+      throw malformed(e);
+    }
   }
 
   /// Parses a request. The result may retain the array, so the caller must not modify it.
@@ -33,12 +40,15 @@ public final class MethodMessages {
     try {
       return method.parseRequest(new OwnedBytes(request));
     } catch (RuntimeException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw Status.INTERNAL
-          .withDescription("grpc: error unmarshalling request: " + cause.getMessage())
-          .withCause(e)
-          .asRuntimeException();
+      throw malformed(e.getCause() == null ? e : e.getCause());
     }
+  }
+
+  private static RuntimeException malformed(Throwable cause) {
+    return Status.INTERNAL
+        .withDescription("grpc: error unmarshalling request: " + cause.getMessage())
+        .withCause(cause)
+        .asRuntimeException();
   }
 
   /// Returns a response that carries `error`, or null if the method's response has no Milvus
