@@ -109,6 +109,9 @@
     <!-- Most test JVMs exit before the optimizing compiler pays off. Modules with compute-bound tests set 4. -->
     <test.jit.level>1</test.jit.level>
     <unit.excludedTags>full</unit.excludedTags>
+    <full.tags>full &amp; !long</full.tags>
+    <!-- Error Prone takes most of the compilation time, so only long runs apply it to the tests. -->
+    <errorprone.excludedPaths>.*/src/test/java/.*</errorprone.excludedPaths>
     <surefire.version>3.5.4</surefire.version>
     <!-- So that -Dtest and -Dit.test work together with -am. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -254,7 +257,7 @@
                 <id>full</id>
                 <goals><goal>integration-test</goal><goal>verify</goal></goals>
                 <configuration>
-                  <groups>full</groups>
+                  <groups>${full.tags}</groups>
                   <includes>
                     <include>**/*Test.java</include>
                     <include>**/*Properties.java</include>
@@ -268,6 +271,15 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Set by .ci/run with its long option, together with the profile above. Tests read the same property. -->
+    <profile>
+      <id>long</id>
+      <activation><property><name>elanus.long</name></property></activation>
+      <properties>
+        <full.tags>full</full.tags>
+        <errorprone.excludedPaths>none</errorprone.excludedPaths>
+      </properties>
     </profile>
     <!-- Adds the source and Javadoc jars. Used by dist/release.sh. -->
     <profile>
@@ -365,7 +377,7 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:FutureReturnValueIgnored:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF</arg>
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:${errorprone.excludedPaths} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:FutureReturnValueIgnored:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF</arg>
                 </compilerArgs>
               </configuration>
             </plugin>
@@ -416,8 +428,9 @@
             </configuration>
             <executions>
               <execution>
+                <!-- Run as checkstyle:check@sizes, together with the format check. -->
                 <id>sizes</id>
-                <phase>validate</phase>
+                <phase>none</phase>
                 <goals><goal>check</goal></goals>
                 <configuration>
                   <sourceDirectories>

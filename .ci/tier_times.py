@@ -1,4 +1,4 @@
-"""Prints the time of each test tier from the timestamped Maven log of .ci/run.
+"""Prints the slowest test classes and the time of each test tier from the timestamped Maven log of .ci/run.
 
 Exits with status 1 if a test failed or was skipped, or if a tier ran no tests.
 
@@ -13,6 +13,7 @@ BUILD, UNIT, STANDALONE, FULL = "compilation and gates", "mvn test", "mvn verify
 TIER_OF_EXECUTION = {"default-test": UNIT, "standalone": STANDALONE, "assemble": STANDALONE, "full": FULL}
 LINE = re.compile(r"(\d+) \[([^\]]+)\] \[[A-Z]+\] (.*)")
 GOAL = re.compile(r"--- \S+:(\S+) \((\S+)\) @ ")
+CLASS = re.compile(r"Time elapsed: ([\d.]+) s.* -- in (\S+)")
 TOTAL = re.compile(r"Tests run: (\d+), Failures: (\d+), Errors: (\d+), Skipped: (\d+)$")
 
 
@@ -33,6 +34,8 @@ def main(log):
             tests[tier_of_thread.get(thread)] += int(total[1])
             failed += int(total[2]) + int(total[3])
             skipped += int(total[4])
+    for elapsed, name in sorted(((float(elapsed), name) for elapsed, name in CLASS.findall(log)), reverse=True)[:20]:
+        print(f"{elapsed:5.0f} s {name}")
     cumulative = 0
     for tier in (BUILD, UNIT, STANDALONE, FULL):
         cumulative += seconds[tier]

@@ -12,6 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 ELANUS = os.environ.get("ELANUS", str(ROOT / "bin/elanus"))
 TIMEOUT_SECONDS = 600
+LONG = bool(os.environ.get("LONG"))  # Selects the full sizes.
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 

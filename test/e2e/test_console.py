@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from harness import standalone
+from harness import LONG, standalone
 
 HOSTILE = '"><img src=x onerror=alert(1)><script>alert(2)</script>${7*7}'
 LARGE_KEY = 2 ** 62 + 1
@@ -228,7 +228,7 @@ def test_login_and_grants(page, site):
     expect(page.get_by_role("heading", name="Sign in")).to_be_visible()
 
 
-def test_empty_server_then_replication_then_ten_thousand_collections(page, server, tmp_path):
+def test_empty_server_then_replication_then_many_collections(page, server, tmp_path):
     visit(page, server, "collections")
     expect(page.get_by_text("elanus import FILE")).to_be_visible()
     go(page, "Search")
@@ -242,7 +242,7 @@ def test_empty_server_then_replication_then_ten_thousand_collections(page, serve
     screenshot(page, "cluster")
     server.run("replication", "remove", "--target", "west")
 
-    count = int(os.environ.get("COLLECTIONS", 10_000))
+    count = int(os.environ.get("COLLECTIONS", 10_000 if LONG else 300))
     schema = {"fields": [{"fieldName": "id", "dataType": "Int64", "isPrimary": True},
                          {"fieldName": "vector", "dataType": "FloatVector", "elementTypeParams": {"dim": 2}}]}
     with ThreadPoolExecutor(16) as pool:

@@ -13,7 +13,7 @@ import pyarrow
 import pyarrow.parquet
 import pytest
 
-from harness import running, wait_for
+from harness import LONG, running, wait_for
 
 
 def types(result):
@@ -130,11 +130,11 @@ def test_bad_row_is_located_and_nothing_is_imported(server, tmp_path, name, last
     assert not [each for each in server.rest("collections/list") if each.startswith("bad")]
 
 
-def test_two_gigabytes_need_a_small_heap_and_a_killed_import_leaves_no_collection(server, tmp_path):
+def test_a_large_file_needs_a_small_heap_and_a_killed_import_leaves_no_collection(server, tmp_path):
     file, rng, rows = tmp_path / "large.jsonl", numpy.random.default_rng(0), 0
     vectors = [json.dumps(rng.random(64).round(6).tolist()) for _ in range(1009)]
     with file.open("w") as out:
-        while out.tell() < float(os.environ.get("IMPORT_GB", 2)) * 2 ** 30:
+        while out.tell() < float(os.environ.get("IMPORT_GB", 2 if LONG else 0.4)) * 2 ** 30:
             out.writelines(f'{{"id": {key}, "vector": {vectors[key % 1009]}, "text": "{key} {"text " * 3000}"}}\n' for key in range(rows, rows + 1000))
             rows += 1000
 

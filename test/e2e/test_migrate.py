@@ -6,11 +6,11 @@ import numpy
 import pytest
 from pymilvus import Collection, CollectionSchema, DataType, FieldSchema, MilvusClient, connections, db, utility
 
-from harness import free_port, running, wait_for
+from harness import LONG, free_port, running, wait_for
 
 # Milvus 2.3 predates most of MilvusClient.
 pytestmark = pytest.mark.filterwarnings("ignore:.*ORM-style")
-ROWS, DIMENSION = 100_000, 128
+ROWS, DIMENSION = 100_000 if LONG else 30_000, 128
 ODD_KEYS = ["", "a", 'quote"d', "back\\slash", "new\nline", "é", "\uffff", "😀"]
 
 
@@ -43,10 +43,10 @@ def test_migration_resumes_after_a_kill_and_every_row_is_equal(milvus, server, t
                            FieldSchema("tags", DataType.ARRAY, element_type=DataType.INT32, max_capacity=3)],
                   {"index_type": "IVF_FLAT", "metric_type": "L2", "params": {"nlist": 16}}, shards_num=2)
     docs.create_partition("recent")
-    for first in range(0, ROWS, 10_000):
+    for first in range(0, ROWS, ROWS // 10):
         rows = [{"vector": vectors[i], "title": f"doc {i}", "meta": {"i": i}, "small": i % 100, "tags": [i, -i], "extra": i / 8}
-                for i in range(first, first + 10_000)]
-        partition = "recent" if first >= 70_000 else "_default"
+                for i in range(first, first + ROWS // 10)]
+        partition = "recent" if first >= 0.7 * ROWS else "_default"
         expected |= {key: (partition, row) for key, row in zip(docs.insert(rows, partition).primary_keys, rows)}
     docs.load()
     utility.create_alias("docs", "current")

@@ -11,7 +11,11 @@
   </parent>
   <artifactId>elanus-it</artifactId>
   <name>Elanus integration tests</name>
-  <properties><forbiddenapis.skip>true</forbiddenapis.skip><test.jit.level>4</test.jit.level></properties>
+  <properties>
+    <forbiddenapis.skip>true</forbiddenapis.skip>
+    <!-- This module is built last, when Maven's other thread is idle. -->
+    <forkCount>2</forkCount>
+  </properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>

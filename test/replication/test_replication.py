@@ -1,4 +1,5 @@
-"""A short run of chaos.py. Requires pytest and pymilvus. $ELANUS names the launcher."""
+"""A short run of chaos.py. Requires pytest and pymilvus. $ELANUS names the launcher, and $SEED the seed."""
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -8,7 +9,7 @@ TIMEOUT_SECONDS = 900
 
 def test_faults_switchovers_and_promotion():
     """One scenario, because each start takes seconds. Five rounds include every kind of fault."""
-    command = [sys.executable, Path(__file__).with_name("chaos.py"), "--seed=1", "--rounds=5", "--switchovers=2", "--promotions=1",
-               "--verbose"]
+    command = [sys.executable, Path(__file__).with_name("chaos.py"), "--seed=" + os.environ.get("SEED", "1"), "--rounds=5",
+               "--switchovers=2", "--promotions=1", "--verbose"]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=TIMEOUT_SECONDS)
     assert result.returncode == 0, result.stdout

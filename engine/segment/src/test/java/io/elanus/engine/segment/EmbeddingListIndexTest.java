@@ -34,6 +34,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -152,6 +153,7 @@ class EmbeddingListIndexTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.5})
+  @Tag("full")
   void reachesHighRecall(double spread) {
     Column lists = lists(ROWS, /* max= */ 12, spread);
     Column queries = lists(QUERIES, /* max= */ 5, spread).elements(DataType.FLOAT_VECTOR);

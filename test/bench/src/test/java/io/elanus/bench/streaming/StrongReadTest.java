@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.testkit.Scale;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -55,7 +56,7 @@ class StrongReadTest {
                 }
               });
       try {
-        for (int i = 0; i < 2000; i++) {
+        for (int i = 0; i < Scale.of(200, 2000); i++) {
           assertThat(collection.contains(-1, ConsistencyLevel.STRONG)).isFalse();
         }
       } finally {

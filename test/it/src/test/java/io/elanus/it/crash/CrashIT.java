@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import com.google.gson.JsonObject;
 import io.elanus.it.support.SdkCalls;
 import io.elanus.it.support.ServerProcess;
+import io.elanus.testkit.Scale;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.common.ConsistencyLevel;
 import io.milvus.v2.service.collection.request.DropCollectionReq;
@@ -49,7 +50,7 @@ class CrashIT {
   private static final int DIM = 4;
   private static final int WRITERS = 3;
   private static final long KEYS_PER_WRITER = 1_000_000;
-  private static final int ROUNDS = Integer.getInteger("elanus.crash.rounds", 10);
+  private static final int ROUNDS = Integer.getInteger("elanus.crash.rounds", Scale.of(3, 10));
 
   private final long seed = Long.getLong("elanus.seed", new Random().nextLong());
   private final List<CrashModel> models = new ArrayList<>();

@@ -21,8 +21,8 @@ final class FilterProperties {
 
   @Test
   void agreesWithTheNaiveEvaluator() {
-    Long fixed = Long.getLong("elanus.seed");
-    Rng seeds = new Rng(0x5EED).split("FilterProperties");
+    Long fixed = Boolean.getBoolean("elanus.long") ? null : Long.getLong("elanus.seed");
+    Rng seeds = new Rng(Long.getLong("elanus.seed", 0x5EED)).split("FilterProperties");
     int rounds = fixed != null ? 1 : Integer.getInteger("elanus.rounds", ROUNDS);
     for (int i = 0; i < rounds; i++) {
       long seed = fixed != null ? fixed : seeds.nextLong();

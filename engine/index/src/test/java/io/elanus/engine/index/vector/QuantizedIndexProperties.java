@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares the quantized index types with brute-force search.
@@ -76,6 +77,7 @@ class QuantizedIndexProperties {
   }
 
   @Test
+  @Tag("full")
   void reachesExpectedRecallWithAndWithoutRefinement() {
     TestVectors all =
         TestVectors.clustered(/* seed= */ 3, /* count= */ 6060, /* dim= */ 32, /* clusters= */ 40);

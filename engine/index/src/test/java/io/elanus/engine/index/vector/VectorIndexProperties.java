@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares FLAT, HNSW, IVF_FLAT and AUTOINDEX with brute-force search.
@@ -135,6 +136,7 @@ class VectorIndexProperties {
   }
 
   @Test
+  @Tag("full")
   void filteredHnswReachesHighRecall() {
     TestVectors all =
         TestVectors.clustered(
@@ -239,6 +241,7 @@ class VectorIndexProperties {
   }
 
   @Test
+  @Tag("full")
   void rangeSearchReturnsTheBestRowsWithinTheBounds() {
     TestVectors all =
         TestVectors.clustered(

@@ -16,6 +16,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares every dense vector type, in each dense index family, with float64 reference scores.
@@ -108,6 +109,7 @@ class VectorTypesProperties {
   }
 
   @Test
+  @Tag("full")
   void hnswAndIvfReachHighRecallForEveryType() {
     // With a larger ef, the planner would scan this few rows instead of searching the graph.
     SearchParams params = new SearchParams(/* ef= */ 64, /* nprobe= */ 12, Float.NaN, Float.NaN);

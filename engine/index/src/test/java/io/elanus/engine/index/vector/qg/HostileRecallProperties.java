@@ -16,6 +16,7 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -76,6 +77,7 @@ class HostileRecallProperties {
 
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE", "IP"})
+  @Tag("full")
   void autoIndexGraphWithDefaults(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, GRAPH_ROWS);
     VectorIndex index = build(IndexType.AUTOINDEX, metric, data);
@@ -88,6 +90,7 @@ class HostileRecallProperties {
 
   @ParameterizedTest
   @ValueSource(doubles = {0, 0.02})
+  @Tag("full")
   void autoIndexGraphOfFamilies(double radius) {
     HostileVectors data = HostileVectors.families(SEED, GRAPH_ROWS, radius);
     VectorIndex index = build(IndexType.AUTOINDEX, MetricType.COSINE, data);
@@ -99,6 +102,7 @@ class HostileRecallProperties {
 
   @ParameterizedTest
   @EnumSource(names = {"L2", "COSINE"})
+  @Tag("full")
   void hnsw(MetricType metric) {
     HostileVectors data = HostileVectors.mixed(SEED, 20_000);
     VectorIndex index = build(IndexType.HNSW, metric, data);
@@ -112,6 +116,7 @@ class HostileRecallProperties {
 
   @ParameterizedTest
   @EnumSource(names = {"HNSW", "HNSW_SQ", "HNSW_PQ", "HNSW_PRQ", "DISKANN"})
+  @Tag("full")
   void graphOfFamilies(IndexType type) {
     for (double radius : new double[] {0, 0.02}) {
       HostileVectors data = HostileVectors.families(SEED, 6000, radius);

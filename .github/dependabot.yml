@@ -1,0 +1,26 @@
+version: 2
+updates:
+  - package-ecosystem: maven
+    directories: [/, /bom, /examples/*, /test/clients/java, /test/outside/application]
+    schedule:
+      interval: weekly
+    groups:
+      minor-and-patch:
+        update-types: [minor, patch]
+    ignore:
+      # Stored terms depend on ICU's word boundaries.
+      - dependency-name: com.ibm.icu:icu4j
+      # Later versions send telemetry; see docs/internals/decisions/0013.
+      - dependency-name: com.microsoft.onnxruntime:onnxruntime
+  - package-ecosystem: npm
+    directory: /test/clients/node
+    schedule:
+      interval: monthly
+  - package-ecosystem: docker
+    directory: /deploy
+    schedule:
+      interval: weekly
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly

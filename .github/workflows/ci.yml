@@ -1,0 +1,68 @@
+# Runs .ci/run for every change, and .ci/run --long every night or on request.
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: Seed of the long run. Leave it empty to draw a new one.
+        required: false
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    # Ubuntu ships Chromium only as a snap. The privileges are for the tests that mount a small file system.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init
+    timeout-minutes: 180
+    env:
+      TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '--long' || '' }}
+      SEED: ${{ inputs.seed }}
+      CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+    steps:
+      - name: Install the prerequisites
+        run: |
+          apt-get update -qq
+          apt-get install -y -qq --no-install-recommends bzip2 maven python3-venv unzip
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+          cache: maven
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "22"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Test
+        run: .ci/run ${TIER:+"$TIER"}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-reports
+          path: "**/target/*-reports"
+
+  advisories:
+    if: github.event_name == 'pull_request'
+    runs-on: ubuntu-24.04
+    steps:
+      - name: Reject new dependencies with known vulnerabilities
+        uses: actions/dependency-review-action@v4
