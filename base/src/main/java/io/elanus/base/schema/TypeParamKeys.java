@@ -13,5 +13,8 @@ public final class TypeParamKeys {
   /// The maximum number of elements in an array.
   public static final String MAX_CAPACITY = "max_capacity";
 
+  /// Enables text match filters on a VARCHAR field.
+  public static final String ENABLE_MATCH = "enable_match";
+
   private TypeParamKeys() {}
 }

@@ -5,19 +5,25 @@ import org.jspecify.annotations.Nullable;
 
 /// Gives the code on a thread access to the [Execution] that it runs for, so that scans, filters
 /// and column builders can poll for cancellation and reserve memory without a parameter through
-/// every layer. Outside an execution all methods do nothing.
+/// every layer. Outside a scope all methods do nothing.
 ///
 /// A scope is confined to the thread that opened it and is closed with try-with-resources.
 public final class WorkScope implements AutoCloseable {
   private static final ThreadLocal<@Nullable WorkScope> CURRENT = new ThreadLocal<>();
 
   private final @Nullable Execution execution;
+  private final Cancellation cancellation;
   private final @Nullable WorkScope outer;
   private final boolean temporary;
   private long bytes;
 
-  private WorkScope(@Nullable Execution execution, @Nullable WorkScope outer, boolean temporary) {
+  private WorkScope(
+      @Nullable Execution execution,
+      Cancellation cancellation,
+      @Nullable WorkScope outer,
+      boolean temporary) {
     this.execution = execution;
+    this.cancellation = cancellation;
     this.outer = outer;
     this.temporary = temporary;
   }
@@ -28,31 +34,36 @@ public final class WorkScope implements AutoCloseable {
   }
 
   static WorkScope of(Execution execution) {
-    return new WorkScope(execution, CURRENT.get(), /* temporary= */ false).bind();
+    return new WorkScope(execution, execution.cancellation(), CURRENT.get(), /* temporary= */ false)
+        .bind();
   }
 
   /// Opens a scope for short-lived allocations: closing it releases what was reserved inside.
   public static WorkScope temporary() {
     WorkScope outer = CURRENT.get();
-    return new WorkScope(outer == null ? null : outer.execution, outer, /* temporary= */ true)
+    return new WorkScope(
+            outer == null ? null : outer.execution, cancellation(), outer, /* temporary= */ true)
         .bind();
   }
 
   /// Opens a scope outside any execution, for building shared state that must not fail with the
   /// request that happens to need it first.
   public static WorkScope detached() {
-    return new WorkScope(null, CURRENT.get(), /* temporary= */ false).bind();
+    return cancelledBy(Cancellation.NONE);
   }
 
-  /// Returns the cancellation of the current execution, for loops to poll.
+  /// Opens a scope outside any execution, which reserves nothing but can be cancelled.
+  public static WorkScope cancelledBy(Cancellation cancellation) {
+    return new WorkScope(null, cancellation, CURRENT.get(), /* temporary= */ false).bind();
+  }
+
+  /// Returns the cancellation of the current scope, for loops to poll.
   public static Cancellation cancellation() {
     WorkScope scope = CURRENT.get();
-    return scope == null || scope.execution == null
-        ? Cancellation.NONE
-        : scope.execution.cancellation();
+    return scope == null ? Cancellation.NONE : scope.cancellation;
   }
 
-  /// Throws the reason if the current execution was cancelled.
+  /// Throws the reason if the current scope was cancelled.
   public static void checkCancelled() {
     cancellation().check();
   }

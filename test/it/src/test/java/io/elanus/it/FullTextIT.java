@@ -9,15 +9,20 @@ import com.google.gson.JsonObject;
 import io.elanus.it.support.RestClient;
 import io.elanus.server.embedded.Elanus;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -133,6 +138,63 @@ class FullTextIT {
         assertThat(found.get(i)).as(query).isCloseTo(best.get(i), within(1e-4));
       }
     }
+  }
+
+  /// The analyzer needs minutes for these rows.
+  @Test
+  void slowAnalyzerDelaysNeitherFlushesNorOtherTermFiles() throws IOException {
+    try (Elanus db = Elanus.start(directory);
+        RestClient rest = new RestClient(db.uri())) {
+      rest.postOk(
+          "collections/create",
+          """
+          {'collectionName':'slow','schema':{'fields':[
+            {'fieldName':'id','dataType':'Int64','isPrimary':true},
+            {'fieldName':'v','dataType':'FloatVector','elementTypeParams':{'dim':2}},
+            {'fieldName':'text','dataType':'VarChar','elementTypeParams':{'max_length':65535,
+             'enable_analyzer':true,'enable_match':true,'analyzer_params':{'tokenizer':'whitespace',
+             'filter':[{'type':'regex','expr':'(?:[a-y]?){1000}(?:[a-x]?){1000}z'}]}}}]}}\
+          """);
+      String row = "{'id':1,'v':[1,2],'text':'" + "a".repeat(65_000) + "z'}";
+      rest.postOk(
+          "entities/insert",
+          "{'collectionName':'slow','data':" + Collections.nCopies(50, row) + "}");
+      rest.postOk("collections/flush", "{'collectionName':'slow'}");
+
+      create(rest, 1);
+      write(rest, "entities/insert", 0, 1100);
+      rest.postOk("collections/flush", "{'collectionName':'texts'}");
+      checkMatches(rest);
+      while (!hasTermFile() && !Thread.currentThread().isInterrupted()) {
+        new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
+      }
+      checkMatches(rest);
+      rest.postOk("collections/drop", "{'collectionName':'slow'}");
+    }
+    try (Elanus db = Elanus.start(directory);
+        RestClient rest = new RestClient(db.uri())) {
+      rest.postOk("collections/load", "{'collectionName':'texts'}");
+      checkMatches(rest);
+    }
+  }
+
+  private boolean hasTermFile() {
+    try (Stream<Path> files = Files.walk(directory.resolve("objects/indexes"))) {
+      return files.anyMatch(file -> file.getFileName().toString().matches("-\\d+-\\d+"));
+    } catch (IOException | UncheckedIOException e) {
+      return false; // The directory does not exist yet, or is changing.
+    }
+  }
+
+  private void checkMatches(RestClient rest) {
+    JsonArray rows =
+        rest.postOk(
+                "entities/query",
+                "{'collectionName':'texts','filter':'text_match(text, \\'w49\\')','outputFields':['id'],'limit':2000}")
+            .getAsJsonArray();
+    assertThat(rows.asList())
+        .extracting(row -> row.getAsJsonObject().get("id").getAsInt())
+        .containsExactlyInAnyOrderElementsOf(scores("w49").keySet());
   }
 
   @Test

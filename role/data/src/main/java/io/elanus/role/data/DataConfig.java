@@ -17,8 +17,9 @@ public record DataConfig(
     @Key(
             value = "dataNode.compaction.threads",
             max = "1024",
-            defaultValue = "1",
-            doc = "Maximum number of concurrent compactions.")
+            defaultValue = "4",
+            doc =
+                "Maximum number of concurrent compactions. A further one starts only for another collection, while the running ones take long.")
         int compactionThreads,
     @Key(
             value = "dataNode.queueLength",

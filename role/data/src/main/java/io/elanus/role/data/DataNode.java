@@ -8,6 +8,7 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.Clock;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.data.bulkimport.FileImporter;
 import io.elanus.role.data.bulkimport.ImportEmbedder;
@@ -95,7 +96,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
             "data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
     this.compactions =
         threads.backgroundPool("data/compaction", config.compactionThreads(), config.queueLength());
-    this.imports = threads.pool("data/import", /* threads= */ 1, config.queueLength());
+    this.imports = threads.pool("data/import", MAX_CONCURRENT_TASKS, config.queueLength());
     this.importer =
         new FileImporter(
             config.importDirectory().isEmpty()
@@ -212,6 +213,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     metrics.onStarted();
     try (var _ = context.cancellation().onCancel(cancellation::cancel);
         var _ = stopping.onCancel(cancellation::cancel);
+        var _ = WorkScope.cancelledBy(cancellation);
         Workspace workspace =
             Workspace.open(memory, "the task '" + context.requestId() + "'", cancellation)) {
       workspace.checkCancelled();

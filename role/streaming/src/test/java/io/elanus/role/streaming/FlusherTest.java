@@ -524,6 +524,24 @@ final class FlusherTest {
   }
 
   @Test
+  void dropCancelsPendingFlush() {
+    FullDisk disk = new FullDisk();
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      disk.full = true;
+      harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofMinutes(1));
+      harness.appendOne(drop(1));
+      disk.full = false;
+
+      harness.threads.advance(Duration.ofMinutes(1));
+
+      assertThat(harness.coord.segments).isEmpty();
+    }
+  }
+
+  @Test
   void dropStopsFlushRetries() {
     FullDisk disk = new FullDisk();
     try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {

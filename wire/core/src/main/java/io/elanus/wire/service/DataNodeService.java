@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public interface DataNodeService {
+  /// The number of compactions, and of import tasks, that the coordinator may run on one node at a
+  /// time.
+  int MAX_CONCURRENT_TASKS = 4;
+
   /// Builds one index for one flushed segment and uploads it.
   CompletableFuture<IndexBuilt> buildIndex(CallContext context, BuildIndex request);
 

@@ -69,6 +69,15 @@ public final class MappedFile {
     return files;
   }
 
+  /// Opens a file that is not part of a segment's directory, and checks its header.
+  static MappedFile open(String key, FileEntry entry, MemorySegment bytes, int rows) {
+    StoredFile stored =
+        new StoredFile(entry.name(), entry.field(), StoredFile.Kind.SCALAR, entry.sizeBytes());
+    MappedFile file = new MappedFile(key, stored, entry, bytes);
+    file.checkHeader(rows);
+    return file;
+  }
+
   private void checkHeader(int rows) {
     boolean hasMagic =
         bytes.byteSize() >= SegmentFormat.HEADER_BYTES && bytes.get(INT, 0) == SegmentFormat.MAGIC;

@@ -164,7 +164,10 @@ public record SegmentManifest(
   ///   OPERATION_UNSUPPORTED if a newer version wrote it
   public static SegmentManifest read(ObjectStore store, String path) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
-    byte[] bytes = SegmentObjects.getOrFail(store, key);
+    return decode(key, SegmentObjects.getOrFail(store, key));
+  }
+
+  static SegmentManifest decode(String key, byte[] bytes) {
     // The last 4 bytes are the checksum. The body has at least 8: the magic and the version.
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();

@@ -16,7 +16,6 @@ import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
 import io.elanus.engine.segment.memory.DefaultColumns;
 import io.elanus.engine.segment.memory.FunctionBackfill;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.engine.text.terms.PackedTerms;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,6 +28,7 @@ import java.util.stream.LongStream;
 ///
 /// Batches are retained without copying, so their memory must stay valid and unchanged until
 /// [#finish]. A field that a batch lacks is written as its function output, its default or null.
+/// Text is not analyzed for term indexes, which are built separately ([TermFile]).
 ///
 /// Not thread-safe.
 public final class SegmentWriter {
@@ -132,9 +132,6 @@ public final class SegmentWriter {
   private void writeFiles(BlockSink sink, boolean needsTimestamps) throws IOException {
     for (FieldSchema field : schema.fields()) {
       files.add(writeField(sink, field));
-      if (TermFile.isWrittenFor(field)) {
-        files.add(writeTerms(sink, field));
-      }
     }
     if (needsTimestamps) {
       files.add(writeTimestamps(sink));
@@ -207,17 +204,6 @@ public final class SegmentWriter {
         sections -> new ColumnFileWriter(field.type(), columns, rows).write(sections));
   }
 
-  /// Writes a term index. Term files keep the analyzer version in the header's dimension field.
-  private FileEntry writeTerms(BlockSink sink, FieldSchema field) throws IOException {
-    return write(
-        sink,
-        SegmentFormat.termsName(field.id()),
-        field.id(),
-        /* type= */ 0,
-        PackedTerms.VERSION,
-        sections -> TermFile.write(field, columnsOf(field), sections, workspace));
-  }
-
   private FileEntry writeTimestamps(BlockSink sink) throws IOException {
     FieldId id = CollectionSchema.TIMESTAMP;
     return write(
@@ -255,6 +241,12 @@ public final class SegmentWriter {
 
   private FileEntry write(
       BlockSink sink, String name, FieldId field, int type, int dim, SectionWriter writer)
+      throws IOException {
+    return writeFile(sink, name, field, type, dim, rows, writer);
+  }
+
+  static FileEntry writeFile(
+      BlockSink sink, String name, FieldId field, int type, int dim, int rows, SectionWriter writer)
       throws IOException {
     sink.i32(SegmentFormat.MAGIC);
     sink.i32(SegmentFormat.VERSION);

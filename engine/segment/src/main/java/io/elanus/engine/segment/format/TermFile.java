@@ -1,9 +1,12 @@
 package io.elanus.engine.segment.format;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
+import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndexWriter;
@@ -12,8 +15,12 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
-/// Reads and writes `f<field id>.terms`, the term index of a VARCHAR field with `enable_match`.
+/// Reads and writes the term index of a VARCHAR field with `enable_match`. Its object consists of
+/// the file `f<field id>.terms`, a [SegmentManifest] that lists only this file, and the manifest's
+/// length as an int32. Earlier builds stored the file among those of the segment.
+///
 /// Each block of 4096 rows has its own dictionary. The header's dimension field holds
 /// [PackedTerms#VERSION].
 ///
@@ -29,29 +36,66 @@ public final class TermFile {
   private static final int STARTS = 1;
   private static final int TERMS = 2;
   private static final int BLOCKS = 3;
+
+  /// Enough for the checksums of 250 GB.
+  private static final int MAX_MANIFEST_BYTES = 1 << 20;
+
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private TermFile() {}
 
-  /// Returns whether a field has a term file.
-  static boolean isWrittenFor(FieldSchema field) {
-    return field.type() == DataType.VARCHAR
-        && FieldAnalyzer.isEnabled(field)
-        && FieldAnalyzer.isMatchEnabled(field);
-  }
-
-  static void write(FieldSchema field, List<Column> columns, SectionSink out, Workspace scratch)
-      throws IOException {
+  /// Analyzes a segment's column and writes the object `key`. Blocks for as long as the field's
+  /// analyzer takes.
+  ///
+  /// @return the size of the file in bytes
+  public static long write(
+      ObjectStore store, String key, FieldSchema field, Column column, Workspace task) {
     TermIndexWriter writer =
-        new TermIndexWriter(FieldAnalyzer.of(field).defaultAnalyzer(), scratch.arena());
-    for (Column column : columns) {
-      for (int row = 0; row < column.rows(); row++) {
-        scratch.checkCancelled();
-        writer.add(column.isNull(row) ? null : column.stringAt(row));
-      }
+        new TermIndexWriter(FieldAnalyzer.of(field).defaultAnalyzer(), task.arena());
+    for (int row = 0; row < column.rows(); row++) {
+      task.checkCancelled();
+      writer.add(column.isNull(row) ? null : column.stringAt(row));
     }
     List<PackedTerms> blocks = writer.finish();
+    AtomicLong sizeBytes = new AtomicLong();
+    store.put(
+        key,
+        channel ->
+            sizeBytes.set(
+                writeObject(
+                    new BlockSink(task.cancellable(channel)), field.id(), column.rows(), blocks)));
+    return sizeBytes.get();
+  }
+
+  private static long writeObject(BlockSink sink, FieldId field, int rows, List<PackedTerms> blocks)
+      throws IOException {
+    FileEntry file =
+        SegmentWriter.writeFile(
+            sink,
+            SegmentFormat.termsName(field),
+            field,
+            /* type= */ 0,
+            PackedTerms.VERSION,
+            rows,
+            sections -> writeSections(blocks, sections));
+    byte[] manifest =
+        new SegmentManifest(
+                rows,
+                /* schemaVersion= */ 0,
+                HybridTs.ZERO,
+                HybridTs.ZERO,
+                field,
+                /* isCompound= */ true,
+                List.of(file))
+            .encode();
+    sink.bytes(manifest, 0, manifest.length);
+    sink.i32(manifest.length);
+    sink.flush();
+    return file.sizeBytes();
+  }
+
+  private static void writeSections(List<PackedTerms> blocks, SectionSink out) throws IOException {
     out.begin(SegmentManifest.DATA);
     for (PackedTerms block : blocks) {
       out.sink().bytes(block.postings(), 0, block.postings().byteSize());
@@ -73,6 +117,28 @@ public final class TermFile {
       out.sink().i32((int) block.postings().byteSize());
     }
     out.end(BLOCKS);
+  }
+
+  /// Opens the contents of an object that [#write] wrote, without verifying its blocks.
+  ///
+  /// @throws io.elanus.base.error.DbException DATA_INTEGRITY unless it is a term file of `rows`
+  ///   rows
+  public static MappedFile open(String key, MemorySegment object, int rows) {
+    long end = object.byteSize() - Integer.BYTES;
+    int length = end < 0 ? -1 : object.get(INT, end);
+    if (length < 0 || length > Math.min(end, MAX_MANIFEST_BYTES)) {
+      throw SegmentManifest.corrupt(key, "invalid manifest length");
+    }
+    List<FileEntry> files =
+        SegmentManifest.decode(
+                key, object.asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE))
+            .files();
+    if (files.size() != 1
+        || !files.getFirst().isTerms()
+        || files.getFirst().sizeBytes() != end - length) {
+      throw SegmentManifest.corrupt(key, "not a term file");
+    }
+    return MappedFile.open(key, files.getFirst(), object.asSlice(0, end - length), rows);
   }
 
   /// Returns a zero-copy view of one block.

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// Computes the outputs of BM25 and MinHash functions for a segment that predates them. Each output
 /// column is computed on first use and cached off-heap.
 ///
-/// Thread-safe: readers of a column that is being computed block until it is complete.
+/// Thread-safe: readers of a column that is being computed block until it is complete. If the
+/// reader that computes it is cancelled, the next one continues where it stopped.
 public final class FunctionBackfill {
   /// Bounds the number of output rows that are on the heap at a time.
   private static final int BATCH_ROWS = 64;
@@ -31,6 +32,7 @@ public final class FunctionBackfill {
   private final Function<TextFunction, List<ColumnBatch>> rows;
   private final Map<FieldId, TextFunction> functions = new ConcurrentHashMap<>();
   private final Map<FieldId, GrowingColumn> columns = new ConcurrentHashMap<>();
+  private final Map<FieldId, Computation> computations = new ConcurrentHashMap<>();
   private final SegmentAllocator arena;
   private final Cancellation cancellation;
 
@@ -110,36 +112,57 @@ public final class FunctionBackfill {
     if (function == null) {
       return null;
     }
-    // The column is shared, so it must not fail with the request that first needs it.
-    try (var _ = WorkScope.detached()) {
-      return columns.computeIfAbsent(id, _ -> compute(function));
+    GrowingColumn complete = columns.get(id);
+    if (complete == null) {
+      // The column is shared, so its memory is not charged to the request that first needs it.
+      try (var _ = WorkScope.cancelledBy(WorkScope.cancellation())) {
+        complete = computations.computeIfAbsent(id, _ -> new Computation(function)).finish();
+      }
+      columns.put(id, complete);
     }
+    return complete;
   }
 
-  private GrowingColumn compute(TextFunction function) {
-    List<ColumnBatch> batches = rows.apply(function);
-    int count = batches.stream().mapToInt(ColumnBatch::rows).sum();
-    GrowingColumn column = new GrowingColumn(function.output());
-    resize(column, new GrowingColumn.Capacity(/* rows= */ 0, /* dataBytes= */ 0), 0);
-    int position = 0;
-    for (ColumnBatch batch : batches) {
+  /// The resumable computation of one output column.
+  private final class Computation {
+    private final TextFunction function;
+    private final GrowingColumn column;
+    private int position;
 
-      for (int from = 0; from < batch.rows(); from += BATCH_ROWS) {
-        cancellation.check();
-        int to = Math.min(batch.rows(), from + BATCH_ROWS);
-        Column output = function.apply(inputs(function, batch.slice(from, to)), 0, to - from);
-        GrowingColumn.Capacity required = column.required(output, 0, to - from, position);
-        if (!column.hasRoomFor(required)) {
-          // Extrapolating from few rows could reserve far too much.
-          int planned = (int) Math.min(count, 8L * required.rows());
-          long bytesPerRow = Math.ceilDiv(required.dataBytes(), required.rows());
-          resize(column, column.extend(required, planned, bytesPerRow), position);
-        }
-        column.append(output, 0, to - from, position);
-        position += to - from;
-      }
+    Computation(TextFunction function) {
+      this.function = function;
+      this.column = new GrowingColumn(function.output());
+      resize(column, new GrowingColumn.Capacity(/* rows= */ 0, /* dataBytes= */ 0), 0);
     }
-    return column;
+
+    synchronized GrowingColumn finish() {
+      List<ColumnBatch> batches = rows.apply(function);
+      int count = batches.stream().mapToInt(ColumnBatch::rows).sum();
+      int firstRow = 0;
+      for (ColumnBatch batch : batches) {
+        while (position < firstRow + batch.rows()) {
+          cancellation.check();
+          WorkScope.checkCancelled();
+          int from = position - firstRow;
+          append(batch.slice(from, Math.min(batch.rows(), from + BATCH_ROWS)), count);
+        }
+        firstRow += batch.rows();
+      }
+      return column;
+    }
+
+    private void append(ColumnBatch batch, int totalRows) {
+      Column output = function.apply(inputs(function, batch), 0, batch.rows());
+      GrowingColumn.Capacity required = column.required(output, 0, batch.rows(), position);
+      if (!column.hasRoomFor(required)) {
+        // Extrapolating from few rows could reserve far too much.
+        int planned = (int) Math.min(totalRows, 8L * required.rows());
+        long bytesPerRow = Math.ceilDiv(required.dataBytes(), required.rows());
+        resize(column, column.extend(required, planned, bytesPerRow), position);
+      }
+      column.append(output, 0, batch.rows(), position);
+      position += batch.rows();
+    }
   }
 
   private void resize(GrowingColumn column, GrowingColumn.Capacity capacity, int rowCount) {

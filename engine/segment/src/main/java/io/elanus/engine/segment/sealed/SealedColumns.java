@@ -106,13 +106,30 @@ final class SealedColumns {
   TermIndex terms(FieldId id) {
     return terms.computeIfAbsent(
         id,
-        field -> {
-          MappedFile stored = termFiles.get(field);
-          // Term files keep the analyzer version in the dimension field.
-          return stored == null || stored.entry().dim() != PackedTerms.VERSION
-              ? TermIndex.allocatingFrom(arena, manifest.rows())
-              : new TermIndex(manifest.rows(), block -> TermFile.read(stored, block));
-        });
+        field ->
+            hasTermFile(field)
+                ? storedTerms(Objects.requireNonNull(termFiles.get(field)))
+                : TermIndex.allocatingFrom(arena, manifest.rows()));
+  }
+
+  boolean hasTermFile(FieldId field) {
+    MappedFile file = termFiles.get(field);
+    return file != null && isCurrent(file);
+  }
+
+  void attachTerms(MappedFile file) {
+    if (isCurrent(file)) {
+      terms.put(file.entry().field(), storedTerms(file));
+    }
+  }
+
+  /// Term files keep the analyzer version in the dimension field.
+  private static boolean isCurrent(MappedFile termFile) {
+    return termFile.entry().dim() == PackedTerms.VERSION;
+  }
+
+  private TermIndex storedTerms(MappedFile file) {
+    return new TermIndex(manifest.rows(), block -> TermFile.read(file, block));
   }
 
   Stream<MappedFile> allFiles() {

@@ -196,6 +196,18 @@ public final class SealedSegment implements Segment {
     interimIndexes = new InterimIndexes(indexedFields, columns.allocator(), executor);
   }
 
+  /// Returns whether the segment's own files include usable terms of the field, as those of earlier
+  /// builds do.
+  public boolean hasTermFile(FieldId field) {
+    return columns.hasTermFile(field);
+  }
+
+  /// Lets text matches read a term file instead of analyzing its column. The file must stay valid
+  /// until the segment is closed.
+  public void attachTerms(MappedFile file) {
+    columns.attachTerms(file);
+  }
+
   /// Attaches or replaces the scalar index with this name. A field can have several.
   public void attachScalarIndex(String name, FieldId field, LazyIndex<ScalarIndex> index) {
     indexes.attachScalar(name, field, index);

@@ -2,10 +2,14 @@ package io.elanus.engine.segment.memory;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -14,6 +18,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.SearchSpec;
@@ -126,6 +131,21 @@ class FunctionBackfillTest {
     Segment segment = growing(OLD);
     segment.updateSchema(NEW);
     segment.updateSchema(NEW);
+
+    assertHasOutputs(segment);
+  }
+
+  @Test
+  void backfillStopsWithItsReaderAndIsCompletedByTheNext() {
+    Segment segment = growing(OLD);
+    segment.updateSchema(NEW);
+    Cancellation cancellation = new Cancellation();
+    DbException reason = DbException.of(ErrorCode.CANCELED);
+    cancellation.cancel(reason);
+
+    try (var _ = WorkScope.cancelledBy(cancellation)) {
+      assertThatThrownBy(() -> segment.fetch(new int[] {4}, List.of(SIGNATURE))).isSameAs(reason);
+    }
 
     assertHasOutputs(segment);
   }

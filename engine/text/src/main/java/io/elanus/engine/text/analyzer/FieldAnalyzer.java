@@ -6,6 +6,7 @@ import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ public final class FieldAnalyzer {
   public static final String ENABLE_ANALYZER = "enable_analyzer";
 
   /// The type parameter that enables text match filters on a field.
-  public static final String ENABLE_MATCH = "enable_match";
+  public static final String ENABLE_MATCH = TypeParamKeys.ENABLE_MATCH;
 
   /// The type parameter with the JSON definition of a single analyzer.
   public static final String PARAMS = "analyzer_params";

@@ -325,7 +325,7 @@ public final class CompactionScheduler {
         task.plan.collection(), (_, own) -> own.remove(task) && own.isEmpty() ? null : own);
     requestCheck(task.plan.collection());
     runIfIdle(task.plan.collection());
-    slots.release(Objects.requireNonNull(task.node));
+    slots.release(task.plan.collection(), Objects.requireNonNull(task.node));
   }
 
   /// Runs a plan that a user has just requested, regardless of earlier failures.
@@ -358,11 +358,13 @@ public final class CompactionScheduler {
   }
 
   private void enqueue(Task task) {
-    slots.submit(node -> {
-      task.node = node;
-      task.cancellation = new Cancellation();
-      allocateOutputIds(task, node, outputCount(task.plan), new ArrayList<>());
-    });
+    slots.submit(
+        task.plan.collection(),
+        node -> {
+          task.node = node;
+          task.cancellation = new Cancellation();
+          allocateOutputIds(task, node, outputCount(task.plan), new ArrayList<>());
+        });
   }
 
   /// Cancels the compactions whose collection or inputs were dropped.
@@ -539,7 +541,7 @@ public final class CompactionScheduler {
           attempts.prune();
           // A DataNode reports RATE_LIMIT while other tasks hold the memory that this one needs.
           if (error.code() == ErrorCode.RATE_LIMIT && ++task.memoryWaits <= MAX_MEMORY_WAITS) {
-            slots.release(node);
+            slots.release(task.plan.collection(), node);
             loop.schedule(BACKOFF.delayAfterFailures(task.memoryWaits), () -> enqueue(task));
           } else {
             task.completionHook.onFailed(error);

@@ -1,6 +1,12 @@
 package io.elanus.role.coord.context;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -8,7 +14,9 @@ import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ReplicationState;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Read-only access to the in-memory catalog. Results are immutable, but the catalog may change
@@ -24,6 +32,31 @@ public interface CatalogView {
 
   /// Returns the collection's index definitions in id order; empty for an unknown collection.
   List<IndexMeta> indexes(CollectionId id);
+
+  /// Returns [#indexes] and the implicit term index of each field with `enable_match`, which is
+  /// built and loaded like the others but is invisible to clients.
+  default List<IndexMeta> indexesToBuild(CollectionId id) {
+    CollectionMeta collection = collection(id);
+    if (collection == null) {
+      return List.of();
+    }
+    List<IndexMeta> all = new ArrayList<>(indexes(id));
+    for (FieldSchema field : collection.schema().fields()) {
+      if (field.type() == DataType.VARCHAR
+          && Booleans.isTrue(field.typeParams().get(TypeParamKeys.ENABLE_MATCH))) {
+        all.add(
+            new IndexMeta(
+                IndexId.ofTerms(field.id()),
+                id,
+                field.id(),
+                field.name(),
+                Map.of(),
+                Map.of(),
+                HybridTs.ZERO));
+      }
+    }
+    return all;
+  }
 
   /// Returns the collection's snapshots in id order; empty for an unknown collection.
   List<SnapshotMeta> snapshots(CollectionId id);

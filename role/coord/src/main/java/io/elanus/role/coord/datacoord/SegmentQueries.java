@@ -161,7 +161,7 @@ final class SegmentQueries {
     return collection == null
         ? record.meta().withIndexes(List.of())
         : IndexFilePolicy.withFinishedIndexes(
-            record.meta(), catalog.indexes(id), collection, minIndexedRows);
+            record.meta(), catalog.indexesToBuild(id), collection, minIndexedRows);
   }
 
   /// Returns whether every index of the segment is built, needs no file, or has failed.
@@ -171,7 +171,7 @@ final class SegmentQueries {
     if (collection == null) {
       return true;
     }
-    for (IndexMeta index : catalog.indexes(id)) {
+    for (IndexMeta index : catalog.indexesToBuild(id)) {
       if (IndexFilePolicy.isMissing(record.meta(), index, collection, minIndexedRows)
           && indexing.failureOf(id, record.id(), index.id()) == null) {
         return false;

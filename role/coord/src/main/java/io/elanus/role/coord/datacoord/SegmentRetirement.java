@@ -167,7 +167,7 @@ final class SegmentRetirement {
             id,
             (state, change) -> {
               TreeSet<IndexId> defined = new TreeSet<>();
-              catalog.indexes(id).forEach(index -> defined.add(index.id()));
+              catalog.indexesToBuild(id).forEach(index -> defined.add(index.id()));
               int changed = 0;
               for (SegmentRecord record : state.records()) {
                 List<SegmentIndexMeta> kept =

@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
@@ -280,14 +281,20 @@ final class ImportFileScheduler {
         });
   }
 
+  private CollectionId collectionId() {
+    return job.get().request().target().collectionId();
+  }
+
   private <T> void submit(String description, int index, NodeCall<T> call, Consumer<T> onSuccess) {
-    slots.submit(node -> {
-      if (cancellation.isCancelled()) {
-        slots.release(node);
-      } else {
-        send(description, index, node, call, onSuccess);
-      }
-    });
+    slots.submit(
+        collectionId(),
+        node -> {
+          if (cancellation.isCancelled()) {
+            slots.release(collectionId(), node);
+          } else {
+            send(description, index, node, call, onSuccess);
+          }
+        });
   }
 
   private <T> void send(
@@ -314,7 +321,7 @@ final class ImportFileScheduler {
             (CallOutcome<T> outcome) -> {
               link.close();
               polling.cancel(DbException.of(ErrorCode.CANCELED));
-              slots.release(node);
+              slots.release(collectionId(), node);
               switch (outcome) {
                 case CallOutcome.Success<T>(var value) -> onSuccess.accept(value);
                 case CallOutcome.Failure<T>(var error) ->
@@ -330,8 +337,7 @@ final class ImportFileScheduler {
 
   /// Asks `node` for the progress of its task until `polling` is cancelled.
   private void pollProgress(int index, NodeId node, Cancellation polling) {
-    FindFileProgress request =
-        new FindFileProgress(job.get().request().target().collectionId(), nameOf(index));
+    FindFileProgress request = new FindFileProgress(collectionId(), nameOf(index));
     Consumer<CallOutcome<FileProgress>> onResponse =
         outcome -> {
           if (outcome instanceof CallOutcome.Success<FileProgress>(var read)

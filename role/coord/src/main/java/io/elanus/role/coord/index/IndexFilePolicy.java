@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class IndexFilePolicy {
+  /// The time to analyze a segment depends on its bytes, so one of this size gets term files
+  /// however few rows it has.
+  private static final long MIN_TERM_FILE_SEGMENT_BYTES = 1 << 20;
+
   private IndexFilePolicy() {}
 
   /// Returns whether the index is of a type that is stored in a file, and its field still exists.
@@ -42,9 +46,11 @@ public final class IndexFilePolicy {
   /// @param minRows the number of rows below which a segment needs no index file
   public static boolean isMissing(
       SegmentMeta segment, IndexMeta index, CollectionMeta collection, int minRows) {
-    return segment.stats().rows() >= minRows
-        && hasFile(index, collection)
-        && builtIndex(segment, index) == null;
+    boolean isLarge =
+        segment.stats().rows() >= minRows
+            || (index.id().isTermIndex()
+                && segment.stats().sizeBytes() >= MIN_TERM_FILE_SEGMENT_BYTES);
+    return isLarge && hasFile(index, collection) && builtIndex(segment, index) == null;
   }
 
   /// Returns the segment with those of `indexes` that are built or need no file.

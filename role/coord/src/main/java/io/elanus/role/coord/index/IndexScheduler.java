@@ -143,7 +143,7 @@ public final class IndexScheduler {
       return;
     }
     cancelObsolete();
-    List<IndexMeta> indexes = catalog.indexes(id);
+    List<IndexMeta> indexes = catalog.indexesToBuild(id);
     for (SegmentRecord record : segments.of(id).live()) {
       for (IndexMeta index : indexes) {
         Task task = new Task(id, record.id(), index.id());
@@ -340,7 +340,7 @@ public final class IndexScheduler {
     if (collection == null || record == null || !record.isLive()) {
       return null;
     }
-    for (IndexMeta index : catalog.indexes(task.collection())) {
+    for (IndexMeta index : catalog.indexesToBuild(task.collection())) {
       if (index.id().equals(task.index())
           && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
         return new BuildIndex(record.meta(), collection, index, /* path= */ "");

@@ -186,7 +186,8 @@ public final class AttemptTracker {
 
   private boolean exists(CollectionId collection, long task) {
     return task == TaskAttempts.COMPACTION
-        || catalog.indexes(collection).stream().anyMatch(index -> index.id().value() == task);
+        || catalog.indexesToBuild(collection).stream()
+            .anyMatch(index -> index.id().value() == task);
   }
 
   /// Evicts the errors of tasks whose collection, segment or index no longer exists.

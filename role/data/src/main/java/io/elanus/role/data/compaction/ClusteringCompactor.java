@@ -13,14 +13,11 @@ import io.elanus.engine.segment.PrimaryKeySorter;
 import io.elanus.engine.segment.format.RowSorter;
 import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /// Sorts rows by the clustering key into segments of similar size, using an external sample sort.
@@ -257,26 +254,10 @@ final class ClusteringCompactor {
 
   private void writeRun(String path, LiveRows rows) {
     try (Workspace phase = workspace.phase()) {
-      SegmentWriter writer = new SegmentWriter(store, path, withoutTextIndexes(schema));
+      SegmentWriter writer = new SegmentWriter(store, path, schema);
       writer.add(new RowGatherer(phase).take(schema, rows), rows.timestamps());
       writer.finish(phase);
     }
-  }
-
-  /// Disables text indexes for runs, so that text is analyzed only once, for the final output.
-  private static CollectionSchema withoutTextIndexes(CollectionSchema schema) {
-    List<FieldSchema> fields = new ArrayList<>();
-    for (FieldSchema field : schema.fields()) {
-      Map<String, String> params = new TreeMap<>(field.typeParams());
-      params.remove(FieldAnalyzer.ENABLE_MATCH);
-      fields.add(field.withTypeParams(params));
-    }
-    return new CollectionSchema(
-        schema.name(),
-        /* description= */ "",
-        schema.dynamicFieldEnabled(),
-        schema.version(),
-        fields);
   }
 
   /// Sorts the runs in `paths` into one output, and then deletes them.

@@ -19,6 +19,7 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.TermFile;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.IndexMeta;
@@ -54,9 +55,26 @@ public final class IndexBuildTask {
   ///   DATA_INTEGRITY for a missing or corrupt segment
   public SegmentIndexMeta run(BuildIndex request) {
     FieldSchema field = request.collection().schema().field(request.index().fieldId());
+    if (field != null && request.index().id().isTermIndex()) {
+      return buildTermIndex(request, field);
+    }
     return field == null || field.type().isVector()
         ? buildVectorIndex(request, field)
         : buildScalarIndex(request, field);
+  }
+
+  private SegmentIndexMeta buildTermIndex(BuildIndex request, FieldSchema field) {
+    SealedSegment segment =
+        SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
+    try {
+      Column column = segment.hasTermFile(field.id()) ? null : segment.column(field.id());
+      String path = column == null ? "" : request.path();
+      long sizeBytes = column == null ? 0 : TermFile.write(store, path, field, column, workspace);
+      return new SegmentIndexMeta(
+          request.index().id(), field.id(), path, sizeBytes, segment.rows());
+    } finally {
+      segment.release();
+    }
   }
 
   /// Writes no file for a segment that predates the field, because all its rows have the same

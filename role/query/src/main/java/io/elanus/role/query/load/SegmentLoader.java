@@ -11,7 +11,9 @@ import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.format.DeltaLog;
+import io.elanus.engine.segment.format.MappedFile;
 import io.elanus.engine.segment.format.StoredFile;
+import io.elanus.engine.segment.format.TermFile;
 import io.elanus.engine.segment.sealed.LazyIndex;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -134,7 +136,11 @@ public final class SegmentLoader {
         // Searches may still use the file of a vector index that an earlier request attached.
         boolean isShared = loaded.files.hasIndex(index.path());
         try {
-          attach(loaded, index, request.modes().of(index.indexId()));
+          if (index.indexId().isTermIndex()) {
+            attachTerms(loaded, index.path(), request.modes().of(index.fieldId()));
+          } else {
+            attach(loaded, index, request.modes().of(index.indexId()));
+          }
         } catch (RuntimeException e) {
           if (!isShared) {
             loaded.files.removeIndex(index.path()).run();
@@ -145,7 +151,9 @@ public final class SegmentLoader {
       }
     }
     loaded.indexes.forEach((path, field) -> {
-      if (!requestedPaths.contains(path) && !loaded.segment().isVector(field)) {
+      if (!requestedPaths.contains(path)
+          && !loaded.segment().isVector(field)
+          && !loaded.termFiles.contains(path)) {
         loaded.segment().detachScalarIndex(path, loaded.files.removeIndex(path));
       }
     });
@@ -156,6 +164,19 @@ public final class SegmentLoader {
         loaded.deltas.add(delta.id());
       }
     }
+  }
+
+  private void attachTerms(LoadedSegment loaded, String path, LoadMode requested) {
+    FileMode mode = defaults.resolve(DataKind.SCALAR_FIELD, requested);
+    MemorySegment object = withPathInErrors(path, () -> loaded.files.openIndex(path, mode));
+    MappedFile file = TermFile.open(path, object, loaded.segment().rows());
+    switch (mode.warmup()) {
+      case SYNC -> file.verify();
+      case ASYNC -> loaded.warmUpLater(file::verify);
+      case DISABLE -> {}
+    }
+    loaded.segment().attachTerms(file);
+    loaded.termFiles.add(path);
   }
 
   private void attach(LoadedSegment loaded, SegmentIndexMeta index, LoadMode requested) {

@@ -10,7 +10,8 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 
-/// Writes segments and delta logs to the object store. Calls block.
+/// Writes segments and delta logs to the object store. Calls block, for a time that depends only on
+/// the size of the data: all collections share the threads, so no analyzer may run here.
 ///
 /// Thread-safe: stateless.
 final class FlushFileWriter {
@@ -27,7 +28,9 @@ final class FlushFileWriter {
   ///
   /// @param rewrites how often its files were garbage-collected before being reported; each rewrite
   ///   uses a new directory
-  SegmentMeta write(ShardFlushState shard, SegmentBuffer buffer, int rewrites) {
+  SegmentMeta write(
+      ShardFlushState shard, SegmentBuffer buffer, int rewrites, Cancellation cancellation) {
+    cancellation.check();
     SegmentMeta.Location location =
         new SegmentMeta.Location(shard.collectionId(), buffer.partition(), shard.vchannel());
     String path = location.directory(buffer.id()) + (rewrites == 0 ? "" : "." + rewrites);
@@ -39,7 +42,7 @@ final class FlushFileWriter {
         buffer.id(),
         buffer.rows(),
         writer.rows());
-    try (Workspace scratch = Workspace.open(budget, "a flush", Cancellation.NONE)) {
+    try (Workspace scratch = Workspace.open(budget, "a flush", cancellation)) {
       return SegmentMeta.flushed(buffer.id(), location, path, writer.finish(scratch));
     }
   }

@@ -134,7 +134,7 @@ public final class Flusher {
     this.retry =
         new FlushRetrier(
             name, loop, services.threads(), services.rng().split(name), config, metrics);
-    this.uploader = new SegmentUploader(services, retry, tail::isDropped);
+    this.uploader = new SegmentUploader(services, retry, tail);
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
@@ -443,6 +443,10 @@ public final class Flusher {
     if (vchannel.isControlChannel()) {
       return null;
     }
+    if (message.body() instanceof Message.DropCollection) {
+      // Even if the shard is gone: a resync may create it again, and must not find it cancelled.
+      tail.clearDropped(vchannel);
+    }
     ShardFlushState shard = shards.get(vchannel);
     if (message.body() instanceof Message.CreateCollection create) {
       boolean droppedLater =
@@ -493,7 +497,6 @@ public final class Flusher {
       }
       case Message.DropCollection _ -> {
         shard.discard();
-        tail.clearDropped(shard.vchannel());
         shards.remove(shard.vchannel());
         checkpointer.markDropped(shard.vchannel());
         checkpointer.markDue(shard.vchannel());

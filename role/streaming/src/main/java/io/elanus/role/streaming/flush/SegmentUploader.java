@@ -1,11 +1,12 @@
 package io.elanus.role.streaming.flush;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.role.streaming.memory.MemoryGate;
+import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
@@ -16,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,11 +39,9 @@ final class SegmentUploader {
   private final FlushMetrics metrics;
   private final Clock clock;
   private final FlushRetrier retry;
-  private final Predicate<VChannel> isDropped;
+  private final ChannelTail tail;
 
-  /// Creates an uploader; `isDropped` tests whether the log has a later drop of a VChannel.
-  SegmentUploader(
-      FlusherDeps.Services services, FlushRetrier retry, Predicate<VChannel> isDropped) {
+  SegmentUploader(FlusherDeps.Services services, FlushRetrier retry, ChannelTail tail) {
     this.dataCoord = services.coordinator().dataCoord();
     this.tso = services.coordinator().tso();
     this.gate = services.memory().wal().flushes();
@@ -52,7 +50,7 @@ final class SegmentUploader {
     this.metrics = services.memory().metrics();
     this.clock = services.threads().clock();
     this.retry = retry;
-    this.isDropped = isDropped;
+    this.tail = tail;
   }
 
   /// Uploads a sealed segment, then releases its buffer.
@@ -81,7 +79,12 @@ final class SegmentUploader {
   private CompletableFuture<Void> uploadSegment(
       ShardFlushState shard, SegmentBuffer buffer, long startedNanos, int rewrites) {
     String name = "segment " + buffer.id();
-    return write(shard, name, buffer.heapBytesToWrite(), () -> files.write(shard, buffer, rewrites))
+    Cancellation drop = tail.dropOf(shard.vchannel());
+    return write(
+            shard,
+            name,
+            buffer.heapBytesToWrite(),
+            () -> files.write(shard, buffer, rewrites, drop))
         .thenCompose(meta ->
             report(
                 name,
@@ -115,7 +118,7 @@ final class SegmentUploader {
       ShardFlushState shard, String name, long heapBytes, Supplier<T> writer) {
     return retry.call(
         "writing " + name,
-        _ -> isDropped.test(shard.vchannel()),
+        _ -> tail.isDropped(shard.vchannel()),
         () -> gate.run(heapBytes, writers, writer));
   }
 
@@ -155,7 +158,7 @@ final class SegmentUploader {
       Throwable cause = failure == null ? null : Futures.unwrap(failure);
       if (cause == null
           || (cause instanceof DbException e
-              && (FlushRetrier.isCollectionMissing(e) || isDropped.test(shard.vchannel())))) {
+              && (FlushRetrier.isCollectionMissing(e) || tail.isDropped(shard.vchannel())))) {
         return value;
       }
       throw new CompletionException(cause);

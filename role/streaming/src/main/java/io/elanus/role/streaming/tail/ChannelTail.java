@@ -1,6 +1,9 @@
 package io.elanus.role.streaming.tail;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
@@ -19,7 +22,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -77,8 +80,8 @@ public final class ChannelTail {
 
   private volatile boolean hasSubscribers;
 
-  /// The VChannels whose DropCollection has been published, until [#clearDropped].
-  private final ConcurrentSkipListSet<VChannel> dropped = new ConcurrentSkipListSet<>();
+  /// Cancelled when the VChannel's DropCollection is published; kept until [#clearDropped].
+  private final Map<VChannel, Cancellation> drops = new ConcurrentHashMap<>();
 
   /// A published batch; `after` is the position that precedes it.
   private record Entry(
@@ -133,7 +136,9 @@ public final class ChannelTail {
         bytes += message.heapBytes();
         if (message.body() instanceof Message.DropCollection
             && !message.vchannel().isControlChannel()) {
-          dropped.add(message.vchannel());
+          dropOf(message.vchannel())
+              .cancel(
+                  DbException.withMessageSuffix(ErrorCode.CANCELED, "the collection was dropped"));
         }
       }
     }
@@ -368,12 +373,17 @@ public final class ChannelTail {
   /// Returns whether a DropCollection has been published for `vchannel` that the flusher has not
   /// reached.
   public boolean isDropped(VChannel vchannel) {
-    return dropped.contains(vchannel);
+    return drops.getOrDefault(vchannel, Cancellation.NONE).isCancelled();
+  }
+
+  /// Returns a cancellation that is cancelled once the VChannel [is dropped][#isDropped].
+  public Cancellation dropOf(VChannel vchannel) {
+    return drops.computeIfAbsent(vchannel, _ -> new Cancellation());
   }
 
   /// Records that the flusher has processed the drop of `vchannel`.
   public void clearDropped(VChannel vchannel) {
-    dropped.remove(vchannel);
+    drops.remove(vchannel);
   }
 
   public boolean isClosed() {
