@@ -50,6 +50,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An index build has failed. The Jobs view of the console has the reason."
+      - alert: ElanusOrphansHeld
+        expr: elanus_gc_held_orphans > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The orphan scan deletes nothing, because the metadata may have lost data. See the recovery guide."
       - alert: ElanusTasksFailing
         expr: sum by (job, task_type) (increase(elanus_datanode_tasks_total{status="fail",task_type=~"index|compaction"}[15m])) > 5
         for: 5m

@@ -78,6 +78,16 @@ tests:
             exp_annotations: {summary: "a cannot flush segments, so its WAL grows."}
   - interval: 1m
     input_series:
+      - {series: 'elanus_gc_held_orphans{job="elanus"}', values: 0x10 3x20}
+    alert_rule_test:
+      - {alertname: ElanusOrphansHeld, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusOrphansHeld
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: elanus}
+            exp_annotations: {summary: "The orphan scan deletes nothing, because the metadata may have lost data. See the recovery guide."}
+  - interval: 1m
+    input_series:
       - {series: 'elanus_index_failed{job="elanus"}', values: 0x10 1x20}
     alert_rule_test:
       - {alertname: ElanusIndexFailed, eval_time: 10m, exp_alerts: []}

@@ -5,15 +5,18 @@ import io.elanus.server.node.DataDirectory;
 import io.elanus.server.node.PrivateDirectory;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /// An offline backup of a standalone server. It consists of `files/`, a copy of the data directory
 /// without transient files, and `SHA256SUMS` in the format of `sha256sum`. The checksum file is
@@ -23,7 +26,7 @@ import java.util.stream.Stream;
 final class DataDirectoryBackup {
   private static final String FORMAT = "FORMAT";
   private static final List<String> EXCLUDED =
-      List.of("LOCK", "logs", "meta/native", "objects/.tmp", "spill");
+      List.of("LOCK", "logs", "meta/native", "objects/.tmp", "spill", DataDirectory.LOST_AND_FOUND);
 
   private final Path directory;
   private final Path files;
@@ -154,13 +157,33 @@ final class DataDirectoryBackup {
   /// Returns the sorted relative paths of the files to back up. Includes dangling symbolic links,
   /// so that the backup fails instead of silently omitting their data.
   private static List<String> list(Path root) throws IOException {
-    try (Stream<Path> all = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
-      return all.filter(file -> !Files.isDirectory(file))
-          .map(file -> root.relativize(file).toString())
-          .filter(name -> EXCLUDED.stream().noneMatch(out -> Path.of(name).startsWith(out)))
-          .sorted()
-          .toList();
-    }
+    List<String> names = new ArrayList<>();
+    Files.walkFileTree(
+        root,
+        EnumSet.of(FileVisitOption.FOLLOW_LINKS),
+        Integer.MAX_VALUE,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            if (!isExcluded(root.relativize(file))) {
+              names.add(root.relativize(file).toString());
+            }
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
+            if (!isExcluded(root.relativize(file))) {
+              throw e;
+            }
+            return FileVisitResult.CONTINUE;
+          }
+        });
+    return names.stream().sorted().toList();
+  }
+
+  private static boolean isExcluded(Path name) {
+    return EXCLUDED.stream().anyMatch(name::startsWith);
   }
 
   private static long sizeBytes(Path root, List<String> names) throws IOException {

@@ -57,6 +57,17 @@ class DataDirectoryBackupTest {
   }
 
   @Test
+  void ignoresLostAndFoundInBothDirectories() throws Exception {
+    Path restored = temp.resolve("volume");
+    write(data, "lost+found/#12", "recovered");
+    write(restored, "lost+found/#13", "recovered");
+
+    backup().create(data);
+
+    assertThat(backup().restore(restored)).endsWith("3 files, 3 of them new");
+  }
+
+  @Test
   void rejectsTargetWithUnrelatedFiles() throws Exception {
     write(backupDirectory, "files/thesis.txt", "mine");
     write(backupDirectory, "SHA256SUMS", "0a  files/thesis.txt\n");

@@ -17,6 +17,9 @@ public interface FileDirectory {
   /// Returns the names of the regular files in unspecified order.
   List<String> listFiles() throws IOException;
 
+  /// Returns the names of the subdirectories in unspecified order.
+  List<String> listDirectories() throws IOException;
+
   /// Creates an empty file, failing if it exists. Its directory entry is durable after [#sync].
   FileHandle create(String name) throws IOException;
 

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// A [FileDirectory] on the local file system.
@@ -87,9 +88,18 @@ public final class LocalDirectory implements FileDirectory {
 
   @Override
   public List<String> listFiles() throws IOException {
+    return list(Files::isRegularFile);
+  }
+
+  @Override
+  public List<String> listDirectories() throws IOException {
+    return list(Files::isDirectory);
+  }
+
+  private List<String> list(Predicate<Path> filter) throws IOException {
     List<String> names = new ArrayList<>();
     try (Stream<Path> files = Files.list(root)) {
-      files.filter(Files::isRegularFile).forEach(file -> names.add(file.getFileName().toString()));
+      files.filter(filter).forEach(file -> names.add(file.getFileName().toString()));
     }
     return names;
   }

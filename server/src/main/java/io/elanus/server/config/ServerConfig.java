@@ -35,4 +35,12 @@ public record ServerConfig(
             doc =
                 "Number of QueryNodes in a standalone server. Use several to try replicas and"
                     + " resource groups without a cluster.")
-        int queryNodes) {}
+        int queryNodes,
+    @Key(
+            value = "elanus.storage.forceStart",
+            defaultValue = "false",
+            doc =
+                "Whether to start although the metadata, the WAL and the object store do not belong"
+                    + " together. What the metadata does not describe becomes inaccessible, and"
+                    + " unreferenced objects are kept from then on. Set it for one start only.")
+        boolean forceStart) {}

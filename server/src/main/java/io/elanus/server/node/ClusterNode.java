@@ -1,6 +1,8 @@
 package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.loop.Threads;
@@ -13,6 +15,8 @@ import io.elanus.server.cluster.Session;
 import io.elanus.server.config.ClusterConfig;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.identity.StoreCheck;
+import io.elanus.server.identity.StoreCheck.Witness;
 import io.elanus.server.management.LogLevel;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
@@ -29,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -141,6 +146,7 @@ public final class ClusterNode implements AutoCloseable {
       await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
       runtime.monitorWal(wal);
     }
+    checkStores(storage);
     await(process.start(internalAddress), "the cluster");
     if (roles.contains(Role.COORDINATOR)) {
       threads.timers().after(WARMUP_DELAY, threads.blocking("standby"), this::warmUpIfStandby);
@@ -159,6 +165,24 @@ public final class ClusterNode implements AutoCloseable {
             threads.clock()),
         status,
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
+  }
+
+  /// Refuses to join with a WAL or an object store that does not belong to the metadata.
+  private void checkStores(StorageBackends storage) throws StartupException {
+    if (roles.equals(List.of(Role.PROXY)) || settings.frontend().server().forceStart()) {
+      return;
+    }
+    boolean usesWal = roles.contains(Role.COORDINATOR) || roles.contains(Role.STREAMING_NODE);
+    String prefix = settings.coord().coord().channels().prefix();
+    // The roles have connected to the stores that they use, so any thread may obtain those.
+    StoreCheck check =
+        new StoreCheck(
+            storage.meta(),
+            () -> storage.wal().identity(prefix),
+            storage::objects,
+            runtime.threads().blocking("store/check"),
+            /* standalone= */ false);
+    await(check.verify(usesWal ? Set.of(Witness.values()) : Set.of(Witness.OBJECTS)), "the stores");
   }
 
   /// Waits briefly for the revocation, which closing the store's client would cancel.
@@ -262,8 +286,10 @@ public final class ClusterNode implements AutoCloseable {
     try {
       return future.get(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      Throwable cause = WireStatus.classify(e);
-      throw new StartupException("cannot connect to " + service + ": " + cause.getMessage(), cause);
+      DbException cause = WireStatus.classify(e);
+      String action =
+          cause.code() == ErrorCode.DATA_INTEGRITY ? "cannot use " : "cannot connect to ";
+      throw new StartupException(action + service + ": " + cause.getMessage(), cause);
     } catch (TimeoutException e) {
       throw new StartupException(
           service + " did not respond within " + STARTUP_TIMEOUT_SECONDS + " s; is it reachable?",

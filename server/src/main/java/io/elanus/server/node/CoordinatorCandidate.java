@@ -14,6 +14,7 @@ import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.identity.StoreGuard;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -96,12 +97,16 @@ final class CoordinatorCandidate implements AutoCloseable {
     this.loop = loop;
     this.members = new Membership(storage.meta(), host.threads(), loop, connector);
     metrics.add(host.metrics());
+    StoreGuard.Stores stores =
+        new StoreGuard.Stores(
+            storage.meta(), storage.wal(), storage.objects(), /* standalone= */ false);
+    StoreGuard guard = new StoreGuard(stores, settings, host.threads(), host.rng(), host.faults());
     this.coordinator =
         new Coordinator(
             new CoordinatorDeps(
                 new CoordinatorDeps.Environment(
                     host.threads(), host.threads().clock(), host.rng(), metrics, host.tracer()),
-                new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
+                new CoordinatorDeps.Stores(storage.meta(), storage.objects(), guard),
                 new CoordinatorDeps.Nodes(
                     nodes(Role.STREAMING_NODE, StreamingService.class),
                     nodes(Role.STREAMING_NODE, DelegatorService.class),

@@ -23,8 +23,12 @@ public final class DataDirectory implements AutoCloseable {
   /// The layout version. Increment it when older builds can no longer read the directory.
   public static final int FORMAT = 1;
 
-  /// Files that an interrupted first start can leave before `FORMAT` is written.
-  private static final List<String> OWN_FILES = List.of("LOCK", "FORMAT.tmp", "logs");
+  /// The directory in the root of an ext4 volume, which only the superuser can read.
+  public static final String LOST_AND_FOUND = "lost+found";
+
+  /// Files that a new volume or an interrupted first start can have before `FORMAT` is written.
+  private static final List<String> OWN_FILES =
+      List.of("LOCK", "FORMAT.tmp", "logs", LOST_AND_FOUND);
 
   private final Path root;
   private final FileChannel channel;

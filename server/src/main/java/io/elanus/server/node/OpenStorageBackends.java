@@ -1,6 +1,8 @@
 package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.embedded.EmbeddedWal;
@@ -11,9 +13,17 @@ import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
+import io.elanus.server.identity.StoreCheck;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
 
 /// A fixed set of open storage backends.
 ///
@@ -24,23 +34,84 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
   /// Opens the embedded backends in a data directory.
   static OpenStorageBackends embedded(DataDirectory directory, Threads threads, ServerConfig config)
       throws StartupException {
+    List<Path> stores = List.of(directory.meta(), directory.wal(), directory.objects());
+    long existing = stores.stream().filter(Files::exists).count();
+    if (existing > 0 && existing < stores.size() && !config.forceStart()) {
+      checkIncomplete(directory, threads, config);
+    }
+    return open(directory, threads, config, _ -> true);
+  }
+
+  /// Checks the stores without creating the missing ones, which would be in the way of an operator
+  /// who moves the originals back.
+  private static void checkIncomplete(DataDirectory directory, Threads threads, ServerConfig config)
+      throws StartupException {
+    try (OpenStorageBackends stores = open(directory, threads, config, Files::exists)) {
+      // The embedded WAL has one identity for all channel prefixes.
+      new StoreCheck(
+              stores.meta,
+              () -> stores.wal.identity(""),
+              stores::objects,
+              Runnable::run,
+              /* standalone= */ true)
+          .verify(Set.of(StoreCheck.Witness.values()))
+          .join();
+    } catch (CompletionException e) {
+      Throwable cause = Futures.unwrap(e);
+      throw new StartupException("stored data can't be recovered: " + cause.getMessage(), cause);
+    }
+  }
+
+  /// Opens the stores whose directories are `selected`, with empty stand-ins for the others.
+  private static OpenStorageBackends open(
+      DataDirectory directory, Threads threads, ServerConfig config, Predicate<Path> selected)
+      throws StartupException {
     EmbeddedWalOptions walOptions =
         EmbeddedWalOptions.DEFAULT.withSegmentBytes((long) config.walSegmentMb() << 20);
     MetaStore meta;
     try {
-      meta = RocksMetaStore.open(directory.meta(), threads);
+      meta =
+          selected.test(directory.meta())
+              ? openMeta(directory, threads, config)
+              : new MemoryMetaStore(threads.clock(), threads.timers());
     } catch (DbException e) {
+      String lastResort =
+          e.code() == ErrorCode.DATA_INTEGRITY && !config.forceStart()
+              ? ". If that is impossible, copy the directory and start once with --set"
+                  + " elanus.storage.forceStart=true; see docs/guides/recovery.md"
+              : "";
       throw new StartupException(
-          "metadata in " + directory.meta() + " can't be opened: " + e.getMessage(), e);
+          "metadata in " + directory.meta() + " can't be opened: " + e.getMessage() + lastResort,
+          e);
     }
     try {
       return new OpenStorageBackends(
           meta,
-          new EmbeddedWal(directory.wal(), threads, walOptions),
-          new LocalObjectStore(directory.objects()));
+          selected.test(directory.wal())
+              ? new EmbeddedWal(directory.wal(), threads, walOptions)
+              : new MemoryWal(),
+          selected.test(directory.objects())
+              ? new LocalObjectStore(directory.objects())
+              : new MemoryObjectStore());
     } catch (DbException e) {
       meta.close();
       throw new StartupException("storage can't be opened: " + e.getMessage(), e);
+    }
+  }
+
+  private static MetaStore openMeta(DataDirectory directory, Threads threads, ServerConfig config) {
+    try {
+      return RocksMetaStore.open(directory.meta(), threads);
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.DATA_INTEGRITY || !config.forceStart()) {
+        throw e;
+      }
+      // What remains of the metadata must fail the identity check until it has been reconciled.
+      try (ObjectStore objects = new LocalObjectStore(directory.objects())) {
+        objects.put(ObjectKeys.IDENTITY, new byte[0]);
+      }
+      RocksMetaStore.acceptLoss(directory.meta());
+      return RocksMetaStore.open(directory.meta(), threads);
     }
   }
 

@@ -26,6 +26,7 @@ import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.config.NodeSettings;
+import io.elanus.server.identity.StoreGuard;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.ProxyCacheService;
@@ -96,7 +97,7 @@ public final class StandaloneRoles implements AutoCloseable {
         new Coordinator(
             new CoordinatorDeps(
                 host.coordinatorEnvironment(),
-                new CoordinatorDeps.Stores(storage.meta(), storage.objects()),
+                guardedStores(host, storage, settings),
                 new CoordinatorDeps.Nodes(
                     streamingRegistry,
                     delegatorRegistry,
@@ -145,6 +146,17 @@ public final class StandaloneRoles implements AutoCloseable {
 
     proxy = proxyNode(host, delegatorRegistry, settings);
     proxyRegistry.add(NODE, proxy);
+  }
+
+  private static CoordinatorDeps.Stores guardedStores(
+      Host host, OpenStorageBackends storage, NodeSettings settings) {
+    StoreGuard.Stores stores =
+        new StoreGuard.Stores(
+            storage.meta(), storage.wal(), storage.objects(), /* standalone= */ true);
+    return new CoordinatorDeps.Stores(
+        storage.meta(),
+        storage.objects(),
+        new StoreGuard(stores, settings, host.threads(), host.rng(), host.faults()));
   }
 
   private ProxyNode proxyNode(

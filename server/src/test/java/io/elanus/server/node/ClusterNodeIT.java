@@ -11,6 +11,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.time.SystemClock;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
@@ -608,6 +609,11 @@ class ClusterNodeIT {
   private static final class UnreachableWal implements WalBackend {
     private final AtomicInteger probes = new AtomicInteger();
     private final WalBackend wal = new MemoryWal();
+
+    @Override
+    public WalIdentity identity(String channelPrefix) {
+      return wal.identity(channelPrefix);
+    }
 
     @Override
     public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options) {

@@ -65,6 +65,7 @@ class GoldenRecordsTest {
       segments/seg role.coord.segment.SegmentRecord
       session server.cluster.Session$Member
       snapshot.json role.coord.ddl.SnapshotDirectory$Manifest
+      store/identity server.identity.IdentityRecord
       streaming/flush role.streaming.recovery.FlushPoint
       streaming/state role.streaming.shard.ChannelState$Snapshot
       """;

@@ -5,6 +5,7 @@ import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Map;
 import java.util.TreeMap;
@@ -52,7 +53,7 @@ final class MutatedStores {
                 : call.invoke());
   }
 
-  /// Deletes every seventh object immediately after it is written.
+  /// Deletes every seventh data object immediately after it is written.
   private static ObjectStore lossy(ObjectStore objects) {
     int[] puts = {0};
     return Interceptors.wrap(
@@ -60,7 +61,9 @@ final class MutatedStores {
         objects,
         call -> {
           Object response = call.invoke();
-          if (call.name().equals("put") && ++puts[0] % 7 == 0) {
+          if (call.name().equals("put")
+              && !call.arguments()[0].equals(ObjectKeys.IDENTITY)
+              && ++puts[0] % 7 == 0) {
             objects.delete((String) call.arguments()[0]);
           }
           return response;

@@ -7,6 +7,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
@@ -61,6 +62,11 @@ final class SimWal implements WalBackend {
                       }
                     })));
     return opened;
+  }
+
+  @Override
+  public WalIdentity identity(String channelPrefix) {
+    return log.identity(channelPrefix);
   }
 
   private void afterLatency(Runnable task) {

@@ -279,6 +279,17 @@ public final class FaultyDirectory implements FileDirectory {
   }
 
   @Override
+  public List<String> listDirectories() {
+    synchronized (disk) {
+      return disk.names.keySet().stream()
+          .filter(name -> name.startsWith(path) && name.indexOf('/', path.length()) >= 0)
+          .map(name -> name.substring(path.length(), name.indexOf('/', path.length())))
+          .distinct()
+          .toList();
+    }
+  }
+
+  @Override
   public FileHandle create(String name) throws IOException {
     synchronized (disk) {
       disk.beforeChange.run();

@@ -83,6 +83,10 @@ final class KafkaTopics {
             TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG, "CreateTime"));
   }
 
+  boolean exists(String topic) throws InterruptedException, ExecutionException, TimeoutException {
+    return !describe(List.of(topic)).isEmpty();
+  }
+
   /// Returns an empty map if any of the topics is missing.
   private Map<String, TopicDescription> describe(List<String> names)
       throws InterruptedException, ExecutionException, TimeoutException {
@@ -98,7 +102,7 @@ final class KafkaTopics {
 
   /// Creates a topic unless it exists. The replication factor is found by trial, because a count of
   /// the brokers would omit those that are down, on which Kafka does place replicas.
-  private void create(String topic, Map<String, String> settings)
+  void create(String topic, Map<String, String> settings)
       throws InterruptedException, ExecutionException, TimeoutException {
     boolean automatic = config.replicationFactor() == 0;
     for (int replicas = automatic ? SAFE_REPLICAS : config.replicationFactor(); ; replicas--) {

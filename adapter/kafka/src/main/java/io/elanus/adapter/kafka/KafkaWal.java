@@ -8,6 +8,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import java.time.Duration;
@@ -115,6 +116,12 @@ public final class KafkaWal implements WalBackend {
     }
     return CompletableFuture.supplyAsync(
         () -> openNow(pchannel, term, options), threads.blocking("kafka/open/" + pchannel));
+  }
+
+  @Override
+  public WalIdentity identity(String channelPrefix) {
+    return new IdentityTopic(
+        channelPrefix, () -> connection().topics, () -> producer(connection().admin), consumers);
   }
 
   /// Commits a new [WriterEpoch] and checks for data loss. Blocks.

@@ -41,6 +41,12 @@ public interface WalBackend extends AutoCloseable {
   /// @return the writer's handle, which the caller must close
   CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options);
 
+  /// Returns the identity of the logs. Does not block.
+  ///
+  /// @param channelPrefix the common prefix of the PChannel names, which separates the deployments
+  ///   that share a remote service
+  WalIdentity identity(String channelPrefix);
+
   /// Checks that the service that stores the logs is reachable. In-process backends succeed
   /// immediately.
   ///

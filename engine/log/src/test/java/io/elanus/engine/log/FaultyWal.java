@@ -108,6 +108,11 @@ public final class FaultyWal implements WalBackend {
   }
 
   @Override
+  public WalIdentity identity(String channelPrefix) {
+    return wal.identity(channelPrefix);
+  }
+
+  @Override
   public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options) {
     return wal.open(pchannel, term, options).thenApply(Log::new);
   }

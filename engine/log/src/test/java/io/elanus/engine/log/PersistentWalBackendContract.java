@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.id.StoreIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,21 @@ public abstract class PersistentWalBackendContract extends WalBackendContract {
     assertThat(reopened.lastId()).isEqualTo(ids.getLast());
     assertThat(readAll(reopened, MessageId.NONE)).containsExactly("a", "b");
     assertThat(await(append(reopened, "c")).getFirst().isAfter(ids.getLast())).isTrue();
+  }
+
+  @Test
+  void latestIdentitySurvivesReopen() {
+    String prefix = channel(0).name().replaceFirst("_0$", "");
+    assertThat(wal.identity(prefix).read()).isEmpty();
+    wal.identity(prefix).write(new StoreIdentity(-7, 9));
+    wal.identity(prefix).write(new StoreIdentity(-7, 10));
+    assertThat(wal.identity(prefix).hasLogs()).isFalse();
+    log(1);
+
+    reopen();
+
+    assertThat(wal.identity(prefix).read()).contains(new StoreIdentity(-7, 10));
+    assertThat(wal.identity(prefix).hasLogs()).isTrue();
   }
 
   @Test

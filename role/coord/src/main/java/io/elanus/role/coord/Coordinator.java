@@ -59,10 +59,10 @@ import org.slf4j.LoggerFactory;
 
 /// The active coordinator, Milvus's MixCoord.
 ///
-/// [#start] acquires a new term, which deposes all earlier coordinators. It then starts, in order:
-/// the PChannel terms, the TSO, the catalog, [DataCoord], channel assignment (which continues in
-/// the background), the [Broadcaster], [QueryCoord], [ImportCoord] and the [Replicator]. A service
-/// fails with SERVICE_NOT_READY until it has started.
+/// [#start] checks the stores and acquires a new term, which deposes all earlier coordinators. It
+/// then starts, in order: the PChannel terms, the TSO, the catalog, [DataCoord], channel assignment
+/// (which continues in the background), the [Broadcaster], [QueryCoord], [ImportCoord] and the
+/// [Replicator]. A service fails with SERVICE_NOT_READY until it has started.
 ///
 /// Thread-safe.
 public final class Coordinator implements AutoCloseable {
@@ -116,7 +116,7 @@ public final class Coordinator implements AutoCloseable {
   public Coordinator(CoordinatorDeps deps, Options options) {
     this.deps = deps;
     CoordinatorDeps.Environment runtime = deps.runtime();
-    this.store = new FencedStore(deps.stores().meta());
+    this.store = new FencedStore(deps.stores().meta(), deps.stores().guard());
     this.quotas = new QuotaCenter(runtime.clock());
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
@@ -195,8 +195,10 @@ public final class Coordinator implements AutoCloseable {
   ///   channels are open and the proxies' caches are invalidated.
   public CompletableFuture<Void> start() {
     long startNanos = deps.runtime().clock().nanoTime();
-    return store
-        .acquireTerm()
+    return deps.stores()
+        .guard()
+        .start()
+        .thenCompose(_ -> store.acquireTerm())
         // A stale membership would make live nodes look as if they had lost their work.
         .thenCompose(_ -> deps.nodes().streaming().refresh())
         .thenCompose(_ -> channels.load())
@@ -371,5 +373,6 @@ public final class Coordinator implements AutoCloseable {
     broadcaster.close();
     channels.close();
     tso.close();
+    deps.stores().guard().close();
   }
 }

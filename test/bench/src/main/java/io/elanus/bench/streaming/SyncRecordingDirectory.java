@@ -89,6 +89,11 @@ final class SyncRecordingDirectory implements FileDirectory {
   }
 
   @Override
+  public List<String> listDirectories() throws IOException {
+    return delegate.listDirectories();
+  }
+
+  @Override
   public FileHandle create(String name) throws IOException {
     return new RecordingHandle(delegate.create(name));
   }

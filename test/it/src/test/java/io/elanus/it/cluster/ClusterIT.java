@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -167,6 +168,15 @@ class ClusterIT {
     assertThat(info.path("channels"))
         .hasSize(4)
         .allMatch(channel -> channel.get("open").asBoolean());
+  }
+
+  @Test
+  void coordinatorWithMistypedRootPathExits() throws Exception {
+    ok("collections/list", "{}");
+
+    assertThat(
+            Objects.requireNonNull(cluster).startExpectingExit("coordinator", "etcd.rootPath=typo"))
+        .contains("the metadata is missing", "etcd.rootPath");
   }
 
   private static void pause() {

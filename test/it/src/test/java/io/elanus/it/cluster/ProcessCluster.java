@@ -29,11 +29,11 @@ final class ProcessCluster implements AutoCloseable {
     private final int managementPort;
     private final Process process;
 
-    private Member(String command) throws IOException {
+    private Member(String command, String... options) throws IOException {
       this.command = command;
       this.clientPort = command.equals("proxy") ? ServerProcesses.freePort() : -1;
       this.managementPort = ServerProcesses.freePort();
-      this.process = startProcess(command, clientPort, managementPort);
+      this.process = startProcess(command, clientPort, managementPort, options);
     }
 
     /// Returns the client port, or -1 if the process is not a proxy.
@@ -115,8 +115,17 @@ final class ProcessCluster implements AutoCloseable {
     return started;
   }
 
-  private Process startProcess(String command, int clientPort, int managementPort)
-      throws IOException {
+  /// Starts a process with one setting changed, and returns the log once it has exited.
+  String startExpectingExit(String command, String setting)
+      throws IOException, InterruptedException {
+    Member member = new Member(command, "--set", setting);
+    members.add(member);
+    member.process.waitFor();
+    return Files.readString(directory.resolve(command + ".log"));
+  }
+
+  private Process startProcess(
+      String command, int clientPort, int managementPort, String... options) throws IOException {
     List<String> commandLine = new ArrayList<>();
     commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     commandLine.addAll(
@@ -136,6 +145,7 @@ final class ProcessCluster implements AutoCloseable {
             config.toString(),
             "--management-port",
             Integer.toString(managementPort)));
+    commandLine.addAll(List.of(options));
     if (clientPort > 0) {
       commandLine.addAll(List.of("--port", Integer.toString(clientPort)));
     }

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
@@ -238,6 +239,11 @@ final class CrashSwitch {
 
     Wal(WalBackend wal) {
       this.wal = wal;
+    }
+
+    @Override
+    public WalIdentity identity(String channelPrefix) {
+      return wal.identity(channelPrefix);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import java.io.IOException;
@@ -90,6 +91,11 @@ public final class EmbeddedWal implements WalBackend {
       }
     }
     return writer.open(term, openOptions);
+  }
+
+  @Override
+  public WalIdentity identity(String channelPrefix) {
+    return new IdentityFile(root);
   }
 
   @GuardedBy("lock")

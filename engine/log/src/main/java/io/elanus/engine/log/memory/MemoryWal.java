@@ -4,8 +4,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.id.StoreIdentity;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalErrors;
+import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
@@ -13,8 +15,11 @@ import io.elanus.engine.log.WalRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// A heap-based [WalBackend] for tests and disposable databases. All returned futures are already
 /// complete.
@@ -22,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe: each log has its own lock.
 public final class MemoryWal implements WalBackend {
   private final Object lock = new Object();
+  private final Map<String, StoreIdentity> identities = new ConcurrentHashMap<>();
 
   @GuardedBy("lock")
   private final TreeMap<PChannel, Channel> channels = new TreeMap<>();
@@ -39,6 +45,28 @@ public final class MemoryWal implements WalBackend {
       channel = channels.computeIfAbsent(pchannel, Channel::new);
     }
     return channel.open(term, options.highWater());
+  }
+
+  @Override
+  public WalIdentity identity(String channelPrefix) {
+    return new WalIdentity() {
+      @Override
+      public Optional<StoreIdentity> read() {
+        return Optional.ofNullable(identities.get(channelPrefix));
+      }
+
+      @Override
+      public void write(StoreIdentity identity) {
+        identities.put(channelPrefix, identity);
+      }
+
+      @Override
+      public boolean hasLogs() {
+        synchronized (lock) {
+          return channels.containsKey(PChannel.of(channelPrefix, 0));
+        }
+      }
+    };
   }
 
   @Override

@@ -18,9 +18,12 @@ public final class ObjectKeys {
   private static final int MAX_BYTES = 1024;
   private static final int MAX_NAME_BYTES = 255;
 
-  /// The top-level directories that the server manages and garbage collects.
+  /// The object that holds the store's [io.elanus.base.id.StoreIdentity].
+  public static final String IDENTITY = "store-identity";
+
+  /// The top-level names that the server manages.
   public static final List<String> SERVER_DIRECTORIES =
-      List.of("segments", "indexes", "deltas", "file-resources");
+      List.of("segments", "indexes", "deltas", "file-resources", IDENTITY);
 
   /// The name of the manifest in the directory of an exported snapshot.
   public static final String SNAPSHOT_MANIFEST = "snapshot.json";

@@ -24,10 +24,10 @@ import io.elanus.base.id.IndexId;
 /// | `catalog/file-resource/<name>` | FileResourceMeta |
 ///
 /// Thread-safe: stateless.
-final class CatalogKeys {
+public final class CatalogKeys {
   static final String ROOT = "catalog/";
   static final String DATABASES = ROOT + "database/";
-  static final String COLLECTIONS = ROOT + "collection/";
+  public static final String COLLECTIONS = ROOT + "collection/";
   static final String START_POSITIONS = ROOT + "start/";
   static final String ALIASES = ROOT + "alias/";
   static final String INDEXES = ROOT + "index/";
@@ -37,7 +37,7 @@ final class CatalogKeys {
   static final String ROLES = ROOT + "role/";
   static final String GRANTS = ROOT + "grant/";
   static final String PRIVILEGE_GROUPS = ROOT + "privilege-group/";
-  static final String REPLICATION = ROOT + "replication";
+  public static final String REPLICATION = ROOT + "replication";
   static final String REPLICATION_STATE = ROOT + "replication-state";
   static final String RESOURCE_GROUPS = ROOT + "resource-group/";
   static final String FILE_RESOURCES = ROOT + "file-resource/";

@@ -44,8 +44,13 @@ public record CoordinatorDeps(
     }
   }
 
-  /// The metadata store and the object store.
-  public record Stores(MetaStore meta, ObjectStore objects) {}
+  /// The metadata store and the object store. The coordinator starts and closes `guard`.
+  public record Stores(MetaStore meta, ObjectStore objects, MetadataGuard guard) {
+    /// Creates stores whose metadata is trusted.
+    public Stores(MetaStore meta, ObjectStore objects) {
+      this(meta, objects, MetadataGuard.NONE);
+    }
+  }
 
   /// Clients for the nodes of the other roles.
   public record Nodes(

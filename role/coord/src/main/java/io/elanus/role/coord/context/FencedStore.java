@@ -23,18 +23,25 @@ import java.util.concurrent.Executor;
 ///
 /// Thread-safe. [#acquireTerm] must complete before the first write.
 public final class FencedStore {
-  static final String TERM_KEY = "coord/term";
+  public static final String TERM_KEY = "coord/term";
   private static final int ID_DIGITS = 20;
 
   /// Maximum value size. It leaves headroom for records to grow below etcd's 1.5 MiB request limit.
   public static final int MAX_VALUE_BYTES = 1 << 20;
 
   private final MetaStore store;
+  private final MetadataGuard guard;
   private volatile long term;
   private volatile byte[] termValue = new byte[0];
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
 
   public FencedStore(MetaStore store) {
+    this(store, MetadataGuard.NONE);
+  }
+
+  /// Creates a view that reports changes of the catalog and the segment catalog to `guard`.
+  public FencedStore(MetaStore store, MetadataGuard guard) {
+    this.guard = guard;
     this.store = store;
   }
 
@@ -115,7 +122,15 @@ public final class FencedStore {
             lost.completeExceptionally(error);
             throw new CompletionException(error);
           }
+          if (changes.puts().stream().anyMatch(put -> isCatalogKey(put.key()))
+              || changes.deletes().stream().anyMatch(gone -> isCatalogKey(gone.range().from()))) {
+            guard.onCatalogChanged();
+          }
         });
+  }
+
+  private static boolean isCatalogKey(String key) {
+    return key.startsWith("catalog/") || key.startsWith("segments/");
   }
 
   /// Commits a change that may be too large for one transaction. After a failure a prefix may have

@@ -37,6 +37,7 @@ import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.Done;
+import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -96,12 +97,10 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new SnapshotCapturer(loop, catalog, segments, sealer, () -> holds.unreadySegments());
     this.gc =
         new GarbageCollector(
-            deps,
-            context.deps().stores().objects(),
-            config.gc(),
-            attachedUsage,
-            capturer,
-            () -> holds);
+            deps, context.deps().stores(), config.gc(), attachedUsage, capturer, () -> holds);
+    Gauge.builder("elanus_gc_held_orphans", gc, GarbageCollector::heldOrphans)
+        .description("Unreferenced paths that are kept because the metadata may have lost them.")
+        .register(context.deps().runtime().metrics());
     this.compaction =
         new CompactionScheduler(
             deps, config.compaction(), new CompactionObserver(), () -> holds.unreadySegments());

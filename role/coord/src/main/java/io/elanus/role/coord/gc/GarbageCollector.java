@@ -6,6 +6,8 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.segment.ImportHolds;
@@ -27,11 +29,13 @@ import io.elanus.wire.meta.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +57,10 @@ import org.slf4j.LoggerFactory;
 /// a WAL replay does not treat them as growing. It also outlives the records of its compaction
 /// inputs, whose `replacedBy` chains lead through it.
 ///
-/// Confined to the coordinator's data loop.
+/// Orphans are *held* instead of deleted while the metadata may have lost them: if the
+/// [MetadataGuard] says so, or if they trip the [OrphanBreaker].
+///
+/// Confined to the coordinator's data loop, except for [#heldOrphans].
 public final class GarbageCollector {
   private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
@@ -65,10 +72,14 @@ public final class GarbageCollector {
   /// The number of path components in `file-resources/<id>`.
   private static final int FILE_RESOURCE_PATH_DEPTH = 2;
 
+  /// Every key that the server writes has an id as its second component.
+  private static final Pattern OWN_KEY = Pattern.compile("[^/]+/[0-9]+/.+");
+
   private final DataLoop loop;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
   private final ObjectStore objects;
+  private final MetadataGuard guard;
   private final DataCoordConfig.GarbageCollection config;
   private final SegmentUsage usage;
   private final SnapshotCapturer capturer;
@@ -92,6 +103,10 @@ public final class GarbageCollector {
   /// The dropped collections that have been removed completely.
   private final TreeSet<CollectionId> removed = new TreeSet<>();
 
+  /// The collections that have segment records but no catalog entry, and are held like orphans.
+  private final TreeSet<CollectionId> heldCollections = new TreeSet<>();
+
+  private volatile int heldOrphans;
   private final TreeSet<String> removedOrphans = new TreeSet<>();
   private Timers.@Nullable Cancellable scanTimer;
   private boolean started;
@@ -100,7 +115,7 @@ public final class GarbageCollector {
   /// Creates a collector. Until [#start] it removes only dropped collections and discarded paths.
   public GarbageCollector(
       SchedulerDeps deps,
-      ObjectStore objects,
+      CoordinatorDeps.Stores stores,
       DataCoordConfig.GarbageCollection config,
       SegmentUsage usage,
       SnapshotCapturer capturer,
@@ -108,7 +123,8 @@ public final class GarbageCollector {
     this.loop = deps.loop();
     this.catalog = deps.catalog();
     this.segments = deps.segments();
-    this.objects = objects;
+    this.objects = stores.objects();
+    this.guard = stores.guard();
     this.config = config;
     this.usage = usage;
     this.capturer = capturer;
@@ -126,6 +142,8 @@ public final class GarbageCollector {
       boolean changing = isChanging.test(state.id()); // Must precede the catalog lookup.
       if (catalog.collection(state.id()) != null) {
         collect(state.id());
+      } else if (!changing && guard.keepsOrphans()) {
+        heldCollections.add(state.id());
       } else if (!changing) {
         collectionDropped(state.id());
       }
@@ -168,7 +186,7 @@ public final class GarbageCollector {
   /// Deletes the `keys` and everything under the `prefixes` off the loop, retrying failures, and
   /// then runs `onDeleted`.
   private void delete(List<String> prefixes, List<String> keys, Runnable onDeleted) {
-    loop.runBlocking(
+    Supplier<Integer> deletion =
         () -> {
           int count = 0;
           for (String prefix : prefixes) {
@@ -178,7 +196,9 @@ public final class GarbageCollector {
             count += objects.delete(key) ? 1 : 0;
           }
           return count;
-        },
+        };
+    loop.whenComplete(
+        guard.beforeDelete().thenCompose(_ -> loop.blocking(deletion)),
         outcome -> {
           switch (outcome) {
             case CallOutcome.Success<Integer> _ -> onDeleted.run();
@@ -350,6 +370,9 @@ public final class GarbageCollector {
   ///
   /// @return whether the id is free now; otherwise the caller must try again later
   public boolean reclaim(CollectionId id) {
+    if (heldCollections.remove(id)) {
+      dropping.add(id);
+    }
     if (started && (removed.remove(id) || !dropping.contains(id))) {
       dropping.remove(id);
       return true;
@@ -400,28 +423,34 @@ public final class GarbageCollector {
   private void scan() {
     loop.runBlocking(
         () -> {
-          TreeSet<String> found = new TreeSet<>();
-          for (ObjectStat stat : objects.list(ObjectPaths.SEGMENTS)) {
-            found.add(directoryOf(stat.key(), DATA_PATH_DEPTH));
-          }
-          for (ObjectStat stat : objects.list(ObjectPaths.INDEXES)) {
-            found.add(directoryOf(stat.key(), DATA_PATH_DEPTH));
-          }
-          for (ObjectStat stat : objects.list(ObjectPaths.DELTAS)) {
-            found.add(directoryOf(stat.key(), DATA_PATH_DEPTH));
-          }
-          for (ObjectStat stat : objects.list(FileResourceMeta.DIRECTORY)) {
-            found.add(directoryOf(stat.key(), FILE_RESOURCE_PATH_DEPTH));
-          }
+          TreeMap<String, Long> found = new TreeMap<>();
+          list(ObjectPaths.SEGMENTS, DATA_PATH_DEPTH, found);
+          list(ObjectPaths.INDEXES, DATA_PATH_DEPTH, found);
+          list(ObjectPaths.DELTAS, DATA_PATH_DEPTH, found);
+          list(FileResourceMeta.DIRECTORY, FILE_RESOURCE_PATH_DEPTH, found);
           return found;
         },
         outcome -> {
           // Read the catalog after the listing, so that it covers concurrent writes.
-          if (outcome instanceof CallOutcome.Success<TreeSet<String>>(var found)) {
+          if (outcome instanceof CallOutcome.Success<TreeMap<String, Long>>(var found)) {
             removeOrphans(found);
           }
           scheduleScan();
         });
+  }
+
+  /// Adds the paths under `prefix` to `sizes`, omitting the files of other applications.
+  private void list(String prefix, int depth, Map<String, Long> sizes) {
+    for (ObjectStat stat : objects.list(prefix)) {
+      if (OWN_KEY.matcher(stat.key()).matches()) {
+        sizes.merge(directoryOf(stat.key(), depth), stat.sizeBytes(), Long::sum);
+      }
+    }
+  }
+
+  /// Returns the number of orphaned paths that the last scan would have deleted, but held.
+  public int heldOrphans() {
+    return heldOrphans;
   }
 
   /// Returns the first `depth` path components of a key, with a trailing slash.
@@ -439,12 +468,12 @@ public final class GarbageCollector {
 
   /// Deletes the listed paths that have been unreferenced for `missingTolerance`. Each ends in a
   /// slash but may denote a single object, so it is deleted both as a prefix and as a key.
-  private void removeOrphans(Set<String> listed) {
+  private void removeOrphans(Map<String, Long> listed) {
     Set<String> referenced = referencedPaths();
     long now = loop.nanoTime();
-    orphans.keySet().retainAll(listed);
+    orphans.keySet().retainAll(listed.keySet());
     List<String> due = new ArrayList<>();
-    for (String directory : listed) {
+    for (String directory : listed.keySet()) {
       if (referenced.contains(directory)) {
         orphans.remove(directory);
         continue;
@@ -453,6 +482,19 @@ public final class GarbageCollector {
       if (since != null && now - since >= config.missingTolerance().toNanos()) {
         due.add(directory);
       }
+    }
+    boolean held =
+        guard.keepsOrphans() || (!config.forceOrphanRemoval() && OrphanBreaker.trips(listed, due));
+    heldOrphans = held ? due.size() : 0;
+    if (heldOrphans > 0) {
+      log.atError()
+          .addKeyValue("orphans", due.size())
+          .addKeyValue("paths", listed.size())
+          .addKeyValue("first", due.getFirst())
+          .log(
+              "not deleting unreferenced objects, because the metadata may have lost them; restore"
+                  + " the metadata, or set elanus.gc.forceOrphanRemoval=true to delete them");
+      return;
     }
     for (String directory : due) {
       log.atInfo().addKeyValue("path", directory).log("removing orphaned objects");

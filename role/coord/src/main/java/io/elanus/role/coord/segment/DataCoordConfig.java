@@ -161,8 +161,20 @@ public record DataCoordConfig(Indexing indexing, Compaction compaction, GarbageC
               unit = "s",
               defaultValue = "1h",
               doc = "Interval between scans of the object store for unreferenced objects.")
-          Duration interval) {
+          Duration interval,
+      @Key(
+              value = "elanus.gc.forceOrphanRemoval",
+              defaultValue = "false",
+              doc =
+                  "Whether to delete unreferenced objects even if they make up most of the object"
+                      + " store, or were kept after `elanus.storage.forceStart`. Set it only until"
+                      + " they are gone.")
+          boolean forceOrphanRemoval) {
     public static final GarbageCollection DEFAULT =
-        new GarbageCollection(Duration.ofSeconds(60), Duration.ofHours(24), Duration.ofHours(1));
+        new GarbageCollection(
+            Duration.ofSeconds(60),
+            Duration.ofHours(24),
+            Duration.ofHours(1),
+            /* forceOrphanRemoval= */ false);
   }
 }

@@ -2,6 +2,7 @@ package io.elanus.role.coord.segment;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
@@ -16,7 +17,7 @@ import java.util.function.Consumer;
 ///
 /// Not thread-safe.
 public final class SegmentChange {
-  static final String SEGMENTS = "segments/seg/";
+  public static final String SEGMENTS = "segments/seg/";
   static final String DELTAS = "segments/delta/";
   static final String CHECKPOINTS = "segments/checkpoint/";
 
@@ -30,6 +31,11 @@ public final class SegmentChange {
 
   static String prefixOf(String kind, CollectionId collection) {
     return kind + FencedStore.idInKey(collection.value()) + "/";
+  }
+
+  /// Returns the key of a shard's [ChannelCheckpoint] in the metadata store.
+  public static String checkpointKey(CollectionId collection, VChannel vchannel) {
+    return prefixOf(CHECKPOINTS, collection) + vchannel.name();
   }
 
   private String key(String kind, long id) {
@@ -66,9 +72,7 @@ public final class SegmentChange {
 
   /// Replaces a channel's checkpoint. The caller must ensure that it does not move back.
   public SegmentChange put(ChannelCheckpoint checkpoint) {
-    txn.put(
-        prefixOf(CHECKPOINTS, collection) + checkpoint.vchannel().name(),
-        WireJson.write(checkpoint));
+    txn.put(checkpointKey(collection, checkpoint.vchannel()), WireJson.write(checkpoint));
     effects.add(state -> state.put(checkpoint));
     return this;
   }

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. An allocation below the bound does no I/O and returns a completed future.
 public final class Tso implements TsoService, AutoCloseable {
-  private static final String TIMESTAMP_KEY = "tso/timestamp";
-  private static final String ID_KEY = "tso/id";
+  public static final String TIMESTAMP_KEY = "tso/timestamp";
+  public static final String ID_KEY = "tso/id";
 
   /// The distance by which the persisted bound is moved ahead: three seconds, in hybrid timestamp
   /// units.

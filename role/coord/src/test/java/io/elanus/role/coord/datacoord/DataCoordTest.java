@@ -18,6 +18,8 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.codec.WireJson;
@@ -430,6 +432,55 @@ class DataCoordTest {
     assertCode(
         () -> fixture.await(fixture.dataCoord.reportFlushed(CONTEXT, lost)),
         ErrorCode.IO_KEY_NOT_FOUND);
+  }
+
+  @Test
+  void holdsOrphansThatAreMostOfTheStore() {
+    fixture.flush(1, /* rows= */ 100);
+    for (int i = 0; i < 3; i++) {
+      fixture.objects.put("segments/2/21/" + i + "/compound", new byte[1 << 20]);
+    }
+
+    fixture.threads.advance(Duration.ofHours(27));
+
+    assertThat(fixture.objects.list("segments/2/")).hasSize(3);
+    assertThat(fixture.metrics.get("elanus_gc_held_orphans").gauge().value()).isEqualTo(3);
+
+    fixture.dataCoord.discard("segments/2/21/0");
+    fixture.threads.advance(Duration.ofHours(2));
+
+    assertThat(fixture.objects.list("segments/2/")).isEmpty();
+    assertThat(fixture.metrics.get("elanus_gc_held_orphans").gauge().value()).isZero();
+  }
+
+  @Test
+  void keepsWhatSuspectMetadataDoesNotKnow() {
+    fixture.flush(1, /* rows= */ 100);
+    fixture.objects.put("segments/2/21/77/manifest", new byte[] {1});
+    List<ObjectStat> before = fixture.objects.list("");
+    fixture.catalog.collections.clear();
+    fixture.guard =
+        new MetadataGuard() {
+          @Override
+          public boolean keepsOrphans() {
+            return true;
+          }
+        };
+
+    fixture.restart();
+    fixture.threads.advance(Duration.ofHours(27));
+
+    assertThat(fixture.objects.list("")).isEqualTo(before);
+  }
+
+  @Test
+  void leavesTheFilesOfOtherApplications() {
+    fixture.objects.put("segments/readme.txt", new byte[] {1});
+    fixture.objects.put("indexes/search/2026/terms", new byte[] {1});
+
+    fixture.threads.advance(Duration.ofHours(27));
+
+    assertThat(fixture.objects.list("")).hasSize(2);
   }
 
   @Test

@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 /// Encodes metadata entries as RocksDB keys and values.
 ///
 /// An entry's key is `k` followed by the user key in UTF-8. The prefix `l` denotes an empty,
-/// possibly stale marker that the key was written with a lease, and `m/` the store's revision and
-/// format version. An entry's value is little-endian:
+/// possibly stale marker that the key was written with a lease, and `m/` the store's revision,
+/// digest and format version. An entry's value is little-endian:
 ///
 /// | Bytes | Content |
 /// | --- | --- |

@@ -52,7 +52,11 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   private final ReadWriteLock closeLock = new ReentrantReadWriteLock();
   private boolean closed;
 
-  private RocksEntryStore(Path directory, RocksOptions sizes) throws IOException, RocksDBException {
+  /// The [EntryDigest] of the current entries. Confined to the commit thread.
+  private long digest;
+
+  private RocksEntryStore(Path directory, RocksOptions sizes, boolean acceptsLoss)
+      throws IOException, RocksDBException {
     this.directory = directory;
     Path database = directory.resolve("rocks");
     RocksDB opened = null;
@@ -61,8 +65,17 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       Files.createDirectories(database);
       openedMark = new RevisionMark(directory);
       syncWrite = own(new WriteOptions().setSync(true));
-      opened = RocksDB.open(options(sizes, countLogs(database)), database.toString());
-      checkFormat(opened);
+      Options options = options(sizes, countLogs(database));
+      if (!acceptsLoss && Files.exists(database.resolve("CURRENT"))) {
+        digest = verify(options, database, openedMark.revision());
+      }
+      opened = RocksDB.open(options, database.toString());
+      if (opened.get(EntryCodec.FORMAT_KEY) == null) {
+        opened.put(syncWrite, EntryCodec.FORMAT_KEY, EntryCodec.number(EntryCodec.FORMAT));
+      }
+      if (acceptsLoss) {
+        acceptLoss(opened, openedMark.revision());
+      }
       checkRevision(opened, openedMark.revision());
       mark = openedMark;
       db = opened;
@@ -79,9 +92,13 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   }
 
   static RocksEntryStore open(Path directory, RocksOptions sizes) {
+    return open(directory, sizes, /* acceptsLoss= */ false);
+  }
+
+  static RocksEntryStore open(Path directory, RocksOptions sizes, boolean acceptsLoss) {
     RocksLibrary.load(directory.resolve("native"));
     try {
-      return new RocksEntryStore(directory, sizes);
+      return new RocksEntryStore(directory, sizes, acceptsLoss);
     } catch (IOException | RocksDBException e) {
       throw cannotOpen(directory, e);
     }
@@ -104,6 +121,36 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   private static long countLogs(Path database) throws IOException {
     try (Stream<Path> files = Files.list(database)) {
       return files.filter(file -> file.toString().endsWith(".log")).count();
+    }
+  }
+
+  /// Checks the database and returns its digest. It is opened read-only, because recovery would
+  /// make a missing log file obsolete, so that putting it back no longer helped.
+  private long verify(Options options, Path database, long minRevision) throws RocksDBException {
+    try (RocksDB readOnly = RocksDB.openReadOnly(options, database.toString())) {
+      checkFormat(readOnly);
+      checkRevision(readOnly, minRevision);
+      long found = EntryDigest.compute(readOnly);
+      if (EntryDigest.hasLostWrites(readOnly, found)) {
+        throw DbException.withMessageSuffix(
+            ErrorCode.DATA_INTEGRITY,
+            "metadata in "
+                + directory
+                + " has lost earlier writes: a log file is missing or truncated; put it back, or"
+                + " restore the directory from a backup");
+      }
+      return found;
+    }
+  }
+
+  private void acceptLoss(RocksDB opened, long minRevision) throws RocksDBException {
+    checkFormat(opened);
+    digest = EntryDigest.compute(opened);
+    byte[] stored = opened.get(EntryCodec.REVISION_KEY);
+    long revision = Math.max(minRevision, stored == null ? 0 : EntryCodec.number(stored));
+    try (WriteBatch batch = new WriteBatch()) {
+      EntryDigest.put(batch, revision, digest);
+      opened.write(syncWrite, batch);
     }
   }
 
@@ -167,7 +214,6 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   private void checkFormat(RocksDB opened) throws RocksDBException {
     byte[] found = opened.get(EntryCodec.FORMAT_KEY);
     if (found == null) {
-      opened.put(syncWrite, EntryCodec.FORMAT_KEY, EntryCodec.number(EntryCodec.FORMAT));
       return;
     }
     long format = EntryCodec.number(found);
@@ -276,8 +322,10 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   public void write(SortedMap<String, CommitGroup.Change> changes, long revision) {
     withOpenDb(() -> {
       try (WriteBatch batch = new WriteBatch()) {
+        long newDigest = digest;
         for (var change : changes.entrySet()) {
           KeyValue entry = change.getValue().entry();
+          newDigest += EntryDigest.of(entry) - EntryDigest.of(get(change.getKey()));
           if (entry == null) {
             batch.delete(EntryCodec.encodeKey(change.getKey()));
           } else {
@@ -287,8 +335,9 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
             }
           }
         }
-        batch.put(EntryCodec.REVISION_KEY, EntryCodec.number(revision));
+        EntryDigest.put(batch, revision, newDigest);
         db.write(syncWrite, batch);
+        digest = newDigest;
         writeMark(revision);
         return true;
       }

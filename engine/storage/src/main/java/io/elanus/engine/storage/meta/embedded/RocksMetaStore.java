@@ -82,6 +82,13 @@ public final class RocksMetaStore implements MetaStore {
     }
   }
 
+  /// Makes a store that has lost writes open again, with the entries that remain.
+  ///
+  /// @throws DbException as [#open(Path, Threads, RocksOptions)] if its files are unreadable
+  public static void acceptLoss(Path directory) {
+    RocksEntryStore.open(directory, RocksOptions.DEFAULT, /* acceptsLoss= */ true).close();
+  }
+
   /// Opens or creates the store with [RocksOptions#DEFAULT].
   public static RocksMetaStore open(Path directory, Threads threads) {
     return open(directory, threads, RocksOptions.DEFAULT);

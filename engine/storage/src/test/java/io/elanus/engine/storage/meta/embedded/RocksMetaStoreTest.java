@@ -30,6 +30,8 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -113,6 +115,73 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
 
     assertCorrupt();
     assertCorrupt();
+  }
+
+  /// Leaves three log files, each of which has keys that the later ones do not overwrite.
+  private void fillThreeLogs() {
+    for (int i = 0; i < 3; i++) {
+      store = i == 0 ? store : open();
+      put("log" + i, "value");
+      store.close();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, true", "1, true", "0, false", "1, false"})
+  void detectsMissingOlderLogUntilItIsPutBack(int index, boolean hasDigest) throws Exception {
+    fillThreeLogs();
+    Path log = logs().get(index);
+    if (!hasDigest) {
+      removeDigest();
+    }
+    Path moved = Files.move(log, directory.resolve("moved"));
+
+    assertCorrupt();
+    assertCorrupt();
+
+    Files.move(moved, log);
+    store = open();
+    assertThat(keys(KeyRange.ALL)).containsExactly("log0", "log1", "log2");
+  }
+
+  /// Makes the database look as if an earlier version had written it.
+  private void removeDigest() throws RocksDBException {
+    try (Options options =
+            new Options().setAvoidFlushDuringRecovery(true).setAvoidFlushDuringShutdown(true);
+        RocksDB db = RocksDB.open(options, directory.resolve("meta/rocks").toString())) {
+      db.delete("m/digest-revision".getBytes(StandardCharsets.US_ASCII));
+    }
+  }
+
+  /// The 20 restarts include one that flushes the logs.
+  @Test
+  void databaseWithoutDigestOpensAfterTornWritesAndFlushes() throws Exception {
+    for (int i = 0; i < 20; i++) {
+      put("kept" + i, "value");
+      put("torn", "value");
+      store.close();
+      byte[] content = Files.readAllBytes(logs().getLast());
+      if (i % 2 == 0) {
+        content[content.length - 10] ^= 1;
+      }
+      Files.write(logs().getLast(), Arrays.copyOf(content, content.length - i % 2));
+      Files.delete(directory.resolve("meta/revision.mark"));
+      removeDigest();
+      store = open();
+    }
+
+    assertThat(keys(KeyRange.ALL)).hasSize(20);
+  }
+
+  @Test
+  void opensWithTheRemainingEntriesOnceTheLossIsAccepted() throws IOException {
+    fillThreeLogs();
+    Files.delete(logs().get(1));
+
+    RocksMetaStore.acceptLoss(directory.resolve("meta"));
+
+    store = open();
+    assertThat(keys(KeyRange.ALL)).contains("log0").doesNotContain("log1");
   }
 
   @Test

@@ -1,0 +1,34 @@
+package io.elanus.role.coord.context;
+
+import java.util.concurrent.CompletableFuture;
+
+/// Keeps a coordinator from acting on metadata that does not describe the WAL and the object store,
+/// because it is missing, foreign or an older copy.
+///
+/// Thread-safe. No method but [#close] blocks.
+public interface MetadataGuard extends AutoCloseable {
+  /// Trusts any metadata.
+  MetadataGuard NONE = new MetadataGuard() {};
+
+  /// Checks the stores before the coordinator's first write. Fails with DATA_INTEGRITY if they do
+  /// not belong together.
+  default CompletableFuture<Void> start() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /// Notes that earlier copies of the metadata have become outdated.
+  default void onCatalogChanged() {}
+
+  /// Returns a future that completes when objects may be deleted. After a failure, call it again.
+  default CompletableFuture<Void> beforeDelete() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /// Returns whether objects that the metadata does not know may be data that it has lost.
+  default boolean keepsOrphans() {
+    return false;
+  }
+
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,212 @@
+package io.elanus.server.identity;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalLog;
+import io.elanus.engine.log.WalOpenOptions;
+import io.elanus.engine.log.WalReader;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.balance.ChannelAssignment;
+import io.elanus.role.coord.catalog.CatalogKeys;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.segment.SegmentChange;
+import io.elanus.role.coord.tso.Tso;
+import io.elanus.role.streaming.recovery.FlushPoint;
+import io.elanus.role.streaming.recovery.LogReplay;
+import io.elanus.role.streaming.recovery.RecoveryStore;
+import io.elanus.role.streaming.shard.ChannelState;
+import io.elanus.role.streaming.shard.ShardState;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Rewrites mismatched metadata so that a server can start on it. It changes no object and appends
+/// to no log, and can be repeated after a crash.
+///
+/// The catalog decides which shards exist. A shard keeps its unflushed writes if the log still has
+/// all of them and agrees with the catalog; otherwise it restarts at the end of the log. Terms,
+/// timestamps and ids move past those that the lost metadata may have allocated.
+///
+/// Not thread-safe. [#run] blocks.
+final class Reconciliation {
+  private static final Logger log = LoggerFactory.getLogger(Reconciliation.class);
+
+  /// An id that no member has, so that the coordinator reassigns the channel.
+  private static final NodeId NO_NODE = new NodeId(0);
+
+  private final MetaStore meta;
+  private final WalBackend wal;
+  private final Clock clock;
+  private final boolean isForeignWal;
+
+  Reconciliation(MetaStore meta, WalBackend wal, Clock clock, boolean isForeignWal) {
+    this.meta = meta;
+    this.wal = wal;
+    this.clock = clock;
+    this.isForeignWal = isForeignWal;
+  }
+
+  void run(CoordConfig.Channels channels) {
+    Map<PChannel, Map<VChannel, CollectionMeta>> shards = new TreeMap<>();
+    for (int i = 0; i < channels.count(); i++) {
+      shards.put(PChannel.of(channels.prefix(), i), new TreeMap<>());
+    }
+    for (KeyValue entry : meta.range(KeyRange.prefix(CatalogKeys.COLLECTIONS)).join().entries()) {
+      CollectionMeta collection = WireJson.read(entry.value(), CollectionMeta.class);
+      for (VChannel vchannel : collection.vchannels()) {
+        shards.computeIfAbsent(vchannel.pchannel(), _ -> new TreeMap<>()).put(vchannel, collection);
+      }
+    }
+    shards.forEach(this::reconcile);
+    // Ids start at a timestamp and are consumed more slowly than timestamps advance.
+    raise(Tso.ID_KEY, clock.wallMs() << HybridTs.LOGICAL_BITS);
+  }
+
+  private void reconcile(PChannel pchannel, Map<VChannel, CollectionMeta> catalog) {
+    String key = ChannelAssignment.PREFIX + pchannel.name();
+    // Terms count assignments, so the time exceeds any that the log has seen.
+    long term =
+        Math.max(
+            clock.wallMs(),
+            get(key, ChannelAssignment.class).map(ChannelAssignment::term).orElse(0L) + 1);
+    put(key, WireJson.write(new ChannelAssignment(pchannel, NO_NODE, term)));
+    RecoveryStore store = new RecoveryStore(meta, pchannel, term);
+    RecoveryStore.Checkpoint stored = store.claim().join();
+    try (WalLog walLog = wal.open(pchannel, term, WalOpenOptions.DEFAULT).join()) {
+      ChannelState.Snapshot replayed = catalog.isEmpty() ? null : replay(stored.state(), walLog);
+      Map<VChannel, ShardState.Snapshot> intact = new TreeMap<>();
+      for (ShardState.Snapshot shard :
+          replayed == null ? List.<ShardState.Snapshot>of() : replayed.shards()) {
+        CollectionMeta collection = catalog.get(shard.vchannel());
+        FlushPoint point = stored.flushPoints().get(shard.vchannel());
+        if (collection != null
+            && shard.collection().schema().version() == collection.schema().version()
+            && Set.copyOf(shard.partitions()).equals(Set.copyOf(partitionsOf(collection)))
+            && contains(walLog, point == null ? shard.createdAt() : point.position())) {
+          intact.put(shard.vchannel(), shard);
+        }
+      }
+      List<ShardState.Snapshot> shards = new ArrayList<>();
+      catalog.forEach((vchannel, collection) ->
+          shards.add(
+              intact.containsKey(vchannel)
+                  ? intact.get(vchannel)
+                  : restart(store, vchannel, collection, walLog.lastId().next())));
+      ChannelState.Snapshot base = replayed == null ? stored.state() : replayed;
+      raise(Tso.TIMESTAMP_KEY, base.lastTick().value() + 1);
+      store
+          .saveState(
+              new ChannelState.Snapshot(
+                  walLog.lastId(),
+                  base.lastTick(),
+                  base.channelBytes(),
+                  shards,
+                  /* broadcasts= */ List.of(),
+                  base.source(),
+                  /* writers= */ List.of(),
+                  base.logBytes(),
+                  base.salvage()))
+          .join();
+    }
+  }
+
+  /// Returns the state at the end of the log, or null if the log does not continue `state`.
+  private ChannelState.@Nullable Snapshot replay(ChannelState.Snapshot state, WalLog walLog) {
+    if (isForeignWal || state.position().isAfter(walLog.lastId())) {
+      return null;
+    }
+    try {
+      return LogReplay.run(state, walLog).snapshot();
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.IO_KEY_NOT_FOUND && e.code() != ErrorCode.DATA_INTEGRITY) {
+        throw e;
+      }
+      log.atWarn()
+          .addKeyValue("pchannel", walLog.pchannel())
+          .log("skipping the log: {}", e.getMessage());
+      return null;
+    }
+  }
+
+  /// Returns whether the log is complete from `position` to its end.
+  private static boolean contains(WalLog walLog, MessageId position) {
+    if (position.isAfter(walLog.lastId().next())) {
+      return false;
+    }
+    try (WalReader reader = walLog.read(position)) {
+      reader.readBatch(/* maxBytes= */ 1);
+      return true;
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.IO_KEY_NOT_FOUND) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /// Moves both checkpoints of a shard to `position`, and returns its state there.
+  private ShardState.Snapshot restart(
+      RecoveryStore store, VChannel vchannel, CollectionMeta collection, MessageId position) {
+    String key = SegmentChange.checkpointKey(collection.id(), vchannel);
+    ChannelCheckpoint old =
+        get(key, ChannelCheckpoint.class)
+            .orElseGet(() -> new ChannelCheckpoint(vchannel, position, collection.createdTs()));
+    log.atWarn()
+        .addKeyValue("collection", collection.name())
+        .addKeyValue("vchannel", vchannel)
+        .addKeyValue("after", Instant.ofEpochMilli(old.tick().physicalMs()))
+        .log("the writes after the shard's checkpoint cannot be replayed and are lost");
+    put(
+        key,
+        WireJson.write(
+            new ChannelCheckpoint(
+                vchannel, position, old.tick(), old.truncationTick(), old.emptyCompactionTick())));
+    FlushPoint point =
+        new FlushPoint(vchannel, position, old.tick(), collection, FlushPoint.Ahead.NOTHING);
+    store.saveFlushPoints(List.of(point), List.of()).join();
+    return new ShardState.Snapshot(
+        vchannel, position, collection, partitionsOf(collection), /* growing= */ List.of());
+  }
+
+  private static List<PartitionId> partitionsOf(CollectionMeta collection) {
+    return collection.partitions().stream().map(PartitionMeta::id).toList();
+  }
+
+  /// Raises a bound of the [Tso].
+  private void raise(String key, long bound) {
+    if (get(key, Long.class).orElse(0L) < bound) {
+      put(key, Long.toString(bound).getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  private <T> Optional<T> get(String key, Class<T> type) {
+    return meta.get(key).join().map(entry -> WireJson.read(entry.value(), type));
+  }
+
+  private void put(String key, byte[] value) {
+    meta.txn(Txn.put(key, value)).join();
+  }
+}

@@ -1,0 +1,182 @@
+package io.elanus.server.identity;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.StoreIdentity;
+import io.elanus.engine.log.WalIdentity;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Compares the identity in the metadata store with those of the WAL and the object store. It
+/// writes nothing, and may run while a coordinator advances the generation.
+///
+/// Thread-safe.
+public final class StoreCheck {
+  /// The stores that witness the identity of the metadata.
+  public enum Witness {
+    OBJECTS("the object store"),
+    WAL("the WAL");
+
+    private final String label;
+
+    Witness(String label) {
+      this.label = label;
+    }
+  }
+
+  private final MetaStore meta;
+  private final Supplier<WalIdentity> wal;
+  private final Supplier<ObjectStore> objects;
+  private final Executor blocking;
+  private final boolean standalone;
+
+  /// Creates a check that obtains only the stores that it is asked to compare.
+  ///
+  /// @param standalone whether one process owns all stores
+  public StoreCheck(
+      MetaStore meta,
+      Supplier<WalIdentity> wal,
+      Supplier<ObjectStore> objects,
+      Executor blocking,
+      boolean standalone) {
+    this.meta = meta;
+    this.wal = wal;
+    this.objects = objects;
+    this.blocking = blocking;
+    this.standalone = standalone;
+  }
+
+  /// The outcome of a comparison.
+  ///
+  /// @param entry the stored [IdentityRecord], if any
+  /// @param witnessed the identities of the compared stores that have one
+  /// @param mismatch why the stores do not belong together, or null
+  /// @param hasUnknownCollections whether an adoption found segments of unknown collections
+  record Result(
+      Optional<KeyValue> entry,
+      Map<Witness, StoreIdentity> witnessed,
+      @Nullable String mismatch,
+      boolean hasUnknownCollections) {
+    IdentityRecord record() {
+      return IdentityRecord.of(entry);
+    }
+  }
+
+  /// Returns a future that fails with DATA_INTEGRITY, and a message for the operator, unless
+  /// `witnesses` belong to the metadata.
+  public CompletableFuture<Void> verify(Set<Witness> witnesses) {
+    return compare(witnesses).thenAccept(this::requireMatch);
+  }
+
+  /// Reads the metadata before and after the witnesses, whose generations must lie in between.
+  CompletableFuture<Result> compare(Set<Witness> witnesses) {
+    return meta.get(IdentityRecord.KEY)
+        .thenCompose(before ->
+            CompletableFuture.supplyAsync(() -> read(witnesses), blocking)
+                .thenCompose(witnessed ->
+                    meta.get(IdentityRecord.KEY)
+                        .thenCompose(after -> judge(witnesses, witnessed, before, after))));
+  }
+
+  private Map<Witness, StoreIdentity> read(Set<Witness> witnesses) {
+    Map<Witness, StoreIdentity> found = new EnumMap<>(Witness.class);
+    if (witnesses.contains(Witness.OBJECTS) && objects.get().exists(ObjectKeys.IDENTITY)) {
+      String text = new String(objects.get().get(ObjectKeys.IDENTITY), StandardCharsets.US_ASCII);
+      found.put(Witness.OBJECTS, StoreIdentity.parse(text.strip()));
+    }
+    if (witnesses.contains(Witness.WAL)) {
+      wal.get().read().ifPresent(identity -> found.put(Witness.WAL, identity));
+    }
+    return found;
+  }
+
+  private CompletableFuture<Result> judge(
+      Set<Witness> witnesses,
+      Map<Witness, StoreIdentity> witnessed,
+      Optional<KeyValue> before,
+      Optional<KeyValue> after) {
+    IdentityRecord record = IdentityRecord.of(after);
+    long confirmed = IdentityRecord.of(before).confirmed();
+    String mismatch =
+        witnesses.stream()
+            .sorted()
+            .map(witness -> mismatch(witness.label, witnessed.get(witness), record, confirmed))
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(null);
+    // Only a coordinator, which has all stores, adopts them.
+    if (mismatch != null || record.isAdopted() || witnesses.size() < Witness.values().length) {
+      return CompletableFuture.completedFuture(
+          new Result(after, witnessed, mismatch, /* hasUnknownCollections= */ false));
+    }
+    return Adoption.inspect(meta, wal.get(), objects.get(), blocking)
+        .thenApply(
+            found -> new Result(after, witnessed, found.mismatch(), found.hasUnknownCollections()));
+  }
+
+  private @Nullable String mismatch(
+      String store, @Nullable StoreIdentity found, IdentityRecord record, long confirmed) {
+    if (found == null) {
+      return confirmed == 0
+          ? null
+          : store
+              + " is missing or is not the one that the metadata belongs to: it has no identity";
+    }
+    if (found.equals(StoreIdentity.CORRUPT)) {
+      return "the identity of " + store + " is corrupt";
+    }
+    if (!record.exists()) {
+      return "the metadata is missing: it has no identity, but " + store + " has " + found;
+    }
+    if (found.id() != record.id()) {
+      return "%s and the metadata belong to different deployments: their identities are %s and %s"
+          .formatted(store, found, record.identity());
+    }
+    if (found.generation() > record.generation()) {
+      return olderThan("the metadata", record.generation(), store, found.generation());
+    }
+    // In a cluster, the delayed write of a deposed coordinator can set a witness back.
+    return standalone && found.generation() < confirmed
+        ? olderThan(store, found.generation(), "the metadata", confirmed)
+        : null;
+  }
+
+  private static String olderThan(String older, long olderMs, String newer, long newerMs) {
+    return "%s is older than %s: they date from %s and %s"
+        .formatted(older, newer, Instant.ofEpochMilli(olderMs), Instant.ofEpochMilli(newerMs));
+  }
+
+  Result requireMatch(Result result) {
+    if (result.mismatch() == null) {
+      return result;
+    }
+    String remedy =
+        standalone
+            ? "Put back the meta, wal and objects directories that were last used together, or"
+                + " restore the whole data directory from a backup"
+            : "Check etcd.endpoints, etcd.rootPath, minio.bucketName, minio.rootPath,"
+                + " kafka.brokerList and msgChannel.chanNamePrefix.cluster, or bring back the"
+                + " store's latest state";
+    throw DbException.withExactMessage(
+        ErrorCode.DATA_INTEGRITY,
+        result.mismatch()
+            + ". Nothing was deleted. "
+            + remedy
+            + ". If that is impossible, copy the stores and start once with"
+            + " --set elanus.storage.forceStart=true, which gives up the data that the metadata"
+            + " does not describe; see docs/guides/recovery.md");
+  }
+}

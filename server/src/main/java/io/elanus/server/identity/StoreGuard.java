@@ -1,0 +1,336 @@
+package io.elanus.server.identity;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FaultHandler;
+import io.elanus.base.id.StoreIdentity;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.random.Rng;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalIdentity;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.context.MetadataGuard;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.identity.StoreCheck.Witness;
+import io.elanus.wire.codec.WireJson;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Maintains the store identity for one term of a coordinator.
+///
+/// A *round* compares the stores and then advances the generation: first in the metadata, then in
+/// the object store and the WAL, and last it confirms that in the metadata. A crash at any step
+/// leaves stores that match. A round follows every start and every change of the catalog, so a copy
+/// of the metadata from before that has a lower generation than the other stores.
+///
+/// Thread-safe: `this` guards the scheduling, and rounds do not overlap.
+public final class StoreGuard implements MetadataGuard {
+  private static final Logger log = LoggerFactory.getLogger(StoreGuard.class);
+  private static final Set<Witness> ALL = Set.of(Witness.values());
+
+  /// Bounds the cost of rounds, and the age up to which a copy of the metadata passes as current.
+  private static final Duration PAUSE = Duration.ofMillis(250);
+
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+
+  /// The stores to guard.
+  ///
+  /// @param standalone whether this process is their only user
+  public record Stores(MetaStore meta, WalBackend wal, ObjectStore objects, boolean standalone) {}
+
+  private final Stores stores;
+  private final NodeSettings settings;
+  private final Threads threads;
+  private final Rng rng;
+  private final FaultHandler faults;
+  private final Executor blocking;
+  private final WalIdentity wal;
+  private final StoreCheck check;
+
+  /// Held while the witnesses are written.
+  private final Object writeLock = new Object();
+
+  private volatile boolean keepsOrphans = true;
+  private volatile boolean closed;
+
+  /// The round that is due but has not begun, if any.
+  @GuardedBy("this")
+  private @Nullable CompletableFuture<Void> due;
+
+  /// Whether a round, or the pause after it, is in progress.
+  @GuardedBy("this")
+  private boolean busy;
+
+  /// Creates a guard that reports a mismatch that appears after startup to `faults`.
+  public StoreGuard(
+      Stores stores, NodeSettings settings, Threads threads, Rng rng, FaultHandler faults) {
+    this.stores = stores;
+    this.settings = settings;
+    this.threads = threads;
+    this.rng = rng.split("store-identity");
+    this.faults = faults;
+    this.blocking = threads.blocking("store/identity");
+    this.wal = stores.wal().identity(settings.coord().coord().channels().prefix());
+    this.check =
+        new StoreCheck(stores.meta(), () -> wal, stores::objects, blocking, stores.standalone());
+  }
+
+  @Override
+  public CompletableFuture<Void> start() {
+    boolean forced = settings.frontend().server().forceStart();
+    return stores
+        .meta()
+        .get(IdentityRecord.KEY)
+        .thenApply(IdentityRecord::of)
+        .thenCompose(record -> {
+          boolean releases = record.keepsOrphans() && releasesOrphans();
+          if (stores.standalone() || forced || releases || !record.isAdopted()) {
+            return check.compare(ALL).thenCompose(result -> establish(result, forced));
+          }
+          return verifyEitherWitness()
+              .thenRun(this::onCatalogChanged)
+              .thenApply(_ -> record.keepsOrphans());
+        })
+        .whenComplete((_, failure) -> {
+          // A standalone server fails to start instead.
+          if (failure != null && !stores.standalone()) {
+            reportIfMismatch(failure);
+          }
+        })
+        .thenAccept(keeps -> {
+          keepsOrphans = keeps || forced;
+          if (forced) {
+            log.atWarn().log("the stores are not protected; remove elanus.storage.forceStart");
+          }
+          if (keepsOrphans) {
+            log.atWarn()
+                .log(
+                    "the orphan scan is off, because the metadata may have lost data that is still"
+                        + " in the object store; see docs/guides/recovery.md");
+          }
+        });
+  }
+
+  private boolean releasesOrphans() {
+    return settings.coord().segments().gc().forceOrphanRemoval();
+  }
+
+  /// Lets a failover proceed while one witness is slow or down. The process has compared both when
+  /// it started, and the first round does so again.
+  private CompletableFuture<Void> verifyEitherWitness() {
+    CompletableFuture<Void> verdict = new CompletableFuture<>();
+    AtomicInteger unanswered = new AtomicInteger(ALL.size());
+    for (Witness witness : Witness.values()) {
+      check
+          .verify(Set.of(witness))
+          .whenComplete((_, failure) -> {
+            if (failure == null) {
+              verdict.complete(null);
+            } else if (isMismatch(failure) || unanswered.decrementAndGet() == 0) {
+              verdict.completeExceptionally(failure);
+            }
+          });
+    }
+    return verdict;
+  }
+
+  /// Runs a round that adopts or forces the stores if necessary, and returns whether orphans must
+  /// be kept.
+  private CompletableFuture<Boolean> establish(StoreCheck.Result result, boolean forced) {
+    boolean overrides = forced && result.mismatch() != null;
+    boolean suspect = result.record().keepsOrphans() || result.hasUnknownCollections();
+    boolean keeps = overrides || (suspect && (forced || !releasesOrphans()));
+    CompletableFuture<Void> reconciled = CompletableFuture.completedFuture(null);
+    if (overrides) {
+      log.atWarn().log("starting although {}", result.mismatch());
+      StoreIdentity logs = result.witnessed().get(Witness.WAL);
+      boolean isForeignWal =
+          logs != null && !logs.equals(StoreIdentity.CORRUPT) && logs.id() != result.record().id();
+      Reconciliation reconciliation =
+          new Reconciliation(stores.meta(), stores.wal(), threads.clock(), isForeignWal);
+      reconciled =
+          CompletableFuture.runAsync(
+              () -> reconciliation.run(settings.coord().coord().channels()), blocking);
+    } else {
+      check.requireMatch(result);
+    }
+    return reconciled.thenCompose(_ -> advance(result, keeps)).thenApply(_ -> keeps);
+  }
+
+  private CompletableFuture<Void> advance(StoreCheck.Result result, boolean keeps) {
+    IdentityRecord old = result.record();
+    long highest = old.generation();
+    for (StoreIdentity witnessed : result.witnessed().values()) {
+      highest = Math.max(highest, witnessed.generation());
+    }
+    // Following the clock keeps two copies of a directory from reaching the same generation.
+    long generation = Math.max(highest + 1, threads.clock().wallMs());
+    long id = old.exists() ? old.id() : rng.nextLong();
+    IdentityRecord next = new IdentityRecord(id, generation, old.confirmed(), keeps);
+    return replace(result.entry().map(KeyValue::modRevision), next)
+        .thenApplyAsync(
+            revision -> {
+              writeWitnesses(next.identity(), result.witnessed().containsKey(Witness.OBJECTS));
+              return revision;
+            },
+            blocking)
+        .thenCompose(revision ->
+            replace(Optional.of(revision), new IdentityRecord(id, generation, generation, keeps)))
+        .thenAccept(_ -> {});
+  }
+
+  /// Stores `record` if the entry still has `revision`, and returns its new revision.
+  private CompletableFuture<Long> replace(Optional<Long> revision, IdentityRecord record) {
+    Txn.Builder txn = Txn.builder().put(IdentityRecord.KEY, WireJson.write(record));
+    revision.ifPresentOrElse(
+        expected -> txn.ifModRevision(IdentityRecord.KEY, expected),
+        () -> txn.ifAbsent(IdentityRecord.KEY));
+    return stores
+        .meta()
+        .txn(txn.build())
+        .thenApply(result -> {
+          if (!result.succeeded()) {
+            throw interrupted();
+          }
+          return result.revision();
+        });
+  }
+
+  private void writeWitnesses(StoreIdentity identity, boolean hasObject) {
+    byte[] text = (identity + "\n").getBytes(StandardCharsets.US_ASCII);
+    synchronized (writeLock) {
+      if (closed) {
+        throw interrupted();
+      }
+      if (hasObject || stores.standalone()) {
+        stores.objects().put(ObjectKeys.IDENTITY, text);
+      } else if (!stores.objects().putIfAbsent(ObjectKeys.IDENTITY, text)) {
+        throw interrupted(); // Another cluster may be adopting the same bucket.
+      }
+      wal.write(identity);
+    }
+  }
+
+  private static DbException interrupted() {
+    return DbException.withMessageSuffix(
+        ErrorCode.SERVICE_UNAVAILABLE, "another coordinator is updating the store identity");
+  }
+
+  @Override
+  public void onCatalogChanged() {
+    requestRound();
+  }
+
+  @Override
+  public CompletableFuture<Void> beforeDelete() {
+    synchronized (this) {
+      if (!busy) {
+        return CompletableFuture.completedFuture(null);
+      }
+    }
+    return requestRound();
+  }
+
+  private CompletableFuture<Void> requestRound() {
+    CompletableFuture<Void> round;
+    boolean begin;
+    synchronized (this) {
+      round = due == null ? new CompletableFuture<>() : due;
+      due = round;
+      begin = !busy;
+      busy = true;
+    }
+    if (begin) {
+      threads.timers().after(Duration.ZERO, blocking, this::runDueRound);
+    }
+    return round;
+  }
+
+  private void runDueRound() {
+    CompletableFuture<Void> round;
+    synchronized (this) {
+      round = due;
+      due = null;
+      busy = round != null || closed;
+    }
+    if (round == null || closed) {
+      return;
+    }
+    CompletableFuture<StoreCheck.Result> matched =
+        check.compare(ALL).thenApply(check::requireMatch);
+    matched
+        .thenCompose(result -> advance(result, result.record().keepsOrphans()))
+        .whenComplete((_, failure) -> {
+          if (failure != null && !closed) {
+            onRoundFailed(failure);
+          }
+          if (failure != null && matched.isCompletedExceptionally()) {
+            round.completeExceptionally(failure);
+          } else {
+            round.complete(null); // Even if a write failed: only deletions can free a full disk.
+          }
+          if (!closed) {
+            threads
+                .timers()
+                .after(failure == null ? PAUSE : RETRY_DELAY, blocking, this::runDueRound);
+          }
+        });
+  }
+
+  private void onRoundFailed(Throwable failure) {
+    if (!reportIfMismatch(failure)) {
+      log.atWarn()
+          .log(
+              "failed to update the store identity, retrying: {}",
+              Futures.unwrap(failure).getMessage());
+      requestRound();
+    }
+  }
+
+  /// Treats a mismatch as fatal: no further round runs, so nothing is deleted any more.
+  private boolean reportIfMismatch(Throwable failure) {
+    if (!isMismatch(failure)) {
+      return false;
+    }
+    closed = true;
+    faults.onFault("store/identity", Futures.unwrap(failure));
+    return true;
+  }
+
+  private static boolean isMismatch(Throwable failure) {
+    return Futures.unwrap(failure) instanceof DbException error
+        && error.code() == ErrorCode.DATA_INTEGRITY;
+  }
+
+  @Override
+  public boolean keepsOrphans() {
+    return keepsOrphans;
+  }
+
+  /// Stops the rounds. A standalone server waits for a running write, which must not reach the data
+  /// directory after its next owner has started.
+  @Override
+  public void close() {
+    if (stores.standalone()) {
+      synchronized (writeLock) {
+        closed = true;
+      }
+    } else {
+      closed = true;
+    }
+  }
+}

@@ -1,0 +1,274 @@
+package io.elanus.server.identity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.random.Rng;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.WalIdentity;
+import io.elanus.engine.log.WalOpenOptions;
+import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.testkit.TestThreads;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Tests the identity protocol on in-memory stores.
+final class StoreGuardTest {
+  private static final String PREFIX = CoordConfig.DEFAULT.channels().prefix();
+  private static final String SEGMENT = "segments/5/6/70/manifest";
+
+  private final TestThreads threads = new TestThreads();
+  private final List<Throwable> faults = new ArrayList<>();
+  private MetaStore meta = newMeta();
+  private WalBackend wal = new MemoryWal();
+  private ObjectStore objects = new MemoryObjectStore();
+  private boolean standalone;
+  private int guards;
+
+  private MetaStore newMeta() {
+    return new MemoryMetaStore(threads.clock(), threads.timers());
+  }
+
+  private StoreGuard guard(StoreGuard.Stores stores, String... enabledSettings) {
+    Map<String, String> settings = new TreeMap<>();
+    List.of(enabledSettings).forEach(key -> settings.put(key, "true"));
+    return new StoreGuard(
+        stores,
+        NodeSettings.bind(Settings.of(settings)),
+        threads,
+        new Rng(++guards),
+        (_, fault) -> faults.add(fault));
+  }
+
+  private StoreGuard start(String... enabledSettings) {
+    StoreGuard guard =
+        guard(new StoreGuard.Stores(meta, wal, objects, standalone), enabledSettings);
+    threads.await(guard.start());
+    threads.advance(Duration.ofSeconds(1));
+    return guard;
+  }
+
+  private void assertRefused(String reason) {
+    assertThatThrownBy(this::start)
+        .hasMessageContainingAll(reason, "elanus.storage.forceStart=true");
+  }
+
+  private void put(String key, String value) {
+    threads.await(meta.txn(Txn.put(key, value.getBytes(StandardCharsets.UTF_8))));
+  }
+
+  private MetaStore copyOfMeta() {
+    MetaStore copy = newMeta();
+    for (KeyValue entry : threads.await(meta.range(KeyRange.ALL)).entries()) {
+      threads.await(copy.txn(Txn.put(entry.key(), entry.value())));
+    }
+    return copy;
+  }
+
+  /// Wraps `target` so that `before` runs ahead of each call, and may throw.
+  private static <T> T intercept(Class<T> type, T target, Runnable before) {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          if (method.getName().equals("identity")) {
+            return intercept(
+                WalIdentity.class, (WalIdentity) method.invoke(target, arguments), before);
+          }
+          try {
+            before.run();
+          } catch (DbException e) {
+            if (method.getReturnType() == CompletableFuture.class) {
+              return CompletableFuture.failedFuture(e);
+            }
+            throw e;
+          }
+          return method.invoke(target, arguments);
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+
+  private static void fail() {
+    throw DbException.withMessageSuffix(ErrorCode.IO_FAILED, "outage");
+  }
+
+  /// Starts a guard that crashes after `calls` storage calls, and returns whether it got further.
+  private boolean survives(int calls) {
+    AtomicInteger left = new AtomicInteger(calls);
+    Runnable countDown =
+        () -> {
+          if (left.decrementAndGet() < 0) {
+            fail();
+          }
+        };
+    try (StoreGuard guard =
+        guard(
+            new StoreGuard.Stores(
+                intercept(MetaStore.class, meta, countDown),
+                intercept(WalBackend.class, wal, countDown),
+                intercept(ObjectStore.class, objects, countDown),
+                standalone))) {
+      guard.start();
+      threads.advance(Duration.ofSeconds(1));
+    }
+    return left.get() >= 0;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void startsAfterACrashAtEveryStep(boolean isStandalone, boolean adopting) {
+    standalone = isStandalone;
+    boolean survived = false;
+    for (int calls = 0; !survived; calls++) {
+      meta = newMeta();
+      wal = new MemoryWal();
+      objects = new MemoryObjectStore();
+      if (!adopting) {
+        start().close();
+      }
+      survived = survives(calls);
+      survives(calls);
+
+      try (StoreGuard guard = start()) {
+        assertThat(guard.keepsOrphans()).isFalse();
+      }
+    }
+    assertThat(faults).isEmpty();
+  }
+
+  @Test
+  void refusesMetadataFromBeforeACatalogChange() {
+    StoreGuard guard = start();
+    MetaStore older = copyOfMeta();
+    guard.onCatalogChanged();
+    threads.await(guard.beforeDelete(), Duration.ofSeconds(1));
+    guard.close();
+
+    meta = older;
+
+    assertRefused("the metadata is older than the object store");
+  }
+
+  @Test
+  void eitherWitnessExposesForeignMetadata() {
+    start().close();
+    WalBackend foreign = wal;
+    meta = newMeta();
+    objects = new MemoryObjectStore();
+    assertRefused("the metadata is missing: it has no identity, but the WAL has");
+
+    wal = new MemoryWal();
+    start().close();
+    wal = foreign;
+    standalone = true;
+    assertRefused("the WAL and the metadata belong to different deployments");
+  }
+
+  @Test
+  void stopsDeletingWhenTheMetadataIsRolledBackWhileRunning() {
+    start().close();
+    byte[] older = threads.await(meta.get(IdentityRecord.KEY)).orElseThrow().value();
+    StoreGuard guard = start();
+    threads.await(meta.txn(Txn.put(IdentityRecord.KEY, older)));
+
+    guard.onCatalogChanged();
+    CompletableFuture<Void> first = guard.beforeDelete();
+    threads.advance(Duration.ofSeconds(5));
+    CompletableFuture<Void> later = guard.beforeDelete();
+    threads.advance(Duration.ofSeconds(5));
+
+    assertThat(first).isCompletedExceptionally();
+    assertThat(later).isNotCompleted();
+    assertThat(faults).singleElement().asString().contains("the metadata is older");
+  }
+
+  @Test
+  void failoverNeedsOnlyOneWitness() {
+    start().close();
+    WalBackend noWal = intercept(WalBackend.class, wal, StoreGuardTest::fail);
+    ObjectStore noObjects = intercept(ObjectStore.class, objects, StoreGuardTest::fail);
+
+    threads.await(guard(new StoreGuard.Stores(meta, noWal, objects, standalone)).start());
+    threads.await(guard(new StoreGuard.Stores(meta, wal, noObjects, standalone)).start());
+
+    StoreGuard blind = guard(new StoreGuard.Stores(meta, noWal, noObjects, standalone));
+    assertThatThrownBy(() -> threads.await(blind.start())).hasMessageContaining("outage");
+    assertThat(faults).isEmpty();
+  }
+
+  @Test
+  void keepsOrphansAfterAForcedStartUntilTheyAreReleased() {
+    start().close();
+    meta = newMeta();
+
+    start("elanus.storage.forceStart").close();
+
+    try (StoreGuard later = start()) {
+      assertThat(later.keepsOrphans()).isTrue();
+    }
+    start("elanus.gc.forceOrphanRemoval").close();
+    assertThat(start().keepsOrphans()).isFalse();
+  }
+
+  @Test
+  void doesNotAdoptStoresWhoseMetadataIsLost() {
+    objects.put(SEGMENT, new byte[1]);
+    assertRefused("it is empty, but the object store has segments");
+    assertThat(objects.list("")).hasSize(1);
+
+    objects = new MemoryObjectStore();
+    threads.await(wal.open(PChannel.of(PREFIX, 0), 1, WalOpenOptions.DEFAULT));
+    assertRefused("it is empty, but the WAL has logs");
+    assertThat(threads.await(meta.range(KeyRange.ALL)).entries()).isEmpty();
+  }
+
+  @Test
+  void doesNotAdoptOlderMetadataOrAnEmptyWal() {
+    objects.put(SEGMENT, new byte[1]);
+    put("coord/term", "1");
+    put("tso/id", "70");
+    assertRefused("the metadata is older");
+
+    put("streaming/" + PREFIX + "_0/state", "{}");
+    assertRefused("the WAL is missing");
+  }
+
+  @Test
+  void keepsTheSegmentsOfCollectionsThatAdoptedMetadataDoesNotKnow() {
+    objects.put(SEGMENT, new byte[1]);
+    put("coord/term", "1");
+    put("tso/id", "1000");
+
+    assertThat(start().keepsOrphans()).isTrue();
+  }
+
+  @Test
+  void adoptsABucketWithFilesOfOtherApplications() {
+    objects.put("import/rows.json", new byte[1]);
+    objects.put("segments/customers/2026/1/list.csv", new byte[1]);
+
+    assertThat(start().keepsOrphans()).isFalse();
+  }
+}
