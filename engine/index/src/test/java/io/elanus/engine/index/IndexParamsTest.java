@@ -219,8 +219,8 @@ class IndexParamsTest {
     assertThat(
             IndexParams.parseSearch(
                     IndexType.SCANN, MetricType.L2, /* k= */ 10, /* minEf= */ 1, narrow)
-                .refineK())
-        .isEqualTo(1);
+                .ef())
+        .isEqualTo(3);
   }
 
   @Test

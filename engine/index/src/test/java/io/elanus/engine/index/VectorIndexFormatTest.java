@@ -215,7 +215,7 @@ class VectorIndexFormatTest {
       ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
       int checksumOffset =
           SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * header.getInt(SECTION_COUNT_OFFSET);
-      header.putInt(VERSION_OFFSET, 8);
+      header.putInt(VERSION_OFFSET, 9);
       CRC32C crc = new CRC32C();
       crc.update(newer, 0, checksumOffset);
       header.putInt(checksumOffset, (int) crc.getValue());
@@ -225,8 +225,8 @@ class VectorIndexFormatTest {
           .matches(e -> e.code() == ErrorCode.OPERATION_UNSUPPORTED && !e.isRetriable())
           .withMessageContainingAll(
               "object " + KEY,
-              "format version 8",
-              "reads up to 7",
+              "format version 9",
+              "reads up to 8",
               "start it with the newer version");
     }
   }

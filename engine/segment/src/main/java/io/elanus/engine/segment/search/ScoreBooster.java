@@ -4,6 +4,7 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.Scores;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.HitIdMapping;
@@ -72,7 +73,7 @@ public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sum
     for (int i = 0; i < rows.length; i++) {
       float score = scores[i];
       if (boosted[i]) {
-        score = sumWithScore ? score + factors[i] : score * factors[i];
+        score = Scores.saturate(sumWithScore ? score + factors[i] : score * factors[i]);
       }
       out.offer(rows[i], score);
     }
@@ -99,7 +100,7 @@ public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sum
         factor *= (float) random.of(Objects.requireNonNull(values), i);
       }
       if (boosted[i]) {
-        factor = sumWithOthers ? factors[i] + factor : factors[i] * factor;
+        factor = Scores.saturate(sumWithOthers ? factors[i] + factor : factors[i] * factor);
       }
       factors[i] = factor;
       boosted[i] = true;

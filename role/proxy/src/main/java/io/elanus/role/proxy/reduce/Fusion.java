@@ -6,6 +6,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.Scores;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.wire.service.ReadResponse;
@@ -223,7 +224,7 @@ public final class Fusion {
       List<PrimaryKeys> keys) {
     float[] values = new float[scores.size()];
     for (int i = 0; i < values.length; i++) {
-      values[i] = scores.get(i).floatValue();
+      values[i] = Scores.saturate(scores.get(i));
     }
     return new RankedRows(counts, references.keys(keys), values, fields(searches, references));
   }

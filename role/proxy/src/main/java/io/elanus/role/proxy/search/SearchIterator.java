@@ -142,8 +142,15 @@ record SearchIterator(
     if (supplied != null) {
       rangeFilter = larger ? Math.min(rangeFilter, supplied) : Math.max(rangeFilter, supplied);
     }
+    float worst = larger ? Float.NEGATIVE_INFINITY : Float.POSITIVE_INFINITY;
+    if (rangeFilter == worst) {
+      // No score is worse than a saturated one. Shards reject equal bounds, so this selects the
+      // equally empty range beyond the best score.
+      rangeFilter = -worst;
+      bounded.put("radius", Float.toString(nextWorse(rangeFilter, metric)));
+    }
     bounded.put("range_filter", Float.toString(rangeFilter));
-    bounded.putIfAbsent("radius", Float.toString(larger ? -Float.MAX_VALUE : Float.MAX_VALUE));
+    bounded.putIfAbsent("radius", Float.toString(worst));
     return bounded;
   }
 

@@ -9,9 +9,10 @@ import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.quantize.Quantizer;
 import io.elanus.engine.index.vector.spi.IndexFamily;
+import java.util.function.Function;
 
-/// The base class of families that build a [DenseIndex]. It computes the norms and reserves the
-/// heap for the build.
+/// The base class of families that build a [DenseIndex]. It computes the norms and the [Outliers],
+/// and reserves the heap for the build.
 ///
 /// Thread-safe: stateless.
 public abstract class DenseIndexFamily implements IndexFamily {
@@ -20,7 +21,12 @@ public abstract class DenseIndexFamily implements IndexFamily {
   /// The number of concurrent searches whose lookup tables must fit in the heap.
   private static final int CONCURRENT_SEARCHES = 3;
 
-  protected DenseIndexFamily() {}
+  private final Function<VectorRows, DenseIndex> bruteForce;
+
+  /// Creates a family that falls back to the exact index `bruteForce` if most rows are outliers.
+  protected DenseIndexFamily(Function<VectorRows, DenseIndex> bruteForce) {
+    this.bruteForce = bruteForce;
+  }
 
   /// Returns whether `dataType` is a vector of float32, float16 or bfloat16 values.
   protected static boolean isFloatVector(DataType dataType) {
@@ -46,7 +52,11 @@ public abstract class DenseIndexFamily implements IndexFamily {
     long heapBytes = estimateHeapBytes(rows, resolved, context.parallelism());
     context.workspace().reserveHeap(heapBytes);
     try {
-      return buildIndex(rows, resolved, context);
+      Outliers outliers = isBruteForce() ? Outliers.NONE : Outliers.find(rows, context.workspace());
+      // Every search scores the outliers, so an index of the other rows would save little.
+      return outliers.count() > rows.count() / 2
+          ? bruteForce.apply(rows)
+          : buildIndex(rows.withOutliers(outliers), resolved, context);
     } finally {
       context.workspace().releaseHeap(heapBytes);
     }

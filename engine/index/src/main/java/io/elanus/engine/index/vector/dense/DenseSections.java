@@ -19,7 +19,8 @@ import java.util.List;
 ///
 /// | id | section | layout |
 /// | --- | --- | --- |
-/// | 1 | inverse norms, COSINE only | one float32 per row; 0 for a zero vector |
+/// | 1 | inverse norms, COSINE only | one float32 per row; see [NormWriter#inverseNorm] |
+/// | 2, 3 | [Outliers], if any | their number; their rows, as int32 |
 /// | 40 | quantization | eight int32: index type, quantizer, subspaces, bits, stages, refine, 0, 0 |
 /// | 41 | quantizer parameters | float32 values, see [Quantizer#parameters] |
 /// | 42 | codes | see [RowMajorVectors] and [FastScanVectors] |
@@ -59,15 +60,16 @@ public final class DenseSections {
 
   private DenseSections() {}
 
-  /// Appends the inverse norms if the metric uses them.
-  public static void writeNorms(VectorRows rows, IndexFileWriter file) {
+  /// Appends the inverse norms if the metric uses them, and the outliers.
+  public static void writeRows(VectorRows rows, IndexFileWriter file) {
+    rows.outliers().write(file);
     MemorySegment norms = rows.norms();
     if (norms != null) {
       file.addSection(NORMS, norms);
     }
   }
 
-  /// Returns the indexed vectors with their stored norms.
+  /// Returns the indexed vectors with their stored norms and outliers.
   public static VectorRows readRows(IndexFileReader file) {
     Column vectors = file.vectors();
     if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR || file.metric() == MetricType.MHJACCARD) {
@@ -75,7 +77,7 @@ public final class DenseSections {
     }
     MemorySegment norms =
         file.metric() == MetricType.COSINE ? file.section(NORMS, 4L * vectors.rows()) : null;
-    return VectorRows.of(vectors, file.metric(), norms);
+    return VectorRows.of(vectors, file.metric(), norms).withOutliers(Outliers.read(file));
   }
 
   /// Appends the three sections of quantized vectors.

@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.dense;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.schema.Scores;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.RowSet;
@@ -145,7 +146,7 @@ public final class MaxSimSearcher {
         }
         sum += vectors.toScore(best);
       }
-      out.offer(firstRow + row, (float) sum);
+      out.offer(firstRow + row, Scores.saturate(sum));
     }
 
     /// Searches through the index. Returns false, leaving the collector empty, if a scan is

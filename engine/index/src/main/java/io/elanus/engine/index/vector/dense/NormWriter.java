@@ -11,6 +11,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe.
 public final class NormWriter {
+  /// Products of two vectors whose squared norms are in this range neither overflow nor lose
+  /// precision in float32.
+  private static final float MIN_SQUARED_NORM = 1e-30f;
+
+  private static final float MAX_SQUARED_NORM = 1e30f;
+
   /// Widens float16, bfloat16 or int8 rows to float32; null if they already are float32.
   private final @Nullable NarrowKernels narrow;
 
@@ -29,16 +35,31 @@ public final class NormWriter {
     return type == DataType.FLOAT_VECTOR || NarrowKernels.of(type) != null;
   }
 
-  /// Writes one float32 inverse norm for each row in `[from, from + count)`; 0 for a zero vector.
+  /// Writes one float32 inverse norm for each row in `[from, from + count)`; see [#inverseNorm].
   public void write(RowMatrix rows, int from, int count, long outAddress) {
-    if (narrow == null) {
-      VectorKernels.inverseNorms(rows, from, count, outAddress);
-      return;
-    }
+
     for (int i = 0; i < count; i++) {
-      narrow.widen(rows.addressOf(from + i), rows.dim(), wideRow);
-      float squared = VectorKernels.BEST.dot(wideRow, wideRow, rows.dim());
-      NativeMemory.putFloat(outAddress + 4L * i, VectorKernels.inverseNorm(squared));
+      long row = rows.addressOf(from + i);
+      if (narrow != null) {
+        narrow.widen(row, rows.dim(), wideRow);
+        row = wideRow;
+      }
+      NativeMemory.putFloat(outAddress + 4L * i, inverseNorm(row, rows.dim()));
     }
+  }
+
+  /// Returns the inverse norm of the float32 vector at `address`, 0 for the zero vector, and NaN
+  /// for an *extreme* vector, which is too long or too short for float32 arithmetic.
+  static float inverseNorm(long address, int dim) {
+    float squared = VectorKernels.BEST.dot(address, address, dim);
+    if (squared > MIN_SQUARED_NORM && squared < MAX_SQUARED_NORM) {
+      return VectorKernels.inverseNorm(squared);
+    }
+    for (int i = 0; i < dim; i++) {
+      if (NativeMemory.floatAt(address + 4L * i) != 0) {
+        return Float.NaN;
+      }
+    }
+    return 0;
   }
 }

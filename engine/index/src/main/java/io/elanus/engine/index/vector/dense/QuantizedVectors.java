@@ -72,6 +72,11 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
     return codes.byteSize() + quantizer.parameters().byteSize();
   }
 
+  /// Returns whether searches may ask for more candidates to be rescored.
+  public boolean isRefined() {
+    return quantization.isRefined();
+  }
+
   /// Returns the number of candidates to rescore with the original vectors for `k` hits.
   public int rerankCount(int k, SearchParams params) {
     double count = quantization.isRefined() ? Math.ceil((double) k * params.refineK()) : k;

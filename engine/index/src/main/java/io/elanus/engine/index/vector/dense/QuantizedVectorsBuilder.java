@@ -16,8 +16,8 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Trains a quantizer on a sample and encodes all rows. The result does not depend on the
-/// parallelism.
+/// Trains a quantizer on a sample and encodes all rows but the [Outliers]. The result does not
+/// depend on the parallelism.
 ///
 /// A *position* is an index into the concatenated IVF lists, or the row number without lists.
 ///
@@ -69,13 +69,14 @@ public final class QuantizedVectorsBuilder {
             params.type(), quantization, quantizer, rows, lists != null, context.workspace());
     ParallelRows.run(
         0,
-        rows.count(),
+        ordinaryCount(),
         context,
         () -> {
           float[] vector = new float[Quantizer.paddedDim(rows.dim())];
           MemorySegment buffer = context.allocate(rows.queryBytes());
           MemorySegment code = context.allocate(quantized.codeBytes);
-          return position -> {
+          return index -> {
+            int position = positionOf(index);
             readResidual(position, buffer, vector);
             quantized.encode(position, vector, code);
           };
@@ -86,19 +87,28 @@ public final class QuantizedVectorsBuilder {
     return quantized;
   }
 
+  private int ordinaryCount() {
+    return rows.count() - rows.outliers().count();
+  }
+
+  /// Returns the position of the `index`-th ordinary row. Outliers follow the last list.
+  private int positionOf(int index) {
+    return lists == null ? rows.outliers().ordinaryRowAt(index) : index;
+  }
+
   /// Returns the residuals at evenly spaced positions, or one zero vector if there are no rows.
   private RowMatrix sample(Workspace training) {
     long stride = 4L * rows.dim();
     int count =
         Math.clamp(
-            rows.count(), 1, Math.clamp(SAMPLE_BYTES / stride, MIN_SAMPLE_ROWS, SAMPLE_ROWS));
+            ordinaryCount(), 1, Math.clamp(SAMPLE_BYTES / stride, MIN_SAMPLE_ROWS, SAMPLE_ROWS));
     RowMatrix sample =
         new RowMatrix(training.allocate(stride * count).address(), stride, rows.dim(), count);
     MemorySegment buffer = training.allocate(rows.queryBytes());
     float[] vector = new float[rows.dim()];
     for (int i = 0; i < count && rows.count() > 0; i++) {
       training.checkCancelled();
-      readResidual((int) ((long) rows.count() * i / count), buffer, vector);
+      readResidual(positionOf((int) ((long) ordinaryCount() * i / count)), buffer, vector);
       NativeMemory.copy(vector, 0, sample.addressOf(i), vector.length);
     }
     return sample;

@@ -81,6 +81,12 @@ public final class QueryBatch {
     return factors[i];
   }
 
+  /// Returns whether query `i` is too long or too short for the estimates of an index, so that it
+  /// needs a scan.
+  public boolean isExtreme(int i) {
+    return Float.isNaN(factors[i]);
+  }
+
   /// Returns the collector of query `i`.
   public TopK out(int i) {
     return outs[i];

@@ -64,7 +64,7 @@ final class ReproducibleScan {
           vector = widened;
         }
         if (!isRuledOut(vector, out)) {
-          float score = score(vector);
+          float score = rows.toScore(rows.preciseSimilarity(query, row));
           if (params.inRange(score, metric)) {
             out.offer(firstRow + row, score);
           }
@@ -92,20 +92,6 @@ final class ReproducibleScan {
     double margin = error * norms + TINY;
     double scale = metric == MetricType.COSINE ? norms : 1;
     return estimate + margin < worst * scale || estimate - margin > best * scale;
-  }
-
-  private float score(long vector) {
-    if (metric == MetricType.L2) {
-      double sum = 0;
-      for (long pos = 0; pos < 4L * dim; pos += 4) {
-        double difference =
-            (double) NativeMemory.floatAt(query + pos) - NativeMemory.floatAt(vector + pos);
-        sum += difference * difference;
-      }
-      return (float) sum;
-    }
-    double scale = metric == MetricType.COSINE ? queryNorm * Math.sqrt(dot(vector, vector)) : 1;
-    return scale == 0 ? 0 : (float) (dot(query, vector) / scale);
   }
 
   private double dot(long a, long b) {

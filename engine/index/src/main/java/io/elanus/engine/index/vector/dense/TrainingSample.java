@@ -6,15 +6,15 @@ import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
 import java.util.SplittableRandom;
 
-/// A uniform sample of rows without replacement, copied as float32 in row order and normalized for
-/// COSINE.
+/// A uniform sample of the ordinary rows without replacement, copied as float32 in row order and
+/// normalized for COSINE.
 ///
 /// Immutable.
 public record TrainingSample(MemorySegment memory, RowMatrix matrix) {
   /// Draws up to `limit` rows by selection sampling (Knuth, TAOCP volume 2, algorithm 3.4.2 S). An
   /// empty column yields one zero vector.
   public static TrainingSample draw(VectorRows rows, int limit, long seed, Workspace workspace) {
-    int count = rows.count();
+    int count = rows.count() - rows.outliers().count();
     int n = Math.clamp(limit, 1, Math.max(1, count));
     long stride = 4L * rows.dim();
     MemorySegment memory = workspace.allocate(stride * n);
@@ -23,7 +23,7 @@ public record TrainingSample(MemorySegment memory, RowMatrix matrix) {
     for (int row = 0; row < count && taken < n; row++) {
       workspace.checkCancelled();
       if (random.nextInt(count - row) < n - taken) {
-        copyRow(rows, row, memory.address() + stride * taken++);
+        copyRow(rows, rows.outliers().ordinaryRowAt(row), memory.address() + stride * taken++);
       }
     }
     return new TrainingSample(memory, new RowMatrix(memory.address(), stride, rows.dim(), n));

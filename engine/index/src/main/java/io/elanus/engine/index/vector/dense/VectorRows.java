@@ -7,6 +7,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.Scores;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.VectorMetrics;
 import io.elanus.engine.index.vector.kernel.BitKernels;
@@ -15,7 +16,9 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.lang.ref.Reference;
+import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /// Scores queries against a dense vector column in native memory. It computes *similarities*, for
@@ -24,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 /// Rows keep their stored type. A query is the address of float32 values for every numeric type,
 /// and of bits for BINARY_VECTOR.
 ///
+/// Similarities of numeric rows are always finite. The float32 kernels yield NaN or an infinity for
+/// vectors that overflow, and the inverse norm of an [extreme][NormWriter#inverseNorm] vector is
+/// NaN. Such results are recomputed in float64.
+///
 /// Type and metric are dispatched with one branch per batch rather than with subclasses. This
 /// avoids virtual calls in a process that serves several kinds of index, and keeps the float32 path
 /// short.
@@ -31,6 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class VectorRows {
   private static final VectorKernels KERNELS = VectorKernels.BEST;
+  private static final ValueLayout.OfShort SHORT =
+      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final Column column;
   private final MetricType metric;
@@ -40,6 +49,7 @@ public final class VectorRows {
   private final long normsAddress;
   private final boolean isFloat32;
   private final boolean isDistance;
+  private final Outliers outliers;
 
   /// The kernels for float16, bfloat16 or int8 rows; null for float32 and binary rows.
   private final @Nullable NarrowKernels narrow;
@@ -49,7 +59,9 @@ public final class VectorRows {
       MetricType metric,
       RowMatrix matrix,
       MemorySegment memory,
-      @Nullable MemorySegment norms) {
+      @Nullable MemorySegment norms,
+      Outliers outliers) {
+    this.outliers = outliers;
     this.column = column;
     this.metric = metric;
     this.matrix = matrix;
@@ -81,7 +93,7 @@ public final class VectorRows {
     } finally {
       Reference.reachabilityFence(wide);
     }
-    return new VectorRows(column, metric, rows.matrix, rows.memory, norms);
+    return new VectorRows(column, metric, rows.matrix, rows.memory, norms, Outliers.NONE);
   }
 
   /// Wraps a column with precomputed inverse norms, which are null unless the metric is COSINE.
@@ -104,22 +116,31 @@ public final class VectorRows {
         "column data is too short: %d bytes",
         data.byteSize());
     RowMatrix matrix = new RowMatrix(data.address(), stride, column.dim(), column.rows());
-    return new VectorRows(column, metric, matrix, data, norms);
+    return new VectorRows(column, metric, matrix, data, norms, Outliers.NONE);
   }
 
   /// Returns a view that reads row `i` at `offset + i × strideBytes` of `copy`. Use it only for
   /// scoring; queries must be prepared with the original instance.
   public VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
     RowMatrix relocated = new RowMatrix(copy.address() + offset, strideBytes, dim(), count());
-    return new VectorRows(column, metric, relocated, copy, norms);
+    return new VectorRows(column, metric, relocated, copy, norms, outliers);
   }
 
   /// Returns a view whose distances define which rows are near each other: the Euclidean distance
   /// for IP, and otherwise this instance's own metric.
   public VectorRows asMetricSpace() {
     return metric == MetricType.IP
-        ? new VectorRows(column, MetricType.L2, matrix, memory, null)
+        ? new VectorRows(column, MetricType.L2, matrix, memory, null, outliers)
         : this;
+  }
+
+  VectorRows withOutliers(Outliers found) {
+    return new VectorRows(column, metric, matrix, memory, norms, found);
+  }
+
+  /// Returns the rows that the structures of an index leave out.
+  public Outliers outliers() {
+    return outliers;
   }
 
   /// Copies a numeric row to the start of `out`, normalized for COSINE.
@@ -222,9 +243,11 @@ public final class VectorRows {
     }
   }
 
-  /// Returns the factor for all scores of a query: its inverse norm for COSINE, otherwise 1.
+  /// Returns the factor for all scores of a query: its inverse norm for COSINE, otherwise 1. It is
+  /// NaN for an extreme query under any metric.
   float queryFactor(long query) {
-    return norms == null ? 1 : VectorKernels.inverseNorm(KERNELS.dot(query, query, matrix.dim()));
+    float inverse = isBinary() ? 1 : NormWriter.inverseNorm(query, matrix.dim());
+    return norms != null || Float.isNaN(inverse) ? inverse : 1;
   }
 
   /// Returns the inverse norm of a row for COSINE, otherwise 1.
@@ -250,6 +273,9 @@ public final class VectorRows {
         out[i] *= factor * rowFactor(ids[i]);
       }
     }
+    if (hasNonFinite(out, count)) {
+      rescoreNonFinite(query, ids, /* from= */ 0, count, out);
+    }
   }
 
   /// Like [#scoreRows], for the rows `[from, from + count)`.
@@ -267,6 +293,63 @@ public final class VectorRows {
         out[i] *= factor * rowFactor(from + i);
       }
     }
+    if (hasNonFinite(out, count)) {
+      rescoreNonFinite(query, /* ids= */ null, from, count, out);
+    }
+  }
+
+  /// Has no branches, because it runs for every batch. Adding one to an exponent of all ones
+  /// carries into the sign bit.
+  private static boolean hasNonFinite(float[] values, int count) {
+    int carries = 0;
+    for (int i = 0; i < count; i++) {
+      carries |= (Float.floatToRawIntBits(values[i]) & 0x7F800000) + 0x00800000;
+    }
+    return carries < 0;
+  }
+
+  private void rescoreNonFinite(
+      long query, int @Nullable [] ids, int from, int count, float[] out) {
+    if (isBinary()) {
+      return; // NaN is the result of a structure metric.
+    }
+    for (int i = 0; i < count; i++) {
+      if (!Float.isFinite(out[i])) {
+        out[i] = preciseSimilarity(query, ids == null ? from + i : ids[i]);
+      }
+    }
+  }
+
+  /// Computes the similarity of a numeric row sequentially in float64, whose range covers the
+  /// products of any float32 values.
+  float preciseSimilarity(long query, int row) {
+    long address = matrix.addressOf(row);
+    double sum = 0;
+    double querySquared = 0;
+    double rowSquared = 0;
+    for (int i = 0; i < matrix.dim(); i++) {
+      double q = NativeMemory.floatAt(query + 4L * i);
+      double x = componentAt(address, i);
+      sum += isDistance ? -(q - x) * (q - x) : q * x;
+      querySquared += q * q;
+      rowSquared += x * x;
+    }
+    double scale =
+        metric == MetricType.COSINE ? Math.sqrt(querySquared) * Math.sqrt(rowSquared) : 1;
+    return scale == 0 ? 0 : Scores.saturate(sum / scale);
+  }
+
+  private float componentAt(long row, int i) {
+    if (isFloat32) {
+      return NativeMemory.floatAt(row + 4L * i);
+    }
+    if (column.type() == DataType.INT8_VECTOR) {
+      return NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + i);
+    }
+    short bits = NativeMemory.ALL.get(SHORT, row + 2L * i);
+    return column.type() == DataType.FLOAT16_VECTOR
+        ? Float.float16ToFloat(bits)
+        : Float.intBitsToFloat(bits << 16);
   }
 
   private static void negate(int count, float[] out) {
@@ -309,9 +392,8 @@ public final class VectorRows {
 
   /// Converts a similarity to the score that is reported to clients.
   public float toScore(float similarity) {
-    if (isDistance) {
-      return -similarity;
-    }
-    return normsAddress == 0 ? similarity : Math.clamp(similarity, -1f, 1f);
+    return normsAddress == 0
+        ? Scores.saturate(isDistance ? -similarity : similarity)
+        : Math.clamp(similarity, -1f, 1f);
   }
 }

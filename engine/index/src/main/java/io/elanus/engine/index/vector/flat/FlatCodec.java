@@ -23,7 +23,7 @@ final class FlatCodec implements IndexCodec {
   @Override
   public IndexFileWriter encode(VectorIndex index) {
     IndexFileWriter file = new IndexFileWriter(index, KIND, VERSION);
-    DenseSections.writeNorms(((FlatIndex) index).vectorRows(), file);
+    DenseSections.writeRows(((FlatIndex) index).vectorRows(), file);
     return file;
   }
 

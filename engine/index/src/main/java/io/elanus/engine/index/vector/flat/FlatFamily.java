@@ -18,7 +18,9 @@ import java.util.Map;
 public final class FlatFamily extends DenseIndexFamily {
   public static final IndexFamily INSTANCE = new FlatFamily();
 
-  private FlatFamily() {}
+  private FlatFamily() {
+    super(FlatIndex::new);
+  }
 
   @Override
   public boolean supports(IndexType type, DataType dataType) {

@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector.graph;
 import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.dense.Outliers;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -80,8 +81,12 @@ final class NearDuplicateFinder {
     radii = IntArray.allocate(temporary, rows.count());
     active = IntArray.allocate(temporary, rows.count());
     leaders = IntArray.allocate(temporary, rows.count());
-    for (int row = 0; row < rows.count(); row++) {
-      activate(row);
+    Outliers outliers = rows.outliers();
+    for (int i = 0; i < outliers.count(); i++) {
+      parents.set(outliers.rowAt(i), outliers.rowAt(i));
+    }
+    for (int i = 0; i < rows.count() - outliers.count(); i++) {
+      activate(outliers.ordinaryRowAt(i));
     }
   }
 
@@ -117,8 +122,9 @@ final class NearDuplicateFinder {
     float[] nearest = new float[PROBES];
     int[] references = new int[REFERENCES];
     for (int p = 0; p < PROBES; p++) {
-      Arrays.setAll(references, _ -> random.nextInt(rows.count()));
-      float[] squared = distances.squared(random.nextInt(rows.count()), references, REFERENCES);
+      Arrays.setAll(references, _ -> active.get(random.nextInt(activeCount)));
+      float[] squared =
+          distances.squared(active.get(random.nextInt(activeCount)), references, REFERENCES);
       for (int i = 0; i < REFERENCES; i++) {
         float distance = (float) Math.sqrt(squared[i]);
         boolean isDistinct = distance > distances.resolution() && Float.isFinite(distance);

@@ -181,7 +181,7 @@ public final class NearDuplicates {
 
   /// Returns the number of rows that are nodes of the graph.
   public int nodeCount() {
-    return rows.count() - followers.length();
+    return rows.count() - followers.length() - rows.outliers().count();
   }
 
   private int familyCount() {
@@ -200,9 +200,13 @@ public final class NearDuplicates {
     return families.get(FAMILY_INTS * family + 1);
   }
 
-  /// Returns a new set of the rows that are nodes of the graph.
+  /// Returns a new set of the rows that are nodes of the graph: all but followers and outliers.
   public RowSet nodes() {
     long[] words = RowSet.all(rows.count()).words();
+    for (int i = 0; i < rows.outliers().count(); i++) {
+      int row = rows.outliers().rowAt(i);
+      words[row >> 6] &= ~(1L << row);
+    }
     for (int i = 0; i < followers.length(); i++) {
       words[followers.get(i) >> 6] &= ~(1L << followers.get(i));
     }

@@ -80,7 +80,7 @@ final class HnswCodec implements IndexCodec {
             graph.maxLevel,
             graph.entrySlot,
             hnsw.isAuto() ? 1 : 0);
-    DenseSections.writeNorms(hnsw.vectorRows(), file);
+    DenseSections.writeRows(hnsw.vectorRows(), file);
     file.addSection(level0Section(kind), graph.links0);
     file.addSection(UPPER_ROWS, graph.upperRows);
     file.addSection(UPPER_STARTS, graph.upperStarts);

@@ -10,6 +10,7 @@ import io.elanus.engine.index.vector.dense.QuantizationParams;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.QuantizedVectorsBuilder;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.graph.NearDuplicates;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.spi.IndexCodec;
@@ -36,7 +37,9 @@ public final class HnswFamily extends DenseIndexFamily {
   private static final int DEFAULT_MAX_DEGREE = 56;
   private static final int DEFAULT_SEARCH_LIST_SIZE = 100;
 
-  private HnswFamily() {}
+  private HnswFamily() {
+    super(FlatIndex::new);
+  }
 
   @Override
   public boolean supports(IndexType type, DataType dataType) {

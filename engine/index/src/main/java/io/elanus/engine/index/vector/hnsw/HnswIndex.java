@@ -134,7 +134,9 @@ public final class HnswIndex implements DenseIndex {
     int defaultEf = isAuto ? AUTO_DEFAULT_EF : DEFAULT_EF;
     int ef = Math.max(Math.max(k, reranked), params.ef() > 0 ? params.ef() : defaultEf);
     try {
-      if (!searchGraph(scratch, params, accepted, ef) || hasTooFewHits(k, params, accepted, out)) {
+      if (scratch.queries.isExtreme(0)
+          || !searchGraph(scratch, params, accepted, ef)
+          || hasTooFewHits(k, params, accepted, out)) {
         out.reset(k, rows.metric());
         ExactScan.scan(rows, params, accepted, scratch);
       }
@@ -186,6 +188,7 @@ public final class HnswIndex implements DenseIndex {
       }
     }
     collect(scratch, params, accepted);
+    rows.outliers().offer(rows, params, accepted, scratch);
     return true;
   }
 

@@ -61,7 +61,11 @@ final class IvfBuilder {
       IntArray lists,
       boolean withVectors,
       BuildContext context) {
-    int[] next = new int[nlist + 1];
+    // The outliers follow the last list.
+    for (int i = 0; i < rows.outliers().count(); i++) {
+      lists.set(rows.outliers().rowAt(i), nlist);
+    }
+    int[] next = new int[nlist + 2];
     for (int row = 0; row < lists.length(); row++) {
       next[lists.get(row) + 1]++;
     }

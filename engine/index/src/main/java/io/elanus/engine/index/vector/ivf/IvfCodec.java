@@ -45,7 +45,7 @@ final class IvfCodec implements IndexCodec {
           case FastScanVectors _ ->
               new IndexFileWriter(index, KIND_FAST_SCAN, /* version= */ 3, lists.nlist);
         };
-    DenseSections.writeNorms(ivf.vectorRows(), file);
+    DenseSections.writeRows(ivf.vectorRows(), file);
     file.addSection(CENTROIDS, lists.centroids);
     file.addSection(LIST_STARTS, lists.starts);
     file.addSection(ROW_IDS, lists.rowIds);

@@ -10,6 +10,7 @@ import io.elanus.engine.index.vector.dense.QuantizationParams;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.QuantizedVectorsBuilder;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.flat.FlatIndex;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFamily;
@@ -30,7 +31,9 @@ public final class IvfFamily extends DenseIndexFamily {
   private static final int DEFAULT_SCANN_SUB_DIM = 2;
   private static final int MAX_SCANN_SUB_DIM = 65536;
 
-  private IvfFamily() {}
+  private IvfFamily() {
+    super(FlatIndex::new);
+  }
 
   @Override
   public boolean supports(IndexType type, DataType dataType) {
@@ -89,14 +92,19 @@ public final class IvfFamily extends DenseIndexFamily {
         params, "nprobe", IvfIndex.DEFAULT_NPROBE, /* min= */ 1, MAX_NLIST);
   }
 
-  /// SCANN's `reorder_k` is a candidate count, so it is converted to a multiple of `k`.
+  /// Parses SCANN's `reorder_k`, the number of candidates to rescore.
+  @Override
+  public int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
+      throws InvalidParamException {
+    return type == IndexType.SCANN && params.containsKey("reorder_k")
+        ? IndexParamParser.candidateCount(params, "reorder_k", k, k, minEf)
+        : 0;
+  }
+
   @Override
   public float parseRefineK(IndexType type, int k, int minEf, Map<String, String> params)
       throws InvalidParamException {
     return switch (type) {
-      case SCANN ->
-          Math.max(
-              1, (float) IndexParamParser.candidateCount(params, "reorder_k", k, k, minEf) / k);
       case IVF_RABITQ -> {
         // Validated for compatibility only: the query vector itself is not quantized.
         IndexParamParser.searchInt(

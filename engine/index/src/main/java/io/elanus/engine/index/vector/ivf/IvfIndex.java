@@ -26,18 +26,23 @@ import org.jspecify.annotations.Nullable;
 /// nearest to the query. See Jégou, Douze and Schmid, "Product Quantization for Nearest Neighbor
 /// Search" (2011).
 ///
-/// Further lists are probed until there are `k` hits, so a selective filter does not shorten the
-/// result. A filter that accepts no more rows than `nprobe` average lists hold is scanned instead.
-/// A range search continues until two consecutive lists have no row within the radius.
+/// Further lists are probed until they hold `k` and at least [#MIN_PROBED_ROWS] accepted rows, so a
+/// selective filter does not shorten the result. A filter that accepts no more rows than `nprobe`
+/// average lists hold is scanned instead. A range search continues until two consecutive lists have
+/// no row within the radius.
 ///
-/// With [QuantizedVectors], the codes rank the rows and the best candidates are rescored with the
-/// original vectors. A range search always reads the original vectors.
+/// With [QuantizedVectors], the codes rank the rows and [StableRescorer] rescores the best
+/// candidates with the original vectors. A range search always reads the original vectors.
 ///
 /// Immutable.
 public final class IvfIndex implements DenseIndex {
   static final int DEFAULT_NPROBE = 8;
 
   private static final int MAX_LISTS_OUT_OF_RANGE = 2;
+
+  /// Searches for up to this many hits probe the same lists, however short, so that their results
+  /// are prefixes of each other.
+  private static final int MIN_PROBED_ROWS = 256;
 
   /// The number of list positions that are scored per kernel call.
   static final int BATCH_SIZE = 256;
@@ -98,12 +103,15 @@ public final class IvfIndex implements DenseIndex {
     scratch.queries.set(rows, queries, query, out);
     int nprobe = nprobe(params);
     try {
-      if (isScanCheaper(accepted, nprobe, k)) {
+      if (scratch.queries.isExtreme(0) || isScanCheaper(accepted, nprobe, k)) {
         ExactScan.scan(rows, params, accepted, scratch);
-      } else if (codes != null && !params.isRange()) {
-        probeQuantized(scratch, codes, params, accepted, nprobe, out);
       } else {
-        probe(scratch, params, accepted, nprobe, out);
+        if (codes != null && !params.isRange()) {
+          probeQuantized(scratch, codes, params, accepted, nprobe, out);
+        } else {
+          probe(scratch, params, accepted, nprobe, out);
+        }
+        rows.outliers().offer(rows, params, accepted, scratch);
       }
     } finally {
       rows.keepAlive();
@@ -120,8 +128,16 @@ public final class IvfIndex implements DenseIndex {
   }
 
   private boolean isScanCheaper(@Nullable RowSet accepted, int nprobe, int k) {
-    int matching = accepted == null ? rows.count() : accepted.cardinality();
-    return matching <= Math.max((long) rows.count() * nprobe / lists.nlist, k);
+    return acceptedCount(accepted)
+        <= Math.max((long) rows.count() * nprobe / lists.nlist, minProbedRows(k));
+  }
+
+  private int acceptedCount(@Nullable RowSet accepted) {
+    return accepted == null ? rows.count() : accepted.cardinality();
+  }
+
+  private static int minProbedRows(int k) {
+    return Math.max(k, MIN_PROBED_ROWS);
   }
 
   /// Reads each list of an unquantized index once for all queries that probe it.
@@ -136,7 +152,12 @@ public final class IvfIndex implements DenseIndex {
       TopK[] outs) {
     RowSet accepted = filter == null || filter.isFull() ? null : filter;
     int nprobe = nprobe(params);
-    if (codes != null || params.isRange() || isScanCheaper(accepted, nprobe, k)) {
+    boolean mayProbeFurther =
+        (long) acceptedCount(accepted) * nprobe / lists.nlist < 2L * minProbedRows(k);
+    if (codes != null
+        || params.isRange()
+        || mayProbeFurther
+        || isScanCheaper(accepted, nprobe, k)) {
       DenseIndex.super.searchAll(queries, from, to, k, params, filter, outs);
       return;
     }
@@ -150,7 +171,13 @@ public final class IvfIndex implements DenseIndex {
       }
       scratch.queries.set(rows, queries, q, end - q, outs);
       try {
-        probeBatch(scratch, params, accepted, nprobe);
+        int[] probedRows = probeBatch(scratch, params, accepted, nprobe);
+        rows.outliers().offer(rows, params, accepted, scratch);
+        for (int i = q; i < end; i++) {
+          if (probedRows[i - q] < minProbedRows(k) || scratch.queries.isExtreme(i - q)) {
+            outs[i].reset(k, rows.metric());
+          }
+        }
       } finally {
         rows.keepAlive();
         Reference.reachabilityFence(lists);
@@ -162,16 +189,18 @@ public final class IvfIndex implements DenseIndex {
       if (outs[q].isFull()) {
         outs[q].finish();
       } else {
-        // Too few hits in nprobe lists: repeat as a single search, which probes further.
+        // The hits were discarded: repeat as a single search, which probes further or scans.
         search(queries, q, k, params, filter, outs[q]);
       }
     }
   }
 
-  /// Sorts the (list, query) pairs by list and scores each list for all of its queries.
-  private void probeBatch(
+  /// Sorts the (list, query) pairs by list and scores each list for all of its queries. Returns the
+  /// number of rows that were scored for each query.
+  private int[] probeBatch(
       SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe) {
     QueryBatch queries = scratch.queries;
+    int[] probedRows = new int[queries.count()];
     long[] probes = new long[queries.count() * nprobe]; // List id << 32 | query.
     for (int q = 0; q < queries.count(); q++) {
       LongHeap order = rankLists(scratch, q);
@@ -192,6 +221,7 @@ public final class IvfIndex implements DenseIndex {
         int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
         for (int i = first; i < next; i++) {
           int q = (int) probes[i];
+          probedRows[q] += n;
           score(scratch, q, accepted, from, n);
           ExactScan.offerGathered(
               rows,
@@ -204,6 +234,7 @@ public final class IvfIndex implements DenseIndex {
         }
       }
     }
+    return probedRows;
   }
 
   private void probe(
@@ -213,12 +244,25 @@ public final class IvfIndex implements DenseIndex {
     // iterator consumed, must not end the search.
     SearchParams radius = params.withRange(params.radius(), Float.NaN);
     int consecutiveMisses = 0;
+    int missingRows = minProbedRows(out.k());
     for (int probed = 0; !order.isEmpty(); probed++) {
       if (probed >= nprobe
-          && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : out.isFull())) {
+          && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : missingRows <= 0)) {
         break;
       }
-      float nearest = scanList(scratch, params, accepted, ScoredId.id(order.pop()), out);
+      int list = ScoredId.id(order.pop());
+      float nearest = Float.NEGATIVE_INFINITY;
+      int end = lists.start(list + 1);
+      for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+        int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+        missingRows -= n;
+        score(scratch, 0, accepted, from, n);
+        ExactScan.offerGathered(
+            rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
+        for (int i = 0; i < n; i++) {
+          nearest = Math.max(nearest, scratch.similarities[i]);
+        }
+      }
       if (nearest > Float.NEGATIVE_INFINITY) {
         consecutiveMisses =
             radius.inRange(rows.toScore(nearest), rows.metric()) ? 0 : consecutiveMisses + 1;
@@ -235,31 +279,24 @@ public final class IvfIndex implements DenseIndex {
       int nprobe,
       TopK out) {
     LongHeap order = rankLists(scratch, 0);
-    ReservoirTopK best = scratch.reservoir;
-    best.reset(quantized.rerankCount(out.k(), params));
+    StableRescorer rescorer = StableRescorer.of(quantized.isRefined(), params);
+    scratch.reservoir.reset(rescorer.candidateCount(out.k()));
+    int missingRows = minProbedRows(out.k());
     quantized.prepareQuery(scratch.queries.address(0), scratch.quantizedQuery);
-    for (int probed = 0; !order.isEmpty() && (probed < nprobe || !best.isFull()); probed++) {
+    for (int probed = 0; !order.isEmpty() && (probed < nprobe || missingRows > 0); probed++) {
       long next = order.pop();
       int list = ScoredId.id(next);
       float base = ScoredId.similarity(next);
       int end = lists.start(list + 1);
       for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
         int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+        missingRows -= n;
         int[] positions = accepted == null ? null : scratch.auxIds;
         quantized.estimate(scratch.quantizedQuery, base, positions, from, n, scratch.similarities);
         offer(scratch, n);
       }
     }
-    int found = best.finish();
-    for (int from = 0; from < found; from += BATCH_SIZE) {
-      int n = Math.min(BATCH_SIZE, found - from);
-      for (int i = 0; i < n; i++) {
-        scratch.ids[i] = ScoredId.id(best.key(from + i));
-      }
-      scoreVectors(scratch, n);
-      ExactScan.offerGathered(
-          rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
-    }
+    rescorer.rescore(rows, scratch);
   }
 
   private static void offer(SearchScratch scratch, int n) {
@@ -304,24 +341,6 @@ public final class IvfIndex implements DenseIndex {
       order.push(ScoredId.pack(scratch.similarities[i], i));
     }
     return order;
-  }
-
-  /// Offers the accepted rows of a list and returns their highest similarity, or negative infinity
-  /// if there are none.
-  private float scanList(
-      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int list, TopK out) {
-    int end = lists.start(list + 1);
-    float nearest = Float.NEGATIVE_INFINITY;
-    for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
-      int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
-      score(scratch, 0, accepted, from, n);
-      ExactScan.offerGathered(
-          rows, /* firstRow= */ 0, params, scratch.ids, scratch.similarities, n, out);
-      for (int i = 0; i < n; i++) {
-        nearest = Math.max(nearest, scratch.similarities[i]);
-      }
-    }
-    return nearest;
   }
 
   /// Scores the `n` rows that [#collectPositions] collected.

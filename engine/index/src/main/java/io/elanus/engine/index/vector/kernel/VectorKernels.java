@@ -31,16 +31,6 @@ public sealed interface VectorKernels permits SimdKernels, ScalarKernels {
   /// Stores the squared distance to row `from + i` in `out[i]`, for `i < count`.
   void squaredL2Block(long query, RowMatrix rows, int from, int count, float[] out);
 
-  /// Writes the inverse norms of the rows `[from, from + count)` to `outAddress`; 0 for a zero
-  /// vector.
-  static void inverseNorms(RowMatrix rows, int from, int count, long outAddress) {
-    for (int i = 0; i < count; i++) {
-      long row = rows.addressOf(from + i);
-      float norm = inverseNorm(BEST.dot(row, row, rows.dim()));
-      NativeMemory.putFloat(outAddress + 4L * i, norm);
-    }
-  }
-
   /// Returns `1 / sqrt(squaredNorm)`, or 0 for the zero vector.
   static float inverseNorm(float squaredNorm) {
     return squaredNorm > 0 ? (float) (1 / Math.sqrt(squaredNorm)) : 0;

@@ -46,7 +46,7 @@ final class QuantizedGraphCodec implements IndexCodec {
     int entryBlocks = graph == null ? 0 : graph.entryBlockCount();
     IndexFileWriter file =
         new IndexFileWriter(index, KIND, VERSION, entryBlocks, index.defaultEf());
-    DenseSections.writeNorms(index.vectorRows(), file);
+    DenseSections.writeRows(index.vectorRows(), file);
     file.addSection(SPACE, index.codes().space().toStored());
     file.addSection(SCAN_CODES, index.codes().groups());
     if (graph != null) {

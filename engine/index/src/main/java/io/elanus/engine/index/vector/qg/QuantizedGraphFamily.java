@@ -30,7 +30,9 @@ public final class QuantizedGraphFamily extends DenseIndexFamily {
   /// are 30 times smaller and cheaper to build, which matters because it is merged soon.
   private static final int MIN_GRAPH_ROWS = 32_768;
 
-  private QuantizedGraphFamily() {}
+  private QuantizedGraphFamily() {
+    super(FlatIndex::new);
+  }
 
   @Override
   public boolean supports(IndexType type, DataType dataType) {

@@ -139,6 +139,7 @@ public final class QuantizedGraphIndex implements DenseIndex {
             && (searcher.search(graph, rows, limits, acceptance, none, none) || mayStopEarly);
     if (isComplete) {
       collect(searcher, graph.duplicates(), params, filter, scratch);
+      rows.outliers().offer(rows, params, filter, scratch);
     }
     SEARCHERS.release(searcher);
     return isComplete && (params.isRange() || queries.out(0).isFull());

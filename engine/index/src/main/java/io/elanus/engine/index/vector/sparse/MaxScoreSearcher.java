@@ -98,8 +98,8 @@ final class MaxScoreSearcher {
   /// Returns the score that a scan would compute, given a sum that was accumulated in another
   /// order. The row is rescored only if the sum is close to a float32 rounding boundary.
   private float scoreOf(int row, double sum) {
-    float score = (float) (sum * (1 - SUM_ERROR));
-    return score == (float) (sum * (1 + SUM_ERROR))
+    float score = SparseRows.toScore(sum * (1 - SUM_ERROR));
+    return score == SparseRows.toScore(sum * (1 + SUM_ERROR))
         ? score
         : rows.score(row, query, params.sparse());
   }
@@ -125,7 +125,7 @@ final class MaxScoreSearcher {
         for (int t = 0; t < termCount; t++) {
           sum += terms[t].score(row);
         }
-        SparseRows.offer(row, (float) sum, params, out);
+        SparseRows.offer(row, SparseRows.toScore(sum), params, out);
       }
     }
     double worst = out.isFull() ? out.worstScore() / ROUNDING_SLACK : 0;
@@ -138,7 +138,9 @@ final class MaxScoreSearcher {
   private double threshold(TopK out) {
     double threshold =
         params.isRange() ? Math.max(initialThreshold, params.radius()) : initialThreshold;
-    return out.isFull() ? Math.max(threshold, out.worstScore()) : threshold;
+    threshold = out.isFull() ? Math.max(threshold, out.worstScore()) : threshold;
+    // The rounding of a subnormal score exceeds the slack.
+    return threshold < Float.MIN_NORMAL ? 0 : threshold;
   }
 
   /// Advances the terms to the window at `base`, sorts them by maximum score, and returns the

@@ -5,6 +5,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.Scores;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -75,7 +76,13 @@ public final class SparseRows {
         sum += weight * scoring.impact(NativeMemory.floatAt(address + 4), length);
       }
     }
-    return (float) sum;
+    return toScore(sum);
+  }
+
+  /// Rounds a sum to a finite float32. A positive sum stays positive, so that its row still
+  /// matches.
+  static float toScore(double sum) {
+    return sum > 0 ? Math.max(Float.MIN_VALUE, Scores.saturate(sum)) : 0;
   }
 
   /// Scores every accepted row and offers those that share a term with the query.

@@ -20,7 +20,7 @@ public final class IndexFileWriter {
 
   private final VectorIndex index;
   private final int kind;
-  private final int version;
+  private int version;
   private final int[] params;
   private final List<Section> sections = new ArrayList<>();
 
@@ -36,6 +36,11 @@ public final class IndexFileWriter {
     this.kind = kind;
     this.version = version;
     this.params = Arrays.copyOf(params, IndexFileLayout.PARAM_COUNT);
+  }
+
+  /// Raises the file's version to `needed`, which introduced a section that readers cannot ignore.
+  public void requireVersion(int needed) {
+    version = Math.max(version, needed);
   }
 
   /// Appends a section without copying it. `bytes` must stay valid until the file is written.

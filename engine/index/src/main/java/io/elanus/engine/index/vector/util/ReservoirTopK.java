@@ -55,9 +55,11 @@ public final class ReservoirTopK {
     return size;
   }
 
-  /// Returns a selected key after [#finish]. The keys are unordered.
-  public long key(int index) {
-    return keys[index];
+  /// Sorts the selected keys after [#finish], and returns the array that starts with them. The
+  /// caller may overwrite it until the next [#reset].
+  public long[] sortedKeys() {
+    Arrays.sort(keys, 0, size);
+    return keys;
   }
 
   /// Keeps the `k` smallest keys, with the largest of them last (Hoare, "Algorithm 65: Find",

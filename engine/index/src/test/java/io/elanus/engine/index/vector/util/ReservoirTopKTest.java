@@ -15,7 +15,8 @@ class ReservoirTopKTest {
     for (long key : offered) {
       best.offer(key);
     }
-    long[] kept = LongStream.range(0, best.finish()).map(i -> best.key((int) i)).toArray();
+    int count = best.finish();
+    long[] kept = Arrays.copyOf(best.sortedKeys(), count);
     long[] sorted = offered.clone();
     Arrays.sort(sorted);
     assertThat(kept)
