@@ -93,7 +93,11 @@ final class ExportCommand implements Command {
       throws IOException {
     String filter = invocation.option("filter", "");
     CollectionSchema schema = definition.schema();
-    RowScanner scanner = new RowScanner(collection, definition);
+    // An ISO literal must have the same meaning as in a query, which uses the collection's zone.
+    RowScanner scanner =
+        filter.toLowerCase(Locale.ROOT).contains("iso")
+            ? new RowScanner(collection, definition, /* zone= */ "")
+            : new RowScanner(collection, definition);
     long rows = 0;
     long total;
     String problem = null;

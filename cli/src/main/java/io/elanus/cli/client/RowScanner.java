@@ -26,11 +26,19 @@ public final class RowScanner {
   private final RemoteCollection collection;
   private final List<String> fields;
   private final FieldSchema key;
+  private final String zone;
   private int pageRows = FIRST_PAGE_ROWS;
   private long snapshotTs;
 
-  /// Creates a scanner of the stored fields of `definition`.
+  /// Creates a scanner of the stored fields of `definition` that returns timestamps in UTC. In
+  /// another zone, a timestamp may fall outside the years 1 to 9999.
   public RowScanner(RemoteCollection collection, CollectionDefinition definition) {
+    this(collection, definition, "UTC");
+  }
+
+  /// Creates a scanner that uses `zone` for filters and rows; empty for the collection's zone.
+  public RowScanner(RemoteCollection collection, CollectionDefinition definition, String zone) {
+    this.zone = zone;
     this.collection = collection;
     this.fields = definition.storedFields();
     this.key = definition.schema().primaryKey();
@@ -61,8 +69,7 @@ public final class RowScanner {
             .addQueryParams(KeyValuePairs.of("limit", Integer.toString(pageRows)))
             .addQueryParams(KeyValuePairs.of("iterator", "True"))
             .addQueryParams(KeyValuePairs.of("reduce_stop_for_best", "True"))
-            // In another zone, a timestamp may fall outside the years 1 to 9999.
-            .addQueryParams(KeyValuePairs.of(PropertyKeys.TIMEZONE, "UTC"))
+            .addQueryParams(KeyValuePairs.of(PropertyKeys.TIMEZONE, zone))
             .setGuaranteeTimestamp(snapshotTs);
     if (!partition.isEmpty()) {
       request.addPartitionNames(partition);

@@ -2,6 +2,7 @@ package io.elanus.frontend.rest.convert;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.RestValues;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ReadTarget;
@@ -64,6 +65,14 @@ public final class RestReadOptions {
         "consistencyLevel can only be [Strong, Session, Bounded, Eventually, Customized], default: "
             + "Bounded, got "
             + name);
+  }
+
+  /// Returns a modifiable parameter map with the `timezone` of a request or sub-search, if any.
+  public static Map<String, String> filterParams(JsonNode object) {
+    Map<String, String> params = new TreeMap<>();
+    putIfSet(
+        params, PropertyKeys.TIMEZONE, JsonMembers.getString(object, PropertyKeys.TIMEZONE, ""));
+    return params;
   }
 
   /// Returns the filter template arguments in the `exprParams` of a request or sub-search.

@@ -55,7 +55,7 @@ final class EntityRoutes {
         RestRoute.post("/entities/delete", Operation.DELETE)
             .summary("Deletes the rows that match a filter")
             .required("collectionName", "filter")
-            .optional("partitionName", "exprParams")
+            .optional("partitionName", "exprParams", "timezone")
             .handler(withCollectionNotFoundMessage(this::delete)));
   }
 
@@ -146,7 +146,8 @@ final class EntityRoutes {
             call.collectionName(),
             call.getString("partitionName", ""),
             filter,
-            RestReadOptions.templates(call.body()));
+            RestReadOptions.templates(call.body()),
+            RestReadOptions.filterParams(call.body()));
     return proxy
         .delete(call.context(), request)
         .thenApply(response -> {

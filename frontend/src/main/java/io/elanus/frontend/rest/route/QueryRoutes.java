@@ -18,7 +18,6 @@ import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.wire.access.Operation;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -40,7 +39,12 @@ final class QueryRoutes {
         RestRoute.post("/entities/get", Operation.QUERY)
             .summary("Returns rows by primary key")
             .required("collectionName", "id")
-            .optional("outputFields", "partitionNames", "consistencyLevel", "guaranteeTimestamp")
+            .optional(
+                "outputFields",
+                "partitionNames",
+                "timezone",
+                "consistencyLevel",
+                "guaranteeTimestamp")
             .handler(explainableRead(clock, this::get)),
         RestRoute.post("/entities/query", Operation.QUERY)
             .summary("Returns the rows that match a filter")
@@ -53,6 +57,7 @@ final class QueryRoutes {
                 "orderByFields",
                 "partitionNames",
                 "exprParams",
+                "timezone",
                 "consistencyLevel",
                 "guaranteeTimestamp")
             .handler(explainableRead(clock, this::query)));
@@ -66,14 +71,18 @@ final class QueryRoutes {
               RestReadOptions.target(
                   call, RestPrimaryKeys.keyFilter(schema.primaryKey(), ids), List.of("*"));
           return queryRows(
-              call, new QueryRequest(target, Map.of(), RestReadOptions.consistency(call)));
+              call,
+              new QueryRequest(
+                  target,
+                  RestReadOptions.filterParams(call.body()),
+                  RestReadOptions.consistency(call)));
         });
   }
 
   private CompletableFuture<ObjectNode> query(RestCall call) {
     call.requireString("collectionName"); // Reported before any other error.
     ReadTarget target = RestReadOptions.target(call, call.getString("filter", ""), List.of("*"));
-    Map<String, String> params = new TreeMap<>();
+    Map<String, String> params = RestReadOptions.filterParams(call.body());
     boolean isCount =
         target.outputFields().size() == 1
             && target.outputFields().getFirst().equalsIgnoreCase("count(*)");

@@ -32,7 +32,6 @@ import io.elanus.wire.access.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -70,6 +69,7 @@ final class SearchRoutes {
                 "searchParams",
                 "partitionNames",
                 "exprParams",
+                "timezone",
                 "orderByFields",
                 "searchAggregation",
                 "functionScore",
@@ -102,7 +102,7 @@ final class SearchRoutes {
               data == null
                   ? SearchRequest.Queries.NONE
                   : RestSearchParams.readQueries(data, schema, call.getString("annsField", ""));
-          Map<String, String> params = new TreeMap<>();
+          Map<String, String> params = RestReadOptions.filterParams(call.body());
           RestSearchParams.flatten(params, call.body(), "searchParams");
           putIfSet(params, "anns_field", call.getString("annsField", ""));
           params.put("topk", call.getString("limit", DEFAULT_LIMIT));
@@ -156,7 +156,7 @@ final class SearchRoutes {
     for (JsonNode sub : JsonMembers.getObjects(call.body(), "search")) {
       searches.add(subSearch(call, sub, schema, consistency));
     }
-    Map<String, String> rank = new TreeMap<>();
+    Map<String, String> rank = RestReadOptions.filterParams(call.body());
     FunctionScore functions = RestSearchParams.readFunctionScore(call.body());
     if (functions.functions().isEmpty()) {
       call.requireNode("rerank");
@@ -179,8 +179,9 @@ final class SearchRoutes {
     if (data == null) {
       throw JsonMembers.missing("data");
     }
-    Map<String, String> params = new TreeMap<>();
+    Map<String, String> params = RestReadOptions.filterParams(sub);
     RestSearchParams.flatten(params, sub, "params");
+    putIfSet(params, "ignore_growing", JsonMembers.getString(sub, "ignoreGrowing", ""));
     putIfSet(params, IndexParamKeys.METRIC_TYPE, JsonMembers.getString(sub, "metricType", ""));
     putIfSet(params, "anns_field", JsonMembers.getString(sub, "annsField", ""));
     String limit = JsonMembers.getString(sub, "limit", "0");
@@ -246,6 +247,8 @@ final class SearchRoutes {
             "strictGroupSize",
             "outputFields",
             "partitionNames",
+            "exprParams",
+            "timezone",
             "functionScore",
             "consistencyLevel",
             "guaranteeTimestamp")

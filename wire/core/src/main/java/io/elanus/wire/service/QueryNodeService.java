@@ -205,10 +205,22 @@ public interface QueryNodeService {
   record SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count) {}
 
   /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.
+  ///
+  /// @param filter excludes expired rows; empty or null to count all
   record CountSegmentTerms(
       List<SegmentId> segments,
       @JsonProperty("moment") ReadSnapshot snapshot,
-      ReadRequest.CountTerms request) {}
+      ReadRequest.CountTerms request,
+      @Nullable String filter) {
+    public CountSegmentTerms {
+      filter = filter == null ? "" : filter; // Earlier builds omit it.
+    }
+
+    @Override
+    public String filter() {
+      return Objects.requireNonNull(filter);
+    }
+  }
 
   /// The BM25 statistics of some segments. The components are those of [ReadResponse.TermCounts].
   record SegmentTerms(long rows, long length, long[] rowsWithTerm) {}

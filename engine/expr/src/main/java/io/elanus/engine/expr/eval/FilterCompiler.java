@@ -36,6 +36,10 @@ public final class FilterCompiler {
   private final Map<FieldId, Integer> slots = new TreeMap<>();
   private final List<FieldSchema> fields = new ArrayList<>();
 
+  /// Whether the node being compiled is below an odd number of negations. A regular expression on
+  /// anything but a string is unknown, which selects the same rows as evaluating to this value.
+  private boolean negated;
+
   private FilterCompiler() {}
 
   /// Compiles a parsed filter.
@@ -72,7 +76,7 @@ public final class FilterCompiler {
       case Expr.Constant(boolean value) -> new LogicNodes.Constant(value);
       case Expr.And(List<Expr> operands) -> new LogicNodes.And(nodes(operands));
       case Expr.Or(List<Expr> operands) -> or(operands);
-      case Expr.Not(Expr operand) -> new LogicNodes.Not(node(operand));
+      case Expr.Not(Expr operand) -> not(operand);
       case Expr.Compare e ->
           e.field().isJson()
               ? json(e.field(), new JsonPredicates.Compare(e.op(), e.value()))
@@ -99,17 +103,18 @@ public final class FilterCompiler {
               : ScalarNodes.in(slot(e.field()), e.field().type(), e.values());
       case Expr.Like e ->
           e.field().isJson()
-              ? json(e.field(), new JsonPredicates.Matches(e.pattern()))
+              ? json(e.field(), new JsonPredicates.Matches(e.pattern(), /* whenNoString= */ false))
               : new StringNodes.Matches(slot(e.field()), e.pattern());
       case Expr.Regex e ->
           e.field().isJson()
-              ? json(e.field(), new JsonPredicates.Matches(e.pattern()))
+              ? json(
+                  e.field(), new JsonPredicates.Matches(e.pattern(), /* whenNoString= */ negated))
               : new StringNodes.Matches(slot(e.field()), e.pattern());
       case Expr.IsNull e -> new IsNullNode(slot(e.field()), e.negated());
       case Expr.Exists e -> json(e.field(), new JsonPredicates.Exists());
       case Expr.Contains e -> json(e.field(), new JsonPredicates.Contains(e.mode(), e.values()));
       case Expr.Match e -> new StructMatchNode(e.mode(), e.threshold(), elements(e));
-      case Expr.ArrayPredicate(Expr inner) -> ArrayNodes.of(slot(arrayOf(inner)), inner);
+      case Expr.ArrayPredicate(Expr inner) -> ArrayNodes.of(slot(arrayOf(inner)), inner, negated);
       case Expr.TimestampCompare e ->
           new TimestampNode(slot(e.field()), e.shift(), e.op(), e.instantMicros());
       case Expr.Spatial e -> new SpatialNode(slot(e.field()), e);
@@ -180,6 +185,13 @@ public final class FilterCompiler {
     }
     nodes.sort(Comparator.comparingInt(FilterNode::cost));
     return nodes;
+  }
+
+  private FilterNode not(Expr operand) {
+    negated = !negated;
+    FilterNode node = node(operand);
+    negated = !negated;
+    return new LogicNodes.Not(node);
   }
 
   private FilterNode or(List<Expr> operands) {

@@ -16,7 +16,7 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /// Predicates on JSON values. If a value is missing or its type is incompatible with the constant,
-/// `!=` is true and all other comparisons are false.
+/// `!=` with a scalar is true and all other comparisons are false.
 ///
 /// Thread-safe.
 public final class JsonPredicates {
@@ -42,7 +42,7 @@ public final class JsonPredicates {
     private final Value constant;
 
     public Compare(CompareOp op, Value constant) {
-      super(op == CompareOp.NE);
+      super(op == CompareOp.NE && !(constant instanceof Value.ListOf));
       this.op = op;
       this.constant = constant;
     }
@@ -69,7 +69,8 @@ public final class JsonPredicates {
         case Value.ListOf _ ->
             switch (op) {
               case EQ -> JsonEquality.isEqual(parser, token, constant);
-              case NE -> !JsonEquality.isEqual(parser, token, constant);
+              case NE ->
+                  token == JsonToken.START_ARRAY && !JsonEquality.isEqual(parser, token, constant);
               case LT, LE, GT, GE -> false;
             };
       };
@@ -168,8 +169,9 @@ public final class JsonPredicates {
   public static final class Matches extends WithDefault {
     public final TextPattern pattern;
 
-    public Matches(TextPattern pattern) {
-      super(/* defaultResult= */ false);
+    /// Creates a predicate whose result is `whenNoString` unless the value is a string.
+    public Matches(TextPattern pattern, boolean whenNoString) {
+      super(whenNoString);
       this.pattern = pattern;
     }
 
@@ -184,7 +186,7 @@ public final class JsonPredicates {
     @Override
     public boolean test(JsonParser parser, JsonToken token) {
       if (token != JsonToken.VALUE_STRING) {
-        return false;
+        return whenMissing();
       }
       byte[] bytes = parser.getString().getBytes(StandardCharsets.UTF_8);
       return pattern.matches(bytes, 0, bytes.length);

@@ -18,8 +18,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Nodes for predicates on ARRAY columns, whose layout is defined by [ArrayRows]. A predicate on an
-/// out-of-range element is false, even for `!=`. A null row is unknown.
+/// Nodes for predicates on ARRAY columns, whose layout is defined by [ArrayRows]. A comparison with
+/// an out-of-range element is false, even for `!=`. A null row is unknown.
 ///
 /// Thread-safe.
 public final class ArrayNodes {
@@ -27,7 +27,9 @@ public final class ArrayNodes {
 
   /// Creates the node for the predicate wrapped by an [Expr.ArrayPredicate]. `slot` is the index of
   /// the array field among the fields that the filter reads.
-  public static FilterNode of(int slot, Expr expr) {
+  ///
+  /// @param regexWhenMissing the result of a regular expression on an out-of-range element
+  public static FilterNode of(int slot, Expr expr, boolean regexWhenMissing) {
     return switch (expr) {
       case Expr.ArrayLength e ->
           new Length(slot, e.field().field(), e.op(), ScalarNodes.longValue(e.value()));
@@ -46,7 +48,8 @@ public final class ArrayNodes {
           elementAt(slot, e.field(), ElementPredicates.of(elementType(e.field()), e));
       case Expr.In e -> elementAt(slot, e.field(), ElementPredicates.of(elementType(e.field()), e));
       case Expr.Like e -> elementAt(slot, e.field(), ElementPredicates.of(e.pattern()));
-      case Expr.Regex e -> elementAt(slot, e.field(), ElementPredicates.of(e.pattern()));
+      case Expr.Regex e ->
+          elementAt(slot, e.field(), ElementPredicates.of(e.pattern()), regexWhenMissing);
       case Expr.Arithmetic e ->
           elementAt(slot, e.field(), ElementPredicates.of(elementType(e.field()), e));
       default -> throw new IllegalStateException("not an array predicate: " + expr);
@@ -57,12 +60,17 @@ public final class ArrayNodes {
     return field.scalarType();
   }
 
+  private static FilterNode elementAt(int slot, FieldRef field, ElementPredicate predicate) {
+    return elementAt(slot, field, predicate, /* whenMissing= */ false);
+  }
+
   /// Creates the node for `array[index]`. An index of more than nine digits may overflow an int and
   /// is out of range for any array.
-  private static FilterNode elementAt(int slot, FieldRef field, ElementPredicate predicate) {
+  private static FilterNode elementAt(
+      int slot, FieldRef field, ElementPredicate predicate, boolean whenMissing) {
     String step = field.path().get(0);
     int index = step.length() > 9 ? Integer.MAX_VALUE : Integer.parseInt(step);
-    return new ElementAt(slot, elementType(field), index, predicate);
+    return new ElementAt(slot, elementType(field), index, predicate, whenMissing);
   }
 
   private static List<ElementPredicate> equalities(DataType element, List<Value> values) {
@@ -104,9 +112,12 @@ public final class ArrayNodes {
   private static final class ElementAt extends ArrayNode {
     private final int index;
     private final ElementPredicate predicate;
+    private final boolean whenMissing;
 
-    ElementAt(int slot, DataType element, int index, ElementPredicate predicate) {
+    ElementAt(
+        int slot, DataType element, int index, ElementPredicate predicate, boolean whenMissing) {
       super(slot, element);
+      this.whenMissing = whenMissing;
       this.index = index;
       this.predicate = predicate;
     }
@@ -114,7 +125,8 @@ public final class ArrayNodes {
     @Override
     boolean test(byte[] bytes, int from, int to) {
       return index < ArrayRows.length(element, bytes, from, to)
-          && predicate.test(bytes, from, index);
+          ? predicate.test(bytes, from, index)
+          : whenMissing;
     }
   }
 

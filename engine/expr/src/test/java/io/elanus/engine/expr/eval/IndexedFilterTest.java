@@ -140,4 +140,24 @@ final class IndexedFilterTest {
           table, source, String.format(Locale.ROOT, "st_dwithin(g, '%s', %.1f)", near, meters));
     }
   }
+
+  @Test
+  void indexesDoNotChangeNegationsOfMissingValues() {
+    TestTable table = new TestTable().key("id", DataType.INT64).field("j", DataType.JSON);
+    List<String> values = List.of("[2, 3]", "[4]", "\"abc\"", "\"x\"", "null", "7");
+    for (int i = 0; i < values.size(); i++) {
+      table.row(i, "{\"a\": " + values.get(i) + "}");
+    }
+    table.row(values.size(), "{}");
+    Map<String, List<Object>> expected =
+        Map.of(
+            "j['a'] != [2, 3]", List.of(1),
+            "not (j['a'] != [2, 3])", List.of(0, 2, 3, 4, 5, 6),
+            "j['a'] !~ '^abc$'", List.of(3),
+            "not (j['a'] !~ '^abc$')", List.of(2));
+    expected.forEach((filter, ids) -> {
+      assertThat(table.select(filter)).as(filter).isEqualTo(ids);
+      assertMatchesScan(table, indexed(table), "id >= 0 and " + filter);
+    });
+  }
 }

@@ -107,13 +107,7 @@ public final class NaiveEvaluator {
                           v,
                           e.upperIncluded() ? CompareOp.LE : CompareOp.LT,
                           constant(e.field(), e.upper())));
-      case Expr.Regex e ->
-          leaf(
-              e.field(),
-              row,
-              v ->
-                  v instanceof String s
-                      && Pattern.compile(e.pattern().text(), Pattern.UNIX_LINES).matcher(s).find());
+      case Expr.Regex e -> regex(e, row);
       case Expr.Like e ->
           leaf(e.field(), row, v -> v instanceof String s && like(e.pattern().text(), s));
       case Expr.Contains e -> leaf(e.field(), row, v -> contains(v, e));
@@ -131,6 +125,13 @@ public final class NaiveEvaluator {
       case Expr.Match e -> match(e, row);
       default -> throw new IllegalArgumentException(expr.toString());
     };
+  }
+
+  private @Nullable Boolean regex(Expr.Regex e, @Nullable Object[] row) {
+    Pattern pattern = Pattern.compile(e.pattern().text(), Pattern.UNIX_LINES);
+    return Boolean.TRUE.equals(leaf(e.field(), row, v -> v instanceof String))
+        ? leaf(e.field(), row, v -> pattern.matcher((String) v).find())
+        : null;
   }
 
   private @Nullable Boolean match(Expr.Match e, @Nullable Object[] row) {
@@ -212,6 +213,9 @@ public final class NaiveEvaluator {
 
   /// Compares two values. Values of incompatible types are unequal and unordered.
   private static boolean compare(Object a, CompareOp op, Object b) {
+    if (b instanceof List<?> && !(a instanceof List<?>)) {
+      return false;
+    }
     if (a instanceof Boolean x && b instanceof Boolean y) {
       return op.holds(x.compareTo(y));
     }

@@ -56,11 +56,24 @@ public sealed interface WriteRequest {
 
   /// Deletes the rows that match `expression`, whose `{name}` placeholders are bound by
   /// `templates`.
+  ///
+  /// @param params the options of the filter, such as `timezone`
   record Delete(
       String database,
       String collection,
       String partition,
       String expression,
-      Map<String, TemplateArgument> templates)
-      implements WriteRequest {}
+      Map<String, TemplateArgument> templates,
+      Map<String, String> params)
+      implements WriteRequest {
+    /// Creates a delete without options.
+    public Delete(
+        String database,
+        String collection,
+        String partition,
+        String expression,
+        Map<String, TemplateArgument> templates) {
+      this(database, collection, partition, expression, templates, Map.of());
+    }
+  }
 }

@@ -13,6 +13,7 @@ import io.elanus.role.proxy.plan.FilterPlanCache;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CatalogService;
+import java.time.ZoneId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -85,8 +86,9 @@ public final class CachedCollection {
     return partitioner;
   }
 
-  public FilterPlanCache filters() {
-    return filters;
+  /// Returns the filter plans that interpret timestamps without an offset in `zone`.
+  public FilterPlanCache filters(ZoneId zone) {
+    return filters.withZone(zone);
   }
 
   /// Returns the BM25 and MinHash functions of the schema.

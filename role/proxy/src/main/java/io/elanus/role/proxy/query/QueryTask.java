@@ -18,6 +18,7 @@ import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.read.OutputColumns;
 import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.Requery;
+import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.read.TimestampOptions;
 import io.elanus.role.proxy.validation.NameValidator;
@@ -114,10 +115,8 @@ public final class QueryTask {
             && (aggregation == null
                 || (aggregation.groupBy().isEmpty() && aggregation.order().isEmpty()));
     FilterPlan filter =
-        collection
-            .filters()
-            .withZone(timeOptions.zone())
-            .forQuery(request.target().filter(), request.target().templates());
+        new RequestFilters(collection, params, request.target().templates())
+            .forRead(request.target().filter());
     partitions = ReadScopes.prunePartitions(collection, filter, partitions);
     if (countOnly) {
       if (page.limit() >= 0) {

@@ -8,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.TimestampText;
+import io.elanus.common.ingest.JsonText;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -42,11 +43,28 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
         timeFields.add(parseField(name));
       }
     }
-    String zone = RequestParams.getString(params, PropertyKeys.TIMEZONE);
-    return new TimestampOptions(zone.isEmpty() ? collection.meta().zone() : zone(zone), timeFields);
+    return new TimestampOptions(zone(collection, params), timeFields);
   }
 
-  private static ZoneId zone(String name) {
+  /// Returns the time zone of a request, or that of the collection if it names none.
+  static ZoneId zone(CachedCollection collection, Map<String, String> params) {
+    String name = zoneName(params);
+    return name.isEmpty() ? collection.meta().zone() : parseZone(name);
+  }
+
+  /// Returns the `timezone` of a request, or an empty string. It may also be among the index
+  /// parameters, which is the only place where the SDKs can put it in a sub-search.
+  public static String zoneName(Map<String, String> params) {
+    String name = RequestParams.getString(params, PropertyKeys.TIMEZONE);
+    String json = RequestParams.getString(params, "params");
+    if (!name.isEmpty() || !json.contains(PropertyKeys.TIMEZONE)) {
+      return name;
+    }
+    Map<String, String> members = JsonText.members(json);
+    return members == null ? "" : JsonText.unquote(members.getOrDefault(PropertyKeys.TIMEZONE, ""));
+  }
+
+  private static ZoneId parseZone(String name) {
     try {
       return ZoneId.of(name);
     } catch (DateTimeException e) {

@@ -5,9 +5,11 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.JsonText;
+import io.elanus.engine.expr.tree.Expr;
 import io.elanus.role.proxy.api.FunctionScore;
-import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
@@ -32,11 +34,11 @@ public final class BoostParser {
   /// @throws DbException QUERY_PLAN for a missing or invalid weight, FIELD_NOT_FOUND for an unknown
   ///   seed field, and PARAMETER_INVALID otherwise
   public static ReadRequest.@Nullable Boosting parse(
-      FunctionScore score, CachedCollection collection, Map<String, TemplateArgument> templates) {
+      FunctionScore score, CachedCollection collection, RequestFilters filters) {
     List<ReadRequest.Boost> boosts = new ArrayList<>();
     for (FunctionScore.Function function : score.functions()) {
       if (RerankerParser.name(function).equals(NAME)) {
-        boosts.add(parseBoost(function.params(), collection, templates));
+        boosts.add(parseBoost(function.params(), collection, filters));
       }
     }
     if (boosts.isEmpty()) {
@@ -66,9 +68,7 @@ public final class BoostParser {
   }
 
   private static ReadRequest.Boost parseBoost(
-      Map<String, String> params,
-      CachedCollection collection,
-      Map<String, TemplateArgument> templates) {
+      Map<String, String> params, CachedCollection collection, RequestFilters filters) {
     String filter = RequestParams.getString(params, "filter");
     String weight = params.get("weight");
     if (weight == null) {
@@ -76,8 +76,13 @@ public final class BoostParser {
           ErrorCode.QUERY_PLAN, "must set weight params for weight scorer");
     }
     String random = params.get("random_score");
+    FilterPlan plan = filters.forRead(filter);
+    if (plan.expr() instanceof Expr.RandomSample) {
+      throw DbException.invalid(
+          "random_sample is not supported in the filter of a boost; use random_score");
+    }
     return new ReadRequest.Boost(
-        collection.filters().forQuery(filter, templates).text(),
+        plan.text(),
         parseWeight(weight),
         random == null ? null : parseRandomScore(random, collection));
   }

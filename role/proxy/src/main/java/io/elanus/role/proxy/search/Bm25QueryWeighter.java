@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Weights the terms of BM25 queries with global statistics. It sums the document counts and
 /// document frequencies of all shards before the search, so a row's score does not depend on its
-/// shard or segment (decision 0011).
+/// shard or segment (decision 0011). The statistics cover all loaded rows, even if the search reads
+/// only some partitions or ignores growing segments.
 ///
 /// Thread-safe.
 final class Bm25QueryWeighter {
@@ -29,19 +30,19 @@ final class Bm25QueryWeighter {
       SearchPlan plan,
       ReadRequest.Guarantee guarantee) {
     int[] terms = TermStatistics.termsOf(plan.queries());
-    SearchPlan.Options options = plan.options();
+
     return shardReader
         .readAll(
             context,
             collection,
-            options.partitions(),
+            plan.options().partitions(),
             (route, shard) ->
                 new ReadRequest.CountTerms(
                     new ReadRequest.Scope(
                         shard.vchannel(),
                         collection.id(),
-                        options.partitions(),
-                        options.ignoreGrowing()),
+                        /* partitions= */ List.of(),
+                        /* ignoreGrowing= */ false),
                     guarantee,
                     plan.field().id(),
                     terms))

@@ -5,11 +5,13 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.SearchResponse;
+import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.OutputPlan;
@@ -31,6 +33,7 @@ import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class HybridSearchTask {
   private static final int MAX_SEARCHES = 1024;
+  private static final int MAX_BOOSTS = 16_384;
 
   private final ProxyDeps deps;
   private final ShardReader shardReader;
@@ -100,8 +104,18 @@ public final class HybridSearchTask {
       CallContext context, CachedCollection collection, HybridSearchRequest request) {
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
     RerankPlan rerank = planRerank(collection, request);
-    List<String> filters = BoostParser.filters(request.functionScore());
-    request.searches().forEach(subSearch -> filters.add(subSearch.target().filter()));
+    List<String> filters = new ArrayList<>();
+    // Each sub-search parses the boosts with its own options, so they count once for each.
+    List<String> boosts = BoostParser.filters(request.functionScore());
+    if ((long) boosts.size() * request.searches().size() > MAX_BOOSTS) {
+      throw DbException.invalid(
+          "the number of functions times the number of search requests should be at most "
+              + MAX_BOOSTS);
+    }
+    for (SearchRequest subSearch : request.searches()) {
+      filters.add(subSearch.target().filter());
+      filters.addAll(boosts);
+    }
     return shardReader
         .steps()
         .plan(context, collection, filters, () -> planSearches(collection, request, rerank))
@@ -161,17 +175,14 @@ public final class HybridSearchTask {
   private List<SearchPlan> planSearches(
       CachedCollection collection, HybridSearchRequest request, RerankPlan rerank) {
     List<SearchPlan> searches = new ArrayList<>();
-    ReadRequest.Boosting boosting =
-        BoostParser.parse(request.functionScore(), collection, Map.of());
+
     for (SearchRequest subSearch : request.searches()) {
       SearchPlan plan =
-          planner
-              .plan(
-                  collection,
-                  inheritPartitions(subSearch, request.target().partitions()),
-                  (long) rerank.limit() + rerank.offset(),
-                  rerank.grouping())
-              .withBoosting(boosting);
+          planner.plan(
+              collection,
+              inherit(subSearch, request),
+              (long) rerank.limit() + rerank.offset(),
+              rerank.grouping());
       if (plan.iterator() != null) {
         throw DbException.invalid("search iterator is not supported in hybrid search");
       }
@@ -184,23 +195,38 @@ public final class HybridSearchTask {
     return searches;
   }
 
-  /// A sub-search without partitions inherits those of the hybrid search.
-  private static SearchRequest inheritPartitions(SearchRequest subSearch, List<String> partitions) {
+  /// Completes a sub-search with the boosts of the hybrid search, and with its partitions, template
+  /// arguments and options unless the sub-search has its own.
+  private static SearchRequest inherit(SearchRequest subSearch, HybridSearchRequest request) {
     ReadTarget target = subSearch.target();
-    if (partitions.isEmpty() || !target.partitions().isEmpty()) {
-      return subSearch;
+    Map<String, TemplateArgument> templates = new TreeMap<>(request.target().templates());
+    templates.putAll(target.templates());
+    Map<String, String> params = new TreeMap<>(subSearch.params());
+    if (TimestampOptions.zoneName(params).isEmpty()) {
+      params.put(PropertyKeys.TIMEZONE, TimestampOptions.zoneName(request.rankParams()));
     }
+    // SDKs send `false` with every sub-search, so that does not count as a choice.
+    if (RequestParams.isTrue(request.rankParams(), "ignore_growing")) {
+      params.put("ignore_growing", "true");
+    }
+    params.putIfAbsent(
+        SearchPlan.ANALYZER_NAME,
+        RequestParams.getString(request.rankParams(), SearchPlan.ANALYZER_NAME));
     return new SearchRequest(
         new ReadTarget(
             target.database(),
             target.collection(),
-            partitions,
+            target.partitions().isEmpty() ? request.target().partitions() : target.partitions(),
             target.filter(),
-            target.templates(),
+            templates,
             target.outputFields()),
         subSearch.queries(),
-        subSearch.params(),
-        subSearch.consistency());
+        params,
+        subSearch.consistency(),
+        request.functionScore(),
+        /* keys= */ null,
+        /* highlighter= */ null,
+        /* buckets= */ null);
   }
 
   private CompletableFuture<List<ReducedHits>> searchAll(

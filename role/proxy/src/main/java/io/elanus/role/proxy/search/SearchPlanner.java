@@ -21,7 +21,9 @@ import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.plan.TenantIsolation;
 import io.elanus.role.proxy.read.ReadScopes;
+import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.validation.ReadLimits;
 import io.elanus.role.proxy.validation.RequestParams;
 import java.util.List;
@@ -67,6 +69,7 @@ public final class SearchPlanner {
       @Nullable GroupPlan grouping) {
     Map<String, String> params = request.params();
     checkSupported(params, hybridDepth > 0);
+    TimestampOptions _ = TimestampOptions.of(collection, params); // Fails before shards are read.
     ReadLimits limits = config.limits(collection);
     List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
     ReadScopes.checkCollectionId(collection, params);
@@ -92,11 +95,8 @@ public final class SearchPlanner {
     } else if (field.type() == DataType.ARRAY_OF_VECTOR) {
       checkEmbeddingListSearch(params, iterating, grouping);
     }
-    FilterPlan filter =
-        collection
-            .filters()
-            .withZone(TimestampOptions.of(collection, params).zone())
-            .forQuery(request.target().filter(), request.target().templates());
+    RequestFilters filters = new RequestFilters(collection, params, request.target().templates());
+    FilterPlan filter = filters.forRead(request.target().filter());
     checkElementFilter(filter, elementLevel ? collection.schema().structOf(field) : null);
     checkIsolation(collection, filter);
     partitions = ReadScopes.prunePartitions(collection, filter, partitions);
@@ -112,6 +112,26 @@ public final class SearchPlanner {
       throw DbException.invalid(
           "nq does not match the number of query vectors", declared, queryCount);
     }
+    Map<String, String> searchParams = indexParams(params);
+    return new SearchPlan(
+            field,
+            queries,
+            filter,
+            window,
+            new SearchPlan.Options(
+                partitions,
+                ignoresGrowing(params, searchParams),
+                iterating,
+                RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
+                searchParams,
+                /* boosting= */ null),
+            iterator,
+            grouping)
+        .withBoosting(BoostParser.parse(request.functionScore(), collection, filters));
+  }
+
+  /// Returns the members of the JSON object `params` in a modifiable map.
+  private Map<String, String> indexParams(Map<String, String> params) {
     Map<String, String> searchParams =
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
     checkHints(params, searchParams);
@@ -119,20 +139,7 @@ public final class SearchPlanner {
       throw DbException.withMessagePrefix(
           ErrorCode.UNIMPLEMENTED, "element_scope is not supported yet");
     }
-    return new SearchPlan(
-        field,
-        queries,
-        filter,
-        window,
-        new SearchPlan.Options(
-            partitions,
-            ignoresGrowing(params, searchParams),
-            iterating,
-            RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
-            searchParams,
-            /* boosting= */ null),
-        iterator,
-        grouping);
+    return searchParams;
   }
 
   private static void checkGrouping(

@@ -9,7 +9,6 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.SearchResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -90,8 +89,7 @@ public final class SearchTask {
       return runAggregation(context, collection, request);
     }
     OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
-    FunctionScore functions = request.functionScore();
-    List<String> filters = BoostParser.filters(functions);
+    List<String> filters = BoostParser.filters(request.functionScore());
     filters.add(request.target().filter());
     record Planned(HighlightPlan highlights, SearchPlan plan) {}
     return shardReader
@@ -102,12 +100,7 @@ public final class SearchTask {
             filters,
             () ->
                 new Planned(
-                    HighlightPlan.parse(collection, request),
-                    planner
-                        .plan(collection, request)
-                        .withBoosting(
-                            BoostParser.parse(
-                                functions, collection, request.target().templates()))))
+                    HighlightPlan.parse(collection, request), planner.plan(collection, request)))
         .thenCompose(planned ->
             execute(context, collection, request, outputs, planned.highlights(), planned.plan()));
   }

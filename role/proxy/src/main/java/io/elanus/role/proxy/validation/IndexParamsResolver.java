@@ -413,12 +413,14 @@ public final class IndexParamsResolver {
               : "json_cast_type " + cast + " is not supported for index " + type);
     }
     String function = params.get("json_cast_function");
-    if (function != null && !function.strip().equalsIgnoreCase("STRING_TO_DOUBLE")) {
-      throw DbException.invalid("json_cast_function " + function + " is not supported");
-    }
-    if (function != null && !cast.equals("DOUBLE")) {
+    if (function != null) {
+      // In Milvus, the cast applies only once a row is indexed, so a filter changes its meaning.
       throw DbException.invalid(
-          "json_cast_function " + function + " is not supported for json_cast_type " + cast);
+          "json_cast_function "
+              + function
+              + " is not supported for json_cast_type "
+              + cast
+              + ": an index does not change which rows match a filter; store the values as numbers");
     }
   }
 }

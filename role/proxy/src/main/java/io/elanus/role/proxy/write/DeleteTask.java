@@ -13,6 +13,7 @@ import io.elanus.role.proxy.api.WriteResponse;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.read.RequestFilters;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.message.Message;
@@ -56,7 +57,9 @@ public final class DeleteTask {
             write.context(),
             collection,
             List.of(request.expression()),
-            () -> collection.filters().forDelete(request.expression(), request.templates()))
+            () ->
+                new RequestFilters(collection, request.params(), request.templates())
+                    .forDelete(request.expression()))
         .thenCompose(filter -> delete(write, collection, request, filter));
   }
 

@@ -264,6 +264,14 @@ class IndexParamsResolverTest {
             "json_cast_type", "VARCHAR",
             "json_cast_function", "STRING_TO_DOUBLE"),
         "is not supported for json_cast_type VARCHAR");
+    for (String type : new String[] {"INVERTED", "STL_SORT", "AUTOINDEX"}) {
+      for (String function : new String[] {"STRING_TO_DOUBLE", "UNKNOWN"}) {
+        assertInvalid(
+            JSON,
+            Map.of("index_type", type, "json_cast_type", "DOUBLE", "json_cast_function", function),
+            "json_cast_function " + function + " is not supported");
+      }
+    }
   }
 
   private static FieldSchema array(DataType element) {

@@ -42,7 +42,7 @@ final class TermStatsRead extends ShardRead {
   @Override
   SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter) {
     view().schema().requireField(request.field());
-    work = new TermStatsScan(request, targets);
+    work = new TermStatsScan(request, filter, targets);
     return work;
   }
 
@@ -50,7 +50,8 @@ final class TermStatsRead extends ShardRead {
   CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
     CompletableFuture<SegmentTerms> call =
         node.countTerms(
-            context(), new QueryNodeService.CountSegmentTerms(segments, readSnapshot(), request));
+            context(),
+            new QueryNodeService.CountSegmentTerms(segments, readSnapshot(), request, filter()));
     calls.add(call);
     return call;
   }

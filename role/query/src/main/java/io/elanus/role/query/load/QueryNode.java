@@ -315,7 +315,10 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           context,
           acquired,
           new TermsJob(
-              new TermStatsScan(request.request(), targets(acquired, request.snapshot()))));
+              new TermStatsScan(
+                  request.request(),
+                  filter(acquired, request.snapshot(), request.filter()),
+                  targets(acquired, request.snapshot()))));
     } catch (RuntimeException e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);

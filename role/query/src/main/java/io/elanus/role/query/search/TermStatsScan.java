@@ -4,8 +4,10 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Collects BM25 statistics over the visible rows of local segments. Each segment is one unit of
 /// work.
@@ -17,10 +19,16 @@ public final class TermStatsScan implements SegmentWork {
 
   private final FieldId field;
   private final int[] terms;
+  private final @Nullable SegmentFilter unexpired;
   private final List<SegmentTarget> targets;
   private final TermStatistics[] counts;
 
-  public TermStatsScan(ReadRequest.CountTerms request, List<SegmentTarget> targets) {
+  /// Creates a scan. `unexpired` selects the rows whose `ttl_field` has not passed; null for all.
+  public TermStatsScan(
+      ReadRequest.CountTerms request,
+      @Nullable SegmentFilter unexpired,
+      List<SegmentTarget> targets) {
+    this.unexpired = unexpired;
     this.field = request.field();
     this.terms = request.terms();
     this.targets = targets;
@@ -48,7 +56,7 @@ public final class TermStatsScan implements SegmentWork {
     WorkScope.reserve(12L * terms.length);
     TermStatistics count = new TermStatistics(terms);
     segment.collectTermStatistics(
-        field, segment.select(targets.get(unit).readPoint(), null), count);
+        field, segment.select(targets.get(unit).readPoint(), unexpired), count);
     counts[unit] = count;
   }
 

@@ -1,0 +1,36 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.role.proxy.api.TemplateArgument;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.plan.FilterPlanCache;
+import java.util.Map;
+
+/// Parses the filters of one request. Every filter of a client goes through this class, so that the
+/// same options apply to a search, its boosts, a query and a delete.
+///
+/// Thread-safe.
+public final class RequestFilters {
+  private final FilterPlanCache plans;
+  private final Map<String, TemplateArgument> templates;
+
+  /// Binds the time zone in `params` and the template arguments. Throws PARAMETER_INVALID for an
+  /// unknown zone.
+  public RequestFilters(
+      CachedCollection collection,
+      Map<String, String> params,
+      Map<String, TemplateArgument> templates) {
+    this.plans = collection.filters(TimestampOptions.zone(collection, params));
+    this.templates = templates;
+  }
+
+  /// See [FilterPlanCache#forQuery].
+  public FilterPlan forRead(String filter) {
+    return plans.forQuery(filter, templates);
+  }
+
+  /// See [FilterPlanCache#forDelete].
+  public FilterPlan forDelete(String filter) {
+    return plans.forDelete(filter, templates);
+  }
+}
