@@ -7,14 +7,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The factories produce Milvus's message format, `context: base text[name=value]: description`,
 /// where the base text is [ErrorCode#text]. Messages may quote client input of any size, so the
-/// middle of a long message is elided.
+/// middle of a long message is elided, as is that of each part before it is copied.
 ///
 /// Immutable.
 public final class DbException extends RuntimeException {
   private static final long serialVersionUID = 1;
-
-  /// The number of characters retained at each end of a long message.
-  private static final int RETAINED_CHARS = 2000;
 
   private final ErrorCode code;
   private final ErrorType type;
@@ -26,18 +23,10 @@ public final class DbException extends RuntimeException {
       ErrorType type,
       boolean retriable,
       @Nullable Throwable cause) {
-    super(abbreviate(message), cause);
+    super(ErrorText.abbreviate(message), cause);
     this.code = code;
     this.type = type;
     this.retriable = retriable;
-  }
-
-  private static String abbreviate(String message) {
-    return message.length() <= 3 * RETAINED_CHARS
-        ? message
-        : message.substring(0, RETAINED_CHARS)
-            + " … "
-            + message.substring(message.length() - RETAINED_CHARS);
   }
 
   /// Creates an error with exactly this message.
@@ -47,7 +36,7 @@ public final class DbException extends RuntimeException {
 
   /// Creates an error with the message `context: base text`.
   public static DbException withMessagePrefix(ErrorCode code, String context) {
-    return withExactMessage(code, context + ": " + code.text());
+    return withExactMessage(code, ErrorText.abbreviate(context) + ": " + code.text());
   }
 
   /// Creates an error whose message is the base text.
@@ -63,7 +52,7 @@ public final class DbException extends RuntimeException {
       text.append('[')
           .append(namesAndValues[i])
           .append('=')
-          .append(namesAndValues[i + 1])
+          .append(ErrorText.abbreviate(namesAndValues[i + 1]))
           .append(']');
     }
     return withExactMessage(code, text.toString());
@@ -71,7 +60,7 @@ public final class DbException extends RuntimeException {
 
   /// Creates an error with the message `base text: description`.
   public static DbException withMessageSuffix(ErrorCode code, String description) {
-    return withExactMessage(code, code.text() + ": " + description);
+    return withExactMessage(code, code.text() + ": " + ErrorText.abbreviate(description));
   }
 
   /// Creates a `PARAMETER_INVALID` error: `message: invalid parameter`.
@@ -81,10 +70,10 @@ public final class DbException extends RuntimeException {
 
   /// Creates a `PARAMETER_INVALID` error: `message: invalid parameter[expected=X][actual=Y]`.
   public static DbException invalid(String message, Object expected, Object actual) {
-    String head = message.isEmpty() ? "" : message + ": ";
+    String head = message.isEmpty() ? "" : ErrorText.abbreviate(message) + ": ";
     return withExactMessage(
         ErrorCode.PARAMETER_INVALID,
-        head + "invalid parameter[expected=" + expected + "][actual=" + actual + "]");
+        "%sinvalid parameter[expected=%s][actual=%s]".formatted(head, ErrorText.abbreviate(expected), ErrorText.abbreviate(actual)));
   }
 
   /// Creates a `PARAMETER_INVALID` error for a value outside the inclusive range `[from, to]`.
@@ -92,7 +81,7 @@ public final class DbException extends RuntimeException {
     return withExactMessage(
         ErrorCode.PARAMETER_INVALID,
         "%s: invalid parameter[%d out of range %d <= value <= %d]"
-            .formatted(message, actual, from, to));
+            .formatted(ErrorText.abbreviate(message), actual, from, to));
   }
 
   /// Wraps an unanticipated exception as `UNEXPECTED`, keeping the cause for the log.
@@ -102,7 +91,7 @@ public final class DbException extends RuntimeException {
 
   /// Returns a copy whose message is prefixed with `context` and a colon.
   public DbException inContext(String context) {
-    return new DbException(code, context + ": " + getMessage(), type, retriable, this);
+    return new DbException(code, ErrorText.abbreviate(context) + ": " + getMessage(), type, retriable, this);
   }
 
   /// Returns a copy with this cause.

@@ -1,5 +1,6 @@
 package io.elanus.base.trace;
 
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +91,7 @@ public final class RecordedSpan implements Span {
 
   @Override
   public synchronized Span failed(Throwable cause) {
-    failure = String.valueOf(cause.getMessage());
+    failure = ErrorText.abbreviate(cause.getMessage());
     delegate.failed(cause);
     return this;
   }

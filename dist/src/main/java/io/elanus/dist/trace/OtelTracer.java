@@ -1,5 +1,6 @@
 package io.elanus.dist.trace;
 
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.opentelemetry.api.common.AttributeKey;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class OtelTracer implements Tracer {
   private static final long FLUSH_TIMEOUT_SECONDS = 5;
+
+  /// Values may quote client input, and thousands of spans may wait for the exporter.
+  private static final int MAX_VALUE_CHARS = 1024;
 
   /// Uses the value of the `traceparent` header as the propagation carrier.
   private static final TextMapGetter<String> HEADER =
@@ -108,7 +112,7 @@ final class OtelTracer implements Tracer {
 
     @Override
     public Span with(String key, String value) {
-      span.setAttribute(key, value);
+      span.setAttribute(key, ErrorText.abbreviate(value, MAX_VALUE_CHARS));
       return this;
     }
 
@@ -120,7 +124,7 @@ final class OtelTracer implements Tracer {
 
     @Override
     public Span failed(Throwable cause) {
-      span.setStatus(StatusCode.ERROR, String.valueOf(cause.getMessage()));
+      span.setStatus(StatusCode.ERROR, ErrorText.abbreviate(String.valueOf(cause.getMessage()), MAX_VALUE_CHARS));
       return this;
     }
 

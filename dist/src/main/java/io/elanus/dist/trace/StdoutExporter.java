@@ -1,5 +1,6 @@
 package io.elanus.dist.trace;
 
+import io.elanus.base.error.ErrorText;
 import io.opentelemetry.sdk.common.CompletableResultCode;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
@@ -39,7 +40,7 @@ final class StdoutExporter implements SpanExporter {
               + " "
               + micros
               + " us "
-              + attributes);
+              + ErrorText.singleLine(attributes));
     }
     return CompletableResultCode.ofSuccess();
   }

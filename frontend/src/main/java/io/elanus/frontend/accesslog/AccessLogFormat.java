@@ -1,5 +1,6 @@
 package io.elanus.frontend.accesslog;
 
+import io.elanus.base.error.ErrorText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -44,14 +45,7 @@ record AccessLogFormat(List<Part> parts) {
   }
 
   private static void appendEscaped(StringBuilder out, String value) {
-    for (int i = 0; i < Math.min(value.length(), MAX_CHARS); i++) {
-      char c = value.charAt(i);
-      switch (c) {
-        case '\n' -> out.append("\\n");
-        case '\r' -> out.append("\\r");
-        default -> out.append(Character.isISOControl(c) ? '?' : c);
-      }
-    }
+    out.append(ErrorText.singleLine(value.substring(0, Math.min(value.length(), MAX_CHARS))));
     if (value.length() > MAX_CHARS) {
       out.append(" … (").append(value.length()).append(" characters)");
     }

@@ -241,6 +241,7 @@ public final class RestHandler implements HttpHandler {
     JsonNode body =
         call.method().equals("GET") ? queryToJson(call.query()) : parseObject(call.body());
     memberNames.normalize(body);
+    BodyStrings.check(body);
     String database = JsonMembers.getString(body, "dbName", "");
     if (database.isEmpty()) {
       @Nullable String header = call.header("db-name");

@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.interceptor;
 
+import io.elanus.base.error.ErrorText;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.elanus.base.time.Clock;
@@ -162,7 +163,7 @@ public final class AccessLogInterceptor implements ServerInterceptor {
     }
     return message instanceof HybridSearchRequest hybrid
         ? hybrid.getRequestsList().stream()
-            .map(search -> fieldValue(search, name))
+            .map(search -> ErrorText.abbreviate(fieldValue(search, name)))
             .collect(Collectors.joining(", "))
         : "";
   }

@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.base.error.ErrorText;
 import com.google.protobuf.MessageLite;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
@@ -142,11 +143,12 @@ final class GrpcResponses {
           .setCause(failure)
           .addKeyValue("request", context.requestId())
           .log("call failed unexpectedly");
-    } else {
+    } else if (log.isDebugEnabled()) {
+      // Escaped here too, because an embedding application has its own log layout.
       log.atDebug()
           .addKeyValue("request", context.requestId())
           .addKeyValue("code", status.getCode())
-          .log(status.getReason());
+          .log(ErrorText.singleLine(status.getReason()));
     }
     return status;
   }
