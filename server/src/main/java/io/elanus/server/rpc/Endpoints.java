@@ -117,6 +117,11 @@ final class Endpoints {
               CatalogService.SnapshotExported.class,
               CatalogService::exportSnapshot),
           new Endpoint<>(
+              "CatalogService/exportedCollection",
+              CatalogService.SnapshotExported.class,
+              CatalogService.CollectionView.class,
+              CatalogService::exportedCollection),
+          new Endpoint<>(
               "CatalogService/restores",
               CatalogService.FindImports.class,
               CatalogService.RestoreList.class,

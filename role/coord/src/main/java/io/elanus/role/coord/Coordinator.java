@@ -90,25 +90,25 @@ public final class Coordinator implements AutoCloseable {
 
   /// Settings of the sub-coordinators.
   ///
-  /// @param maxCatalogBytes limit on the estimated heap usage of the catalog
+  /// @param maxMetadataBytes limit on the estimated heap usage of the stored metadata
   public record Options(
       DataCoordConfig segments,
       LoadConfig loads,
       ImportConfig imports,
       ReplicationConfig replication,
-      long maxCatalogBytes) {
+      long maxMetadataBytes) {
     public static final Options DEFAULT =
         new Options(DataCoordConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
 
-    /// Creates settings without a limit on the catalog's size.
+    /// Creates settings without a limit on the size of the metadata.
     public Options(DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
       this(segments, loads, imports, ReplicationConfig.DEFAULT, Long.MAX_VALUE);
     }
 
-    /// Returns these settings with the catalog limited to half of the budget's metadata pool.
+    /// Returns these settings with the metadata limited to the size of the budget's metadata pool.
     public Options withMemoryBudget(MemoryBudget budget) {
       return new Options(
-          segments, loads, imports, replication, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
+          segments, loads, imports, replication, budget.pool(MemoryUse.METADATA).limitBytes());
     }
   }
 
@@ -116,7 +116,8 @@ public final class Coordinator implements AutoCloseable {
   public Coordinator(CoordinatorDeps deps, Options options) {
     this.deps = deps;
     CoordinatorDeps.Environment runtime = deps.runtime();
-    this.store = new FencedStore(deps.stores().meta(), deps.stores().guard());
+    this.store =
+        new FencedStore(deps.stores().meta(), deps.stores().guard(), options.maxMetadataBytes());
     this.quotas = new QuotaCenter(runtime.clock());
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
@@ -176,8 +177,7 @@ public final class Coordinator implements AutoCloseable {
             dataCoord,
             queryCoord,
             importCoord,
-            replicator,
-            options.maxCatalogBytes());
+            replicator);
     connectListeners();
   }
 

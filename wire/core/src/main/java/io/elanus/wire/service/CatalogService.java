@@ -81,6 +81,10 @@ public interface CatalogService {
   /// @return completes once all files are copied
   CompletableFuture<SnapshotExported> exportSnapshot(CallContext context, ExportSnapshot request);
 
+  /// Reads the definition of the collection in an exported snapshot. Fails with
+  /// `SNAPSHOT_NOT_FOUND` if there is no such export.
+  CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export);
+
   /// Returns the status of snapshot restore jobs, which run as import jobs and are selected like
   /// them. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is unknown or has expired.
   CompletableFuture<RestoreList> restores(CallContext context, FindImports request);

@@ -94,7 +94,7 @@ final class BroadcastRecovery {
         if (key != null) {
           idempotency.addTombstone(key, tombstone.id());
         }
-        tombstones.add(tombstone.id(), tombstone.kind(), key);
+        tombstones.add(tombstone.id(), tombstone.kind(), key, /* messageBytes= */ 0);
         recentTombstones.add(tombstone);
         if (recentTombstones.size() > MAX_RECENT_TOMBSTONES) {
           recentTombstones.remove();

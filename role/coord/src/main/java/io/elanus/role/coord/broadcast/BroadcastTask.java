@@ -97,6 +97,10 @@ final class BroadcastTask {
   Span callbackSpan = Span.NONE;
 
   final CompletableFuture<BroadcastResult> done = new CompletableFuture<>();
+
+  /// The size of the message that is stored with the tombstone; 0 without an idempotency key.
+  int storedMessageBytes;
+
   int appendAttempts;
   int callbackAttempts;
   boolean queuedForCallback;

@@ -78,7 +78,9 @@ final class BroadcastTaskCodec {
   static void putTombstone(AckCallback.Effect effect, BroadcastTask task) {
     effect.changes().put(key(task.id()), encode(task, BroadcastTask.State.TOMBSTONE));
     if (task.idempotencyKey() != null) {
-      effect.bulkChanges().put(messageKey(task.id()), MessageCodec.encode(task.message()));
+      byte[] message = MessageCodec.encode(task.message());
+      task.storedMessageBytes = message.length;
+      effect.bulkChanges().put(messageKey(task.id()), message);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.base.time.HybridTs;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
@@ -66,6 +68,7 @@ public final class Broadcaster implements AutoCloseable {
   private static final int MIN_PARALLEL_APPENDS = 256;
 
   private final BroadcasterDeps deps;
+  private final AckCallbacks registry;
   private final Loop loop;
   private final IdempotencyIndex idempotency;
   private final BroadcastTaskTable tasks;
@@ -83,6 +86,7 @@ public final class Broadcaster implements AutoCloseable {
   /// Creates a broadcaster. Callbacks may be added to `registry` until [#recover] is called.
   public Broadcaster(BroadcasterDeps deps, CoordConfig.Broadcasts config, AckCallbacks registry) {
     this.deps = deps;
+    this.registry = registry;
     this.loop = deps.threads().loop("coord/broadcast", MAILBOX_CAPACITY);
     int cpus = Runtime.getRuntime().availableProcessors();
     int parallelAppends = Math.max(MIN_PARALLEL_APPENDS, cpus * config.concurrencyRatio());
@@ -101,6 +105,19 @@ public final class Broadcaster implements AutoCloseable {
   /// on this loop.
   public Loop executor() {
     return loop;
+  }
+
+  /// Returns the writes that the ack callback of `message` would commit now, with stand-ins for its
+  /// positions and time ticks. Call this on the event loop, with the message's locks held.
+  public List<Txn> preview(BroadcastMessage message) {
+    HybridTs tick = HybridTs.of(deps.threads().clock().wallMs(), 0);
+    List<AckedBroadcast.Copy> copies =
+        message.targets().stream()
+            .map(target -> new AckedBroadcast.Copy(target, MessageId.NONE, tick))
+            .toList();
+    AckCallback.Effect effect =
+        registry.apply(new AckedBroadcast(new BroadcastId(0), message.body(), copies));
+    return List.of(effect.bulkChanges().build(), effect.changes().build());
   }
 
   /// Waits until the cluster is ready for DDL, then locks `keys`.
@@ -374,7 +391,7 @@ public final class Broadcaster implements AutoCloseable {
     }
     task.done.complete(new BroadcastResult(task.id(), task.positions(), /* duplicated= */ null));
     task.releaseLocks();
-    tombstones.add(task.id(), task.tombstoneKind(), key);
+    tombstones.add(task.id(), task.tombstoneKind(), key, task.storedMessageBytes);
     appends.forget(task.id(), task.header().targets());
     tasks.completePhase(task, BroadcastTimeline.Phase.TOMBSTONE);
   }

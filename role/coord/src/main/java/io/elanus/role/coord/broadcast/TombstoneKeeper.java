@@ -1,5 +1,8 @@
 package io.elanus.role.coord.broadcast;
 
+import java.util.Objects;
+import java.util.Collections;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
@@ -20,8 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /// Evicts *tombstones*, the records of finished broadcasts, by age and by count (rule B-15). Above
 /// the count limit, the oldest tombstones without an idempotency key are evicted first. Keyed
-/// tombstones are counted per user, so one user cannot evict another's keys. Recovery resets a
-/// tombstone's age (rule B-25).
+/// tombstones are counted per user, so one user cannot evict another's keys. Beyond their
+/// share of the [MetadataBudget], the user whose tombstones take the most loses the oldest. Recovery
+/// resets a tombstone's age (rule B-25).
 ///
 /// Tombstones of replicated broadcasts are evicted by age only. A restarted consumer acknowledges
 /// old copies again, and without the tombstone these would look like a new broadcast.
@@ -32,6 +36,9 @@ final class TombstoneKeeper {
 
   /// Approximate number of deletes per transaction; etcd allows 128 operations.
   private static final int BATCH_SIZE = 100;
+
+  /// The estimated heap bytes of a keyed tombstone and its index entry, without the key.
+  private static final int KEYED_BYTES = 160;
 
   /// The retention class of a tombstone. The numbers are persisted and must not change.
   enum Kind {
@@ -53,19 +60,22 @@ final class TombstoneKeeper {
     }
   }
 
-  /// A retained tombstone. `key` is its [IdempotencyIndex] key, or null.
-  private record Tombstone(BroadcastId id, long addedNanos, @Nullable String key) {}
+  /// A retained tombstone. `key` is its [IdempotencyIndex] key, or null. Only local keyed
+  /// tombstones have a `weight`.
+  private record Tombstone(BroadcastId id, long addedNanos, @Nullable String key, int weight) {}
 
   private final BroadcasterDeps deps;
   private final CoordConfig.Broadcasts config;
   private final Loop loop;
   private final ArrayDeque<Tombstone> plain = new ArrayDeque<>();
   private final Map<String, ArrayDeque<Tombstone>> keyedByUser = new TreeMap<>();
+  private final Map<String, Long> bytesByUser = new TreeMap<>();
   private final ArrayDeque<Tombstone> replicated = new ArrayDeque<>();
   private final Set<BroadcastId> replicatedIds = new HashSet<>();
   private final ArrayDeque<Tombstone> pendingDeletes = new ArrayDeque<>();
   private Timers.@Nullable Cancellable timer;
   private final BiConsumer<String, BroadcastId> onEvicted;
+  private long keyedBytes;
   private boolean deleteInFlight;
 
   /// Creates a keeper that calls `onEvicted` for each keyed tombstone before deleting it.
@@ -97,6 +107,8 @@ final class TombstoneKeeper {
     }
     plain.clear();
     keyedByUser.clear();
+    bytesByUser.clear();
+    keyedBytes = 0;
     replicated.clear();
     pendingDeletes.clear();
   }
@@ -114,7 +126,8 @@ final class TombstoneKeeper {
     return replicatedIds.contains(id);
   }
 
-  void add(BroadcastId id, Kind kind, @Nullable String key) {
+  /// Adds a tombstone whose stored message has `messageBytes`, or 0 if that is unknown.
+  void add(BroadcastId id, Kind kind, @Nullable String key, int messageBytes) {
     ArrayDeque<Tombstone> queue =
         switch (kind) {
           case PLAIN -> plain;
@@ -126,11 +139,26 @@ final class TombstoneKeeper {
             yield replicated;
           }
         };
-    queue.add(new Tombstone(id, deps.threads().clock().nanoTime(), key));
+    int weight = 0;
+    if (kind == Kind.KEYED && key != null) {
+      weight = KEYED_BYTES + key.length() + (int) MetadataBudget.weighUnloaded(messageBytes);
+      addBytes(key, weight);
+    }
+    queue.add(new Tombstone(id, deps.threads().clock().nanoTime(), key, weight));
+    while (keyedBytes > deps.store().budget().limitBytes(MetadataBudget.Share.TOMBSTONES)) {
+      String user = Collections.max(bytesByUser.entrySet(), Map.Entry.comparingByValue()).getKey();
+      evict(Objects.requireNonNull(keyedByUser.get(user)).remove());
+    }
     if (localCount() > config.tombstoneMaxCount()) {
       evictExcess();
     }
     evictExpired();
+  }
+
+  private void addBytes(String key, long bytes) {
+    keyedBytes += bytes;
+    bytesByUser.merge(IdempotencyIndex.userOf(key), bytes, Long::sum);
+    bytesByUser.remove(IdempotencyIndex.userOf(key), 0L);
   }
 
   /// Evicts plain tombstones in batches, so that a steady stream of DDL needs few transactions.
@@ -156,6 +184,7 @@ final class TombstoneKeeper {
     replicatedIds.remove(tombstone.id());
     String key = tombstone.key();
     if (key != null) {
+      addBytes(key, -tombstone.weight());
       onEvicted.accept(key, tombstone.id());
     }
   }

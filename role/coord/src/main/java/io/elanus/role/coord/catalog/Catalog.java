@@ -74,7 +74,6 @@ public final class Catalog implements CatalogView {
   private final ConcurrentSkipListMap<DatabaseId, Integer> collectionCounts =
       new ConcurrentSkipListMap<>();
   private final RbacCatalog rbac = new RbacCatalog();
-  private final CatalogSize size = new CatalogSize();
   private volatile ReplicationState replication = ReplicationState.NONE;
 
   /// Copy-on-write, so that a transfer between two groups is atomic for readers.
@@ -150,11 +149,6 @@ public final class Catalog implements CatalogView {
   }
 
   // Reads.
-
-  /// Returns the estimate of the catalog's heap usage.
-  public CatalogSize size() {
-    return size;
-  }
 
   /// Returns the database, or null if it does not exist.
   public @Nullable DatabaseMeta database(String name) {
@@ -376,12 +370,11 @@ public final class Catalog implements CatalogView {
   }
 
   void putDatabase(DatabaseMeta meta) {
-    size.add(meta);
-    size.remove(databases.put(meta.name(), meta));
+    databases.put(meta.name(), meta);
   }
 
   void removeDatabase(String name) {
-    size.remove(databases.remove(name));
+    databases.remove(name);
   }
 
   private static long shardPartitionCountOf(CollectionMeta meta) {
@@ -395,7 +388,6 @@ public final class Catalog implements CatalogView {
       subtractFromTotals(before);
     }
     collectionCount++;
-    size.add(meta);
     shardPartitionCount += shardPartitionCountOf(meta);
     collectionCounts.merge(meta.owner().databaseId(), 1, Integer::sum);
     Name name = nameOf(meta);
@@ -408,7 +400,6 @@ public final class Catalog implements CatalogView {
   @SuppressWarnings("NonAtomicVolatileUpdate") // There is a single writer.
   private void subtractFromTotals(CollectionMeta meta) {
     collectionCount--;
-    size.remove(meta);
     shardPartitionCount -= shardPartitionCountOf(meta);
     collectionCounts.merge(meta.owner().databaseId(), -1, Integer::sum);
   }
@@ -423,8 +414,6 @@ public final class Catalog implements CatalogView {
       subtractFromTotals(before);
       names.remove(nameOf(before), id);
     }
-    indexes(id).forEach(size::remove);
-    snapshots(id).forEach(size::remove);
     indexes.remove(id);
     snapshots.remove(id);
     loads.remove(id);
@@ -467,16 +456,15 @@ public final class Catalog implements CatalogView {
 
   void putIndex(IndexMeta meta) {
     List<IndexMeta> updated = new ArrayList<>(indexes(meta.collectionId()));
-    size.removeIf(updated, index -> index.id().equals(meta.id()));
+    updated.removeIf(index -> index.id().equals(meta.id()));
     updated.add(meta);
-    size.add(meta);
     updated.sort(Comparator.comparing(IndexMeta::id));
     indexes.put(meta.collectionId(), List.copyOf(updated));
   }
 
   void removeIndex(CollectionId collection, IndexId id) {
     List<IndexMeta> remaining = new ArrayList<>(indexes(collection));
-    size.removeIf(remaining, index -> index.id().equals(id));
+    remaining.removeIf(index -> index.id().equals(id));
     if (remaining.isEmpty()) {
       indexes.remove(collection);
     } else {
@@ -487,16 +475,15 @@ public final class Catalog implements CatalogView {
   void putSnapshot(SnapshotMeta meta) {
     CollectionId collection = meta.collection().id();
     List<SnapshotMeta> updated = new ArrayList<>(snapshots(collection));
-    size.removeIf(updated, snapshot -> snapshot.id() == meta.id());
+    updated.removeIf(snapshot -> snapshot.id() == meta.id());
     updated.add(meta);
-    size.add(meta);
     updated.sort(Comparator.comparingLong(SnapshotMeta::id));
     snapshots.put(collection, List.copyOf(updated));
   }
 
   void removeSnapshot(CollectionId collection, long id) {
     List<SnapshotMeta> remaining = new ArrayList<>(snapshots(collection));
-    size.removeIf(remaining, snapshot -> snapshot.id() == id);
+    remaining.removeIf(snapshot -> snapshot.id() == id);
     if (remaining.isEmpty()) {
       snapshots.remove(collection);
     } else {

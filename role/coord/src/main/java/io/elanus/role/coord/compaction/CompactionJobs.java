@@ -1,5 +1,6 @@
 package io.elanus.role.coord.compaction;
 
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
@@ -249,10 +250,11 @@ public final class CompactionJobs {
     submit(planned, plans);
   }
 
-  /// Deletes the oldest finished jobs while there are more than [#MAX_FINISHED] jobs.
+  /// Deletes the oldest finished jobs while there are more than [#MAX_FINISHED] jobs or they
+  /// exceed their share of the [MetadataBudget].
   private void prune() {
     for (CompactionJob job : List.copyOf(jobs.values())) {
-      if (jobs.size() <= MAX_FINISHED) {
+      if (jobs.size() <= MAX_FINISHED && !store.budget().isExceeded(MetadataBudget.Share.COMPACTIONS)) {
         return;
       }
       if (job.count(CompactionJob.State.EXECUTING) == 0) {

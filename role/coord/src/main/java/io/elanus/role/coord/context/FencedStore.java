@@ -31,18 +31,27 @@ public final class FencedStore {
 
   private final MetaStore store;
   private final MetadataGuard guard;
+  private final MetadataBudget budget;
   private volatile long term;
   private volatile byte[] termValue = new byte[0];
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
 
+  /// Creates a view whose [MetadataBudget] is unlimited.
   public FencedStore(MetaStore store) {
-    this(store, MetadataGuard.NONE);
+    this(store, MetadataGuard.NONE, Long.MAX_VALUE);
   }
 
-  /// Creates a view that reports changes of the catalog and the segment catalog to `guard`.
-  public FencedStore(MetaStore store, MetadataGuard guard) {
+  /// Creates a view that reports changes of the catalog and the segment catalog to `guard`, and
+  /// whose [MetadataBudget] has a limit of `maxMetadataBytes`.
+  public FencedStore(MetaStore store, MetadataGuard guard, long maxMetadataBytes) {
     this.guard = guard;
     this.store = store;
+    this.budget = new MetadataBudget(maxMetadataBytes);
+  }
+
+  /// Returns the budget, which counts the records that are written or read by [#prefix].
+  public MetadataBudget budget() {
+    return budget;
   }
 
   /// Zero-pads a non-negative id so that keys sort in numeric order.
@@ -113,6 +122,9 @@ public final class FencedStore {
       return CompletableFuture.failedFuture(
           deposedError(term == 0 ? "no term acquired" : "term " + term + " is over"));
     }
+    // Counted now, in the order of the writes. One that fails is normally repeated.
+    changes.puts().forEach(put -> budget.add(put.key(), put.value()));
+    changes.deletes().forEach(delete -> budget.remove(delete.range()));
     List<Compare> ownTerm = List.of(new Compare.Value(TERM_KEY, termValue));
     return store
         .txn(new Txn(ownTerm, changes.puts(), changes.deletes()))
@@ -163,13 +175,18 @@ public final class FencedStore {
     return store.get(key);
   }
 
-  /// Returns up to `limit` entries of `range` in key order.
+  /// Returns up to `limit` entries of `range` in key order. A caller that retains them must add
+  /// them to the [#budget].
   public CompletableFuture<RangeResult> range(KeyRange range, int limit) {
     return store.range(range, limit);
   }
 
-  /// Returns all entries whose key starts with `prefix`, in key order.
+  /// Loads all entries whose key starts with `prefix`, in key order, and adds them to the
+  /// [#budget].
   public CompletableFuture<RangeResult> prefix(String prefix) {
-    return store.range(KeyRange.prefix(prefix));
+    return store.range(KeyRange.prefix(prefix)).thenApply(loaded -> {
+      loaded.entries().forEach(entry -> budget.add(entry.key(), entry.value()));
+      return loaded;
+    });
   }
 }

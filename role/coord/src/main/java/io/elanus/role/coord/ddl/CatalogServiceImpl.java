@@ -214,7 +214,7 @@ final class CatalogServiceImpl implements CatalogService {
   @Override
   public CompletableFuture<ImportList> imports(CallContext context, FindImports request) {
     return serving.getAsBoolean()
-        ? importCoord.list(request)
+        ? importCoord.list(context, request)
         : CompletableFuture.failedFuture(notServing());
   }
 
@@ -222,6 +222,13 @@ final class CatalogServiceImpl implements CatalogService {
   public CompletableFuture<SnapshotExported> exportSnapshot(
       CallContext context, ExportSnapshot request) {
     return ifServing(() -> snapshots.export(request)).thenCompose(exported -> exported);
+  }
+
+  @Override
+  public CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export) {
+    return ifServing(() -> snapshots.readExport(export.uri()))
+        .thenCompose(read -> read)
+        .thenApply(snapshot -> new CollectionView(snapshot.collection(), List.of()));
   }
 
   @Override

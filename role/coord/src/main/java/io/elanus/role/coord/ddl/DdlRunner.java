@@ -1,5 +1,6 @@
 package io.elanus.role.coord.ddl;
 
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
@@ -30,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/// Runs the steps common to all DDL: lock, deduplicate, validate and broadcast.
+/// Runs the steps common to all DDL: lock, deduplicate, validate, admit and broadcast.
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class DdlRunner {
@@ -42,7 +43,7 @@ final class DdlRunner {
   private final TsoService tso;
   private final BroadcastRouter router;
   private final Threads threads;
-  private final long maxCatalogBytes;
+  private final MetadataBudget budget;
 
   DdlRunner(
       Catalog catalog,
@@ -50,8 +51,8 @@ final class DdlRunner {
       TsoService tso,
       BroadcastRouter router,
       Threads threads,
-      long maxCatalogBytes) {
-    this.maxCatalogBytes = maxCatalogBytes;
+      MetadataBudget budget) {
+    this.budget = budget;
     this.catalog = catalog;
     this.threads = threads;
     this.broadcaster = broadcaster;
@@ -61,7 +62,7 @@ final class DdlRunner {
 
   /// Returns the limit on the catalog's estimated heap usage.
   long maxCatalogBytes() {
-    return maxCatalogBytes;
+    return budget.limitBytes(MetadataBudget.Share.CATALOG);
   }
 
   /// Runs one operation. A retry with a known idempotency key returns the original response without
@@ -157,17 +158,12 @@ final class DdlRunner {
       }
     }
     verifyBindings(context.caller());
-    catalog.size().admit(ddl.request(), maxCatalogBytes);
     return switch (ddl.check().get()) {
       case DdlPlan.NoOp() -> {
         handle.close();
         yield noOpResponse(context);
       }
-      case DdlPlan.Change change -> {
-        CompletableFuture<DdlResponse> response = broadcast(context, handle, change, properties);
-        catalog.size().add(ddl.request()); // Count creations while they are in flight.
-        yield response.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
-      }
+      case DdlPlan.Change change -> broadcast(context, handle, change, properties);
     };
   }
 
@@ -219,8 +215,11 @@ final class DdlRunner {
         .thenComposeAsync(
             id -> {
               BroadcastMessage message = change.message().apply(id).withProperties(properties);
+              Runnable release =
+                  isAlwaysAdmitted(message.body()) ? () -> {} : budget.admit(broadcaster.preview(message));
               return handle
                   .broadcast(message)
+                  .whenComplete((_, _) -> release.run())
                   .thenApply(result -> responseOf(result, message.body()));
             },
             broadcaster.executor())
@@ -230,6 +229,17 @@ final class DdlRunner {
               change.onFinished().run();
             },
             broadcaster.executor());
+  }
+
+  /// Returns whether a change may exceed the [MetadataBudget]. These add at most a small record to
+  /// an existing object, and a full server needs them to free memory, serve reads or fail over.
+  private static boolean isAlwaysAdmitted(Message.Broadcast message) {
+    return message instanceof Message.TruncateCollection
+        || message instanceof Message.DropPartition
+        || message instanceof Message.EndImport
+        || message instanceof Message.CommitImport
+        || message instanceof Message.AlterLoadConfig
+        || message instanceof Message.AlterReplicateConfig;
   }
 
   /// Builds the response to a deduplicated request.

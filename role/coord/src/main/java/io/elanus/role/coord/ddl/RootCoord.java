@@ -138,16 +138,13 @@ public final class RootCoord {
 
   /// Creates the catalog service. It fails with SERVICE_NOT_READY before [#setServing] and after
   /// the leader lease expires, because proxies would cache its stale responses.
-  ///
-  /// @param maxCatalogBytes limit on the estimated heap usage of the catalog
   public CatalogService createService(
       Broadcaster broadcaster,
       Tso tso,
       DataCoord dataCoord,
       QueryCoord queryCoord,
       ImportCoord importCoord,
-      Replicator replicator,
-      long maxCatalogBytes) {
+      Replicator replicator) {
     DdlRunner runner =
         new DdlRunner(
             catalog,
@@ -155,7 +152,7 @@ public final class RootCoord {
             tso,
             new BroadcastRouter(pchannels),
             deps.runtime().threads(),
-            maxCatalogBytes);
+            store.budget());
     ReplicationDdl replication = new ReplicationDdl(catalog, runner, replicator, tso);
     RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
     return new CatalogServiceImpl(

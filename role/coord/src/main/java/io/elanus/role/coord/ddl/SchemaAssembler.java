@@ -79,6 +79,31 @@ final class SchemaAssembler {
         /* defaultValue= */ null);
   }
 
+  /// Checks that a schema from outside the catalog is one that this class could have produced.
+  static void checkAssembled(CollectionSchema schema) {
+    check(schema.fields().stream().filter(field -> !field.isDynamic()).toList());
+    List<FieldSchema> dynamic = schema.fields().stream().filter(FieldSchema::isDynamic).toList();
+    if (dynamic.size() != (schema.dynamicFieldEnabled() ? 1 : 0)
+        || !dynamic.stream().allMatch(SchemaAssembler::isRegularDynamicField)) {
+      throw DbException.invalid(
+          "a schema has the JSON field $meta if and only if the dynamic field is enabled");
+    }
+    List<FieldId> ids = new ArrayList<>();
+    schema.fields().forEach(field -> ids.add(field.id()));
+    schema.structs().forEach(struct -> ids.add(struct.id()));
+    if (new HashSet<>(ids).size() < ids.size()
+        || ids.stream().anyMatch(id -> id.value() < CollectionSchema.FIRST_USER_FIELD_ID)) {
+      throw DbException.invalid(
+          "field ids must be distinct and at least " + CollectionSchema.FIRST_USER_FIELD_ID);
+    }
+  }
+
+  private static boolean isRegularDynamicField(FieldSchema field) {
+    return field.name().equals(CollectionSchema.DYNAMIC_FIELD)
+        && field.type() == DataType.JSON
+        && field.flags().equals(FieldSchema.Flags.DYNAMIC.nullable(field.isNullable()));
+  }
+
   private static void check(List<FieldSchema> fields) {
     Set<String> names = new HashSet<>();
     int primaryKeys = 0;

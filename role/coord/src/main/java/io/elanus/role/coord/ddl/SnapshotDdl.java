@@ -225,12 +225,36 @@ final class SnapshotDdl {
 
   private CompletableFuture<DdlResponse> restore(
       CallContext context, RestoreExternalSnapshot request) {
-    return runBlocking(() -> SnapshotDirectory.ofUri(objects, request.uri()).read())
-        .thenCompose(snapshot -> {
-          checkSize(snapshot, MAX_RESTORED_BYTES);
-          // New auto-generated keys must exceed those that another cluster gave these rows.
-          return tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot));
-        });
+    // New auto-generated keys must exceed those that another cluster gave these rows.
+    return readExport(request.uri())
+        .thenCompose(snapshot -> tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot)));
+  }
+
+  /// Reads the manifest of an exported snapshot and checks that it is consistent. The proxy
+  /// validates its schema against the limits for a new collection.
+  CompletableFuture<SnapshotMeta> readExport(String uri) {
+    return runBlocking(() -> {
+      SnapshotMeta snapshot = SnapshotDirectory.ofUri(objects, uri).read();
+      checkSize(snapshot, MAX_RESTORED_BYTES);
+      SchemaAssembler.checkAssembled(snapshot.collection().schema());
+      checkReferences(snapshot);
+      return snapshot;
+    });
+  }
+
+  private static void checkReferences(SnapshotMeta snapshot) {
+    CollectionMeta collection = snapshot.collection();
+    long partitions = collection.partitions().stream().map(PartitionMeta::name).distinct().count();
+    if (collection.shards() == 0 || partitions == 0 || partitions < collection.partitions().size()) {
+      throw DbException.invalid("the snapshot must have a shard, and partitions with distinct names");
+    }
+    if (snapshot.indexes().stream().anyMatch(index -> collection.schema().field(index.fieldId()) == null)) {
+      throw DbException.invalid("the snapshot has an index on a field that is not in its schema");
+    }
+    if (!snapshot.contents().segments().stream()
+        .allMatch(segment -> collection.vchannels().contains(segment.location().vchannel()))) {
+      throw DbException.invalid("the snapshot has a segment that is in none of its shards");
+    }
   }
 
   private CompletableFuture<DdlResponse> restore(

@@ -23,6 +23,9 @@ final class SnapshotDirectory {
   private static final int VERSION = 1;
   private static final int CHUNK_BYTES = 8 << 20;
 
+  /// A manifest is read into memory. That of a snapshot which can be restored is far smaller.
+  private static final int MAX_MANIFEST_BYTES = 2 << 20;
+
   private static final String IMPORT_DIRECTORY = "import";
 
   private final ObjectStore objects;
@@ -129,6 +132,10 @@ final class SnapshotDirectory {
   }
 
   SnapshotMeta read() {
+    long bytes = objects.size(uri()).orElse(0);
+    if (bytes > MAX_MANIFEST_BYTES) {
+      throw DbException.outOfRange("size of " + uri(), bytes, 1, MAX_MANIFEST_BYTES);
+    }
     Manifest manifest;
     try {
       manifest = WireJson.read(objects.get(uri()), Manifest.class);

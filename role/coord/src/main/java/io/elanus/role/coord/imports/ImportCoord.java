@@ -1,5 +1,10 @@
 package io.elanus.role.coord.imports;
 
+import java.util.stream.Stream;
+import java.util.Comparator;
+import io.elanus.wire.service.CallContext;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -65,10 +70,15 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration EXPORT_POLL_INTERVAL = Duration.ofMillis(20);
 
+  /// The heap that reading the records of a finished job takes, per stored byte.
+  private static final int READ_EXPANSION = 4;
+
   private final ImportDeps deps;
   private final ImportConfig config;
-  private final Duration retention;
   private final DataNodeSlots slots;
+  private final ImportHistory history;
+
+  /// The unfinished jobs.
   private final TreeMap<Long, ImportRun> runs = new TreeMap<>();
 
   /// The ids of persisted jobs, which a repeated ack callback must not reset.
@@ -106,7 +116,14 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 Objects.requireNonNull(outcomes)
                     .publish(call, collection, outcome, () -> decided.contains(id)));
     this.config = config;
-    this.retention = config.effectiveRetention(context.deps().config().broadcasts());
+    this.history =
+        new ImportHistory(
+            deps.loop(),
+            config.effectiveRetention(context.deps().config().broadcasts()),
+            context.store().budget().limitBytes(MetadataBudget.Share.FINISHED_IMPORTS),
+            this::isUnsent,
+            // Best effort: a record that remains expires again after the next start.
+            this::forget);
     this.slots = new DataNodeSlots(deps.loop(), deps.nodes());
     dataCoord.attach(new Holds());
   }
@@ -123,55 +140,59 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Reads the persisted jobs. They do not resume until [#start].
   public CompletableFuture<Void> open() {
     ImportJobStore store = deps.store();
+    DataLoop loop = deps.loop();
     return store
-        .readJobs()
-        .thenCompose(jobs ->
-            deps.loop()
-                .submit(() -> {
-                  jobs.forEach(entry -> addRun(entry.value()));
-                  return CompletableFuture.completedFuture(null);
-                }))
-        .thenCompose(_ -> store.readFiles())
-        .thenCompose(files -> recover(files, ImportRun::recoverFile))
-        .thenCompose(_ -> store.readInFlightFiles())
-        .thenCompose(files -> recover(files, ImportRun::recoverInFlightFile))
-        .thenCompose(_ -> store.readEndRequests())
-        .thenCompose(requests -> recoverDecisions(requests, ImportRun::recoverEndRequest))
-        .thenCompose(_ -> store.readCommits())
-        .thenCompose(commits -> recoverDecisions(commits, ImportRun::recoverCommit));
+        .readJobs(loop, this::recoverJob)
+        .thenCompose(_ -> store.readFiles(loop, this::recoverFile))
+        .thenCompose(_ -> store.readInFlightFiles(loop, recover(ImportRun::recoverInFlightFile)))
+        .thenCompose(_ -> store.readEndRequests(loop, recoverDecision(ImportRun::recoverEndRequest)))
+        .thenCompose(_ -> store.readCommits(loop, recoverDecision(ImportRun::recoverCommit)));
   }
 
-  private <T> CompletableFuture<Void> recoverDecisions(
-      List<ImportJobStore.JobEntry<T>> entries, BiConsumer<ImportRun, T> apply) {
-    entries.forEach(entry -> decided.add(entry.jobId()));
-    return recover(entries, apply);
+  private boolean recoverJob(long id, ImportJob job, int storedBytes) {
+    if (job.phase().isFinished()) {
+      persistedJobs.add(id);
+      history.recover(new FinishedJob(job, storedBytes));
+      return false;
+    }
+    addRun(job);
+    return true;
   }
 
-  /// Applies each stored entry to its job, on the loop.
-  private <T> CompletableFuture<Void> recover(
-      List<ImportJobStore.JobEntry<T>> entries, BiConsumer<ImportRun, T> apply) {
-    return deps.loop()
-        .submit(() -> {
-          for (ImportJobStore.JobEntry<T> entry : entries) {
-            ImportRun run = runs.get(entry.jobId());
-            if (run != null) {
-              apply.accept(run, entry.value());
-            }
-          }
-          return CompletableFuture.completedFuture(null);
-        });
+  private boolean recoverFile(long id, ImportedFile file, int storedBytes) {
+    FinishedJob finished = history.get(id);
+    if (finished != null) {
+      finished.add(file);
+    }
+    return recover(ImportRun::recoverFile).accept(id, file, storedBytes);
+  }
+
+  private <T> ImportJobStore.Reader<T> recoverDecision(BiConsumer<ImportRun, T> apply) {
+    return (id, decision, storedBytes) -> {
+      decided.add(id);
+      return recover(apply).accept(id, decision, storedBytes);
+    };
+  }
+
+  /// Returns a reader that applies each record to its job, if that is unfinished.
+  private <T> ImportJobStore.Reader<T> recover(BiConsumer<ImportRun, T> apply) {
+    return (id, value, _) -> {
+      ImportRun run = runs.get(id);
+      if (run != null) {
+        apply.accept(run, value);
+      }
+      return run != null;
+    };
   }
 
   private ImportRun addRun(ImportJob job) {
     ImportRun run = new ImportRun(deps, slots, job, this::onJobFinished);
     runs.put(job.id(), run);
     persistedJobs.add(job.id());
-    if (!job.phase().isFinished()) {
-      unfinished.incrementAndGet();
-      active.add(job.id());
-      if (job.source() != null && job.source().exported() == null) {
-        restoring.put(job.id(), job.source().snapshotId());
-      }
+    unfinished.incrementAndGet();
+    active.add(job.id());
+    if (job.source() != null && job.source().exported() == null) {
+      restoring.put(job.id(), job.source().snapshotId());
     }
     return run;
   }
@@ -188,13 +209,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .thenCompose(_ ->
             deps.loop()
                 .submit(() -> {
-                  for (ImportRun run : List.copyOf(runs.values())) {
-                    if (run.job().phase().isFinished()) {
-                      scheduleExpiry(run);
-                    } else {
-                      run.step();
-                    }
-                  }
+                  history.start();
+                  List.copyOf(runs.values()).forEach(ImportRun::step);
                   return CompletableFuture.completedFuture(null);
                 }));
   }
@@ -299,6 +315,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .submit(() -> {
           ImportRun run = runs.get(jobId);
           if (run == null) {
+            deps.store().unload(jobId); // The job finished before the decision was stored.
             return CompletableFuture.completedFuture(null);
           }
           decided.add(jobId);
@@ -325,18 +342,23 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     persistedJobs.add(job.id());
     return deps.loop()
         .submit(() -> {
+          if (history.get(job.id()) != null) {
+            return CompletableFuture.completedFuture(null);
+          }
           ImportRun existing = runs.get(job.id());
           // Add the run first: it retains all delta logs until its timestamp is known.
           ImportRun run = existing == null ? addRun(job) : existing;
-          return run.assignTimestamp().thenApply(_ -> run);
-        })
-        .thenAccept(run ->
-            deps.loop()
-                .post(() -> {
-                  if (started) {
-                    run.step();
-                  }
-                }));
+          return run.assignTimestamp().thenRun(() -> stepLater(run));
+        });
+  }
+
+  private void stepLater(ImportRun run) {
+    deps.loop()
+        .post(() -> {
+          if (started) {
+            run.step();
+          }
+        });
   }
 
   // Job completion and expiry.
@@ -354,8 +376,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (run.job().phase() == ImportPhase.FAILED) {
       stopWriting(run.job().ts());
     }
+    run.close();
+    runs.remove(run.job().id());
+    deps.store().unload(run.job().id());
+    FinishedJob finished = new FinishedJob(run.job(), WireJson.write(run.job()).length);
+    run.files().forEach(finished::add);
+    history.add(finished);
     deps.dataCoord().onImportFinished(run.collection());
-    scheduleExpiry(run);
   }
 
   /// Stops the job's writes on all DataNodes. Embedding a file could otherwise take hours more.
@@ -370,23 +397,12 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
   }
 
-  private void scheduleExpiry(ImportRun run) {
-    deps.loop().schedule(retention, () -> expire(run));
-  }
-
-  private void expire(ImportRun run) {
-    if (isUnsent(run)) {
-      scheduleExpiry(run);
-    } else if (run.equals(runs.get(run.job().id()))) {
-      // Best effort: a record that remains expires again after the next start.
-      forget(run);
+  private CompletableFuture<Void> forget(long id) {
+    ImportRun run = runs.remove(id);
+    if (run != null) {
+      run.close();
     }
-  }
-
-  private CompletableFuture<Void> forget(ImportRun run) {
-    long id = run.job().id();
-    run.close();
-    runs.remove(id);
+    history.remove(id);
     persistedJobs.remove(id);
     decided.remove(id);
     restoring.remove(id);
@@ -396,9 +412,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return deps.store().delete(id);
   }
 
-  private boolean isUnsent(ImportRun run) {
+  private boolean isUnsent(ImportJob job) {
     ImportLog known = outcomes;
-    return known != null && !run.job().replicated() && known.isUnsent(run.job().commit());
+    return known != null && !job.replicated() && known.isUnsent(job.commit());
   }
 
   // Replication.
@@ -412,29 +428,35 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public CompletableFuture<Export> export(long jobId, Duration maxWait) {
     return deps.loop()
         .poll(EXPORT_POLL_INTERVAL, maxWait, () -> isSettled(runs.get(jobId)))
-        .thenApply(settled -> {
+        .thenCompose(settled -> {
           if (!settled) {
             throw DbException.withMessageSuffix(
                 ErrorCode.SERVICE_UNAVAILABLE, "import job " + jobId + " is still committing");
           }
           ImportRun run = runs.get(jobId);
-          if (run == null || run.job().phase() == ImportPhase.FAILED) {
-            return new Export("", List.of());
-          }
-          return new Export(
-              new String(WireJson.write(run.job()), StandardCharsets.UTF_8),
-              run.writtenFiles().stream()
-                  .map(file ->
-                      new ReplicationRequest.StagedFile(
-                          file.index(), file.sizeBytes(), file.rows(), file.segments()))
-                  .toList());
+          return run == null
+              ? deps.store().read(jobId).thenApply(found -> exportOf(found.orElse(null)))
+              : CompletableFuture.completedFuture(
+                  exportOf(new ImportJobStore.Records(run.job(), run.files())));
         });
   }
 
+  private static Export exportOf(ImportJobStore.@Nullable Records records) {
+    if (records == null || records.job().phase() == ImportPhase.FAILED) {
+      return new Export("", List.of());
+    }
+    return new Export(
+        new String(WireJson.write(records.job()), StandardCharsets.UTF_8),
+        records.files().stream()
+            .filter(ImportedFile::written)
+            .map(file ->
+                new ReplicationRequest.StagedFile(
+                    file.index(), file.sizeBytes(), file.rows(), file.segments()))
+            .toList());
+  }
+
   private static boolean isSettled(@Nullable ImportRun run) {
-    return run == null
-        || run.job().phase().isFinished()
-        || run.job().phase() == ImportPhase.INDEX_BUILDING;
+    return run == null || run.job().phase() == ImportPhase.INDEX_BUILDING;
   }
 
   /// Stores a result that the primary cluster has uploaded. Creates the job if it began before the
@@ -457,7 +479,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return onJobPersisted(job)
         .thenCompose(_ ->
             deps.loop()
-                .submit(() -> find(job.id(), "job " + job.id() + " not found").stage(staged)));
+                .submit(() -> {
+                  ImportRun run = runs.get(require(job.id()).id());
+                  return run == null ? CompletableFuture.completedFuture(null) : run.stage(staged);
+                }));
   }
 
   /// Deletes all jobs, because a resync replaces the data that they refer to.
@@ -465,8 +490,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return deps.loop()
         .submit(() -> {
           CompletableFuture<Void> deleted = CompletableFuture.completedFuture(null);
-          for (ImportRun run : List.copyOf(runs.values())) {
-            deleted = deleted.thenCompose(_ -> deps.loop().submit(() -> forget(run)));
+          for (long id : jobs().map(ImportJob::id).toList()) {
+            deleted = deleted.thenCompose(_ -> deps.loop().submit(() -> forget(id)));
           }
           return deleted;
         });
@@ -506,9 +531,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     public Set<String> writtenPaths() {
       TreeSet<String> paths = new TreeSet<>();
       for (ImportRun run : runs.values()) {
-        if (!run.job().phase().isFinished()) {
-          run.segments().stream().map(SegmentMeta::path).forEach(paths::add);
-        }
+        run.segments().stream().map(SegmentMeta::path).forEach(paths::add);
       }
       return paths;
     }
@@ -526,8 +549,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     public Set<SegmentId> unsentSegments(CollectionId collection) {
       TreeSet<SegmentId> unsent = new TreeSet<>();
       for (ImportRun run : runs.values()) {
-        if (run.collection().equals(collection) && isUnsent(run)) {
+        if (run.collection().equals(collection) && isUnsent(run.job())) {
           run.segments().stream().map(SegmentMeta::id).forEach(unsent::add);
+        }
+      }
+      for (FinishedJob finished : history.all()) {
+        if (finished.collection().equals(collection) && isUnsent(finished.summary())) {
+          unsent.addAll(finished.replicatedSegments());
         }
       }
       return unsent;
@@ -590,11 +618,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public void logDuplicateRequest(long jobId) {
     deps.loop()
         .post(() -> {
-          ImportRun run = runs.get(jobId);
+          ImportJob job = find(jobId);
           log.atInfo()
               .addKeyValue("job", jobId)
-              .addKeyValue("phase", run == null ? "forgotten" : run.job().phase())
-              .addKeyValue("reason", run == null ? "" : run.job().reason())
+              .addKeyValue("phase", job == null ? "forgotten" : job.phase())
+              .addKeyValue("reason", job == null ? "" : job.reason())
               .log("duplicate import request returned the original job");
         });
   }
@@ -606,30 +634,75 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   public CompletableFuture<Optional<CollectionId>> validateEnd(long jobId, boolean commit) {
     return deps.loop()
         .submit(() -> {
-          ImportRun run = find(jobId, "job " + jobId + " not found");
+          ImportJob job = require(jobId);
           return CompletableFuture.completedFuture(
-              run.validateEnd(commit) ? Optional.of(run.collection()) : Optional.empty());
+              job.validateEnd(commit) ? Optional.of(job.request().target().collectionId()) : Optional.empty());
         });
   }
 
-  private ImportRun find(long jobId, String notFoundMessage) {
+  /// Returns the record of an unfinished job or the summary of a finished one, or null.
+  private @Nullable ImportJob find(long jobId) {
     ImportRun run = runs.get(jobId);
-    if (run == null) {
-      throw DbException.withMessagePrefix(ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage);
-    }
-    return run;
+    FinishedJob finished = history.get(jobId);
+    return run != null ? run.job() : finished == null ? null : finished.summary();
   }
 
-  /// Returns the matching import jobs. Fails with IMPORT_SYSTEM_FAILED for an unknown job id.
-  public CompletableFuture<ImportList> list(FindImports request) {
+  private ImportJob require(long jobId) {
+    ImportJob job = find(jobId);
+    if (job == null) {
+      throw DbException.withMessagePrefix(ErrorCode.IMPORT_SYSTEM_FAILED, "job " + jobId + " not found");
+    }
+    return job;
+  }
+
+  /// Returns what [#find] returns for each job, in id order.
+  private Stream<ImportJob> jobs() {
+    return Stream.concat(
+            runs.values().stream().map(ImportRun::job),
+            history.all().stream().map(FinishedJob::summary))
+        .sorted(Comparator.comparingLong(ImportJob::id));
+  }
+
+  /// Returns the matching import jobs. Only a request by id lists the files of a finished job. Fails
+  /// with IMPORT_SYSTEM_FAILED for an unknown job id.
+  public CompletableFuture<ImportList> list(CallContext context, FindImports request) {
     return deps.loop()
-        .submit(() ->
-            CompletableFuture.completedFuture(
-                new ImportList(
-                    findRuns(request, /* restoreJobs= */ false, "import job does not exist, jobID=")
-                        .stream()
-                        .map(ImportRun::status)
-                        .toList())));
+        .submit(() -> {
+          List<ImportJob> found = select(request, /* restoreJobs= */ false, "import job does not exist, jobID=");
+          ImportList listed = new ImportList(found.stream().map(this::status).toList());
+          FinishedJob finished = history.get(request.jobId());
+          return finished == null || found.isEmpty()
+              ? CompletableFuture.completedFuture(listed)
+              : context
+                  .reserve(READ_EXPANSION * finished.storedBytes())
+                  .thenCompose(_ -> deps.store().read(request.jobId()))
+                  .thenApply(records -> records.map(this::describe).orElse(listed));
+        });
+  }
+
+  private ImportList describe(ImportJobStore.Records finished) {
+    ImportProgress progress = new ImportProgress();
+    finished.files().forEach(progress::put);
+    return new ImportList(List.of(progress.status(finished.job(), targetOf(finished.job()), _ -> true)));
+  }
+
+  private ImportStatus status(ImportJob job) {
+    ImportRun run = runs.get(job.id());
+    return run != null
+        ? run.status(targetOf(job))
+        : Objects.requireNonNull(history.get(job.id())).status(targetOf(job));
+  }
+
+  /// Returns the job's collection under its current name.
+  private ImportStatus.Target targetOf(ImportJob job) {
+    CollectionMeta collection = collectionOf(job);
+    return collection == null
+        ? job.request().target()
+        : new ImportStatus.Target(collection.id(), collection.name());
+  }
+
+  private @Nullable CollectionMeta collectionOf(ImportJob job) {
+    return deps.catalog().collection(job.request().target().collectionId());
   }
 
   /// Returns the matching restore jobs. Fails with IMPORT_SYSTEM_FAILED for an unknown job id.
@@ -638,44 +711,42 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .submit(() ->
             CompletableFuture.completedFuture(
                 new RestoreList(
-                    findRuns(request, /* restoreJobs= */ true, "restore job not found: jobID=")
+                    select(request, /* restoreJobs= */ true, "restore job not found: jobID=")
                         .stream()
                         .map(this::restoreStatus)
                         .toList())));
   }
 
-  private RestoreStatus restoreStatus(ImportRun run) {
-    CollectionMeta collection = deps.catalog().collection(run.collection());
-    ImportJob.SnapshotSource source = run.job().source();
+  private RestoreStatus restoreStatus(ImportJob job) {
+    CollectionMeta collection = collectionOf(job);
+    ImportJob.SnapshotSource source = job.source();
     return new RestoreStatus(
-        run.status(),
+        status(job),
         collection == null ? "" : collection.owner().databaseName(),
         source == null ? "" : source.name());
   }
 
   /// Returns the matching restore or import jobs. A job id of 0, a null collection and an empty
   /// database each match all.
-  private List<ImportRun> findRuns(
-      FindImports request, boolean restoreJobs, String notFoundMessage) {
+  private List<ImportJob> select(FindImports request, boolean restoreJobs, String notFoundMessage) {
     CollectionId collectionId = request.collectionId();
-    List<ImportRun> found =
-        runs.values().stream()
-            .filter(run -> (run.job().source() != null) == restoreJobs)
-            .filter(run -> request.jobId() == 0 || request.jobId() == run.job().id())
+    List<ImportJob> found =
+        (request.jobId() == 0 ? jobs() : Stream.ofNullable(find(request.jobId())))
+            .filter(job -> (job.source() != null) == restoreJobs)
             .toList();
     if (found.isEmpty() && request.jobId() != 0) {
       throw DbException.withMessagePrefix(
           ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage + request.jobId());
     }
     return found.stream()
-        .filter(run -> collectionId == null || run.collection().equals(collectionId))
-        .filter(run -> isInDatabase(request.database(), run))
+        .filter(job -> collectionId == null || job.request().target().collectionId().equals(collectionId))
+        .filter(job -> isInDatabase(request.database(), job))
         .toList();
   }
 
   /// The database of a dropped collection is unknown, so its jobs match every database.
-  private boolean isInDatabase(String database, ImportRun run) {
-    CollectionMeta collection = deps.catalog().collection(run.collection());
+  private boolean isInDatabase(String database, ImportJob job) {
+    CollectionMeta collection = collectionOf(job);
     return database.isEmpty()
         || collection == null
         || collection.owner().databaseName().equals(database);

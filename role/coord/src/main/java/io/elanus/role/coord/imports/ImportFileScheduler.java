@@ -250,11 +250,7 @@ final class ImportFileScheduler {
   }
 
   private void onWritten(int index, FileImported result) {
-    if (job.get().phase().isFinished()) {
-      discard(result.segments());
-    } else {
-      persist(progress.file(index).withSegments(result.segments()));
-    }
+    persist(progress.file(index).withSegments(result.segments()));
   }
 
   /// Stamps the segments of a file that share a timestamp. [#ensureStamped] continues with the
@@ -384,6 +380,10 @@ final class ImportFileScheduler {
   }
 
   private void persist(ImportedFile file) {
+    if (job.get().phase().isFinished()) {
+      discard(file.segments()); // The job's records may already have been deleted.
+      return;
+    }
     deps.loop()
         .whenComplete(
             deps.store().putFile(job.get().id(), file),

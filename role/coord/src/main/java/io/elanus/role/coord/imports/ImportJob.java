@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.error.ErrorText;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
@@ -38,6 +39,11 @@ record ImportJob(
     @Nullable SnapshotSource source,
     boolean replicated,
     List<AckedBroadcast.Copy> commit) {
+  /// The failure reason of an aborted job. It is stored and compared, so it must not change.
+  static final String ABORTED = "aborted by user";
+
+  private static final int MAX_SUMMARY_REASON_CHARS = 1024;
+
   ImportJob {
     commit = commit == null ? List.of() : List.copyOf(commit); // Earlier builds omit it.
   }
@@ -62,7 +68,8 @@ record ImportJob(
       long deadlineMs) {
     Request {
       files = files.stream().map(List::copyOf).toList();
-      options = options == null ? Map.of() : Map.copyOf(options); // Earlier builds omit it.
+      // Earlier builds omit the options, or store any number of them.
+      options = options == null ? Map.of() : ImportRequestValidator.withinLimit(options);
     }
   }
 
@@ -103,6 +110,58 @@ record ImportJob(
         || phase == ImportPhase.COMMITTING
         || phase == ImportPhase.INDEX_BUILDING
         || phase == ImportPhase.COMPLETED;
+  }
+
+  /// Validates a commit or abort request.
+  ///
+  /// @return false if the request would have no effect
+  /// @throws DbException IMPORT_FAILED if the job's mode or phase does not allow the request
+  boolean validateEnd(boolean commit) {
+    boolean aborted = phase == ImportPhase.FAILED && reason.equals(ABORTED);
+    if (commit ? isCommitted() : aborted) {
+      return false;
+    }
+    if (!needsExplicitCommit()) {
+      throw ImportRequestValidator.rejection(
+          "job " + id() + " is auto-commit, manual commit/abort not allowed");
+    }
+    if (commit && phase != ImportPhase.UNCOMMITTED) {
+      throw ImportRequestValidator.rejection(
+          "job " + id() + " is in state " + phase.text() + ", expected Uncommitted");
+    }
+    if (isCommitted()) {
+      throw ImportRequestValidator.rejection(
+          "job "
+              + id()
+              + " is in terminal/committed state "
+              + phase.text()
+              + ", abort not allowed");
+    }
+    return phase != ImportPhase.FAILED;
+  }
+
+  /// Returns a copy without the parts whose size a client chooses: the files, the options other than
+  /// `auto_commit`, an exported snapshot and the middle of a long reason.
+  ImportJob summary() {
+    return new ImportJob(
+        new Request(
+            request.jobId(),
+            request.target(),
+            request.partitionId(),
+            /* files= */ List.of(),
+            needsExplicitCommit() ? Map.of(ImportRequestValidator.AUTO_COMMIT, "false") : Map.of(),
+            request.createdMs(),
+            request.deadlineMs()),
+        phase,
+        ts,
+        registered,
+        ErrorText.abbreviate(reason, MAX_SUMMARY_REASON_CHARS),
+        finishedMs,
+        source == null
+            ? null
+            : new SnapshotSource(source.collection(), source.snapshotId(), source.name(), /* exported= */ null),
+        replicated,
+        commit);
   }
 
   /// Returns the snapshot to restore, or null if it was dropped or the job imports files.

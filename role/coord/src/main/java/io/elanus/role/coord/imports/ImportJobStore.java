@@ -1,5 +1,10 @@
 package io.elanus.role.coord.imports;
 
+import java.util.Optional;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.FencedStore;
@@ -27,8 +32,20 @@ final class ImportJobStore {
   private static final String END_REQUESTS = "import/end/";
   private static final String COMMITS = "import/commit/";
 
-  /// A stored value and the job that it belongs to.
-  record JobEntry<T>(long jobId, T value) {}
+  /// Records are read in pages, because those of finished jobs need not fit in memory. A job's
+  /// record has at most 1 MiB.
+  private static final int JOBS_PER_PAGE = 16;
+
+  private static final int RESULTS_PER_PAGE = 128;
+
+  /// Receives stored records, one at a time.
+  interface Reader<T> {
+    /// Returns whether `value`, which belongs to the job `jobId`, stays on the heap.
+    boolean accept(long jobId, T value, int storedBytes);
+  }
+
+  /// A `job` and the results for its `files`.
+  record Records(ImportJob job, List<ImportedFile> files) {}
 
   /// The `copies` of the CommitImport message of a job.
   record Commit(List<AckedBroadcast.Copy> copies) {}
@@ -44,30 +61,77 @@ final class ImportJobStore {
     return store.isDeposed();
   }
 
-  CompletableFuture<List<JobEntry<ImportJob>>> readJobs() {
-    return read(JOBS, ImportJob.class);
+  MetadataBudget budget() {
+    return store.budget();
   }
 
-  CompletableFuture<List<JobEntry<ImportedFile>>> readFiles() {
-    return read(FILES, ImportedFile.class);
+  CompletableFuture<Void> readJobs(DataLoop loop, Reader<ImportJob> reader) {
+    return read(KeyRange.prefix(JOBS), ImportJob.class, loop, reader);
   }
 
-  CompletableFuture<List<JobEntry<InFlightFile>>> readInFlightFiles() {
-    return read(IN_FLIGHT, InFlightFile.class);
+  CompletableFuture<Void> readFiles(DataLoop loop, Reader<ImportedFile> reader) {
+    return read(KeyRange.prefix(FILES), ImportedFile.class, loop, reader);
   }
 
-  CompletableFuture<List<JobEntry<Message.EndImport>>> readEndRequests() {
-    return read(END_REQUESTS, Message.EndImport.class);
+  CompletableFuture<Void> readInFlightFiles(DataLoop loop, Reader<InFlightFile> reader) {
+    return read(KeyRange.prefix(IN_FLIGHT), InFlightFile.class, loop, reader);
   }
 
-  private <T> CompletableFuture<List<JobEntry<T>>> read(String prefix, Class<T> type) {
+  CompletableFuture<Void> readEndRequests(DataLoop loop, Reader<Message.EndImport> reader) {
+    return read(KeyRange.prefix(END_REQUESTS), Message.EndImport.class, loop, reader);
+  }
+
+  CompletableFuture<Void> readCommits(DataLoop loop, Reader<Commit> reader) {
+    return read(KeyRange.prefix(COMMITS), Commit.class, loop, reader);
+  }
+
+  /// Passes the records in `range` to `reader` on the loop.
+  private <T> CompletableFuture<Void> read(
+      KeyRange range, Class<T> type, DataLoop loop, Reader<T> reader) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    readPage(range, type, loop, reader, done);
+    return done;
+  }
+
+  private <T> void readPage(
+      KeyRange range, Class<T> type, DataLoop loop, Reader<T> reader, CompletableFuture<Void> done) {
+    store
+        .range(range, type == ImportJob.class ? JOBS_PER_PAGE : RESULTS_PER_PAGE)
+        .thenCompose(page ->
+            loop.submit(() -> {
+              for (KeyValue entry : page.entries()) {
+                T value = WireJson.read(entry.value(), type);
+                if (reader.accept(jobIdOf(entry.key()), value, entry.value().length)) {
+                  budget().add(entry.key(), entry.value());
+                }
+              }
+              // Neither nesting nor chaining the next read, which would keep every page reachable.
+              if (page.more()) {
+                KeyRange rest = range.after(page.entries().getLast().key());
+                loop.post(() -> readPage(rest, type, loop, reader, done));
+              } else {
+                done.complete(null);
+              }
+              return CompletableFuture.completedFuture(null);
+            }))
+        .exceptionally(done::completeExceptionally);
+  }
+
+  /// Reads the records of one job; empty if it has been deleted.
+  CompletableFuture<Optional<Records>> read(long jobId) {
+    // The job is read last, because it is deleted together with its files.
     return store
-        .prefix(prefix)
-        .thenApply(range ->
-            range.entries().stream()
-                .map(entry ->
-                    new JobEntry<>(jobIdOf(entry.key()), WireJson.read(entry.value(), type)))
-                .toList());
+        .range(KeyRange.prefix(key(FILES, jobId) + "/"), Integer.MAX_VALUE)
+        .thenCompose(files ->
+            store
+                .get(key(JOBS, jobId))
+                .thenApply(job -> job.map(found -> decode(found, files.entries()))));
+  }
+
+  private static Records decode(KeyValue job, List<KeyValue> files) {
+    return new Records(
+        WireJson.read(job.value(), ImportJob.class),
+        files.stream().map(file -> WireJson.read(file.value(), ImportedFile.class)).toList());
   }
 
   CompletableFuture<Void> putJob(ImportJob job) {
@@ -98,13 +162,23 @@ final class ImportJobStore {
 
   /// Deletes all records of a job.
   CompletableFuture<Void> delete(long jobId) {
-    return store.commit(
-        Txn.builder()
-            .delete(key(JOBS, jobId))
-            .delete(key(END_REQUESTS, jobId))
-            .delete(key(COMMITS, jobId))
-            .deletePrefix(key(FILES, jobId) + "/")
-            .deletePrefix(key(IN_FLIGHT, jobId) + "/"));
+    Txn.Builder txn = Txn.builder();
+    rangesOf(jobId).forEach(txn::delete);
+    return store.commit(txn);
+  }
+
+  /// Stops counting the records of a job that is no longer on the heap.
+  void unload(long jobId) {
+    rangesOf(jobId).forEach(budget()::remove);
+  }
+
+  private static List<KeyRange> rangesOf(long jobId) {
+    return List.of(
+        KeyRange.single(key(JOBS, jobId)),
+        KeyRange.single(key(END_REQUESTS, jobId)),
+        KeyRange.single(key(COMMITS, jobId)),
+        KeyRange.prefix(key(FILES, jobId) + "/"),
+        KeyRange.prefix(key(IN_FLIGHT, jobId) + "/"));
   }
 
   private static String key(String prefix, long jobId) {
@@ -118,10 +192,6 @@ final class ImportJobStore {
   /// Parses the job id from a key that starts with `import/<kind>/<job>`.
   private static long jobIdOf(String key) {
     return Long.parseLong(key.split("/", 4)[2]);
-  }
-
-  CompletableFuture<List<JobEntry<Commit>>> readCommits() {
-    return read(COMMITS, Commit.class);
   }
 
   static void addCommit(long jobId, Commit commit, BiConsumer<String, byte[]> txn) {

@@ -59,6 +59,10 @@ final class ImportProgress {
         .toList();
   }
 
+  List<ImportedFile> all() {
+    return List.copyOf(files.values());
+  }
+
   /// Returns the results of the files that have been written.
   List<ImportedFile> written() {
     return files.values().stream().filter(ImportedFile::written).toList();

@@ -1,5 +1,7 @@
 package io.elanus.role.coord.imports;
 
+import java.util.stream.Collectors;
+import java.util.Set;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.common.ingest.CsvOptions;
@@ -21,6 +23,18 @@ public final class ImportRequestValidator {
 
   static final String AUTO_COMMIT = "auto_commit";
 
+  /// The options that have an effect. Others are accepted, as in Milvus.
+  private static final Set<String> EFFECTIVE_OPTIONS = Set.of(AUTO_COMMIT, "timeout", "sep", "nullkey");
+
+  private static final int MAX_OPTIONS = 64;
+  private static final int MAX_OPTIONS_CHARS = 8192;
+
+  /// The limit of S3 on the length of a key.
+  private static final int MAX_PATH_CHARS = 1024;
+
+  /// Allows one NumPy file for each field of a wide schema.
+  private static final int MAX_PATHS_PER_FILE = 1024;
+
   private ImportRequestValidator() {}
 
   static DbException rejection(String reason) {
@@ -30,7 +44,8 @@ public final class ImportRequestValidator {
   /// Validates a request.
   ///
   /// @param files the paths of each input: one row-based file, or one NumPy file per column
-  /// @throws DbException PARAMETER_INVALID for an empty request or an invalid `auto_commit`;
+  /// @throws DbException PARAMETER_INVALID for an empty request, an invalid `auto_commit`, or
+  ///   paths or options beyond their limits;
   ///   IMPORT_FAILED for too many files or an unsupported file type or option
   public static void validate(List<List<String>> files, Map<String, String> options, int maxFiles) {
     if (files.isEmpty() || files.stream().anyMatch(List::isEmpty)) {
@@ -43,6 +58,7 @@ public final class ImportRequestValidator {
               + ", but got "
               + files.size());
     }
+    checkSize(files, options);
     for (String kind : List.of("backup", "l0_import")) {
       if ("true".equalsIgnoreCase(options.get(kind))) {
         throw rejection("imports with option " + kind + " are not supported yet");
@@ -56,6 +72,42 @@ public final class ImportRequestValidator {
       throw DbException.invalid("options.auto_commit must be one of \"true\" or \"false\"");
     }
     timeout(options);
+  }
+
+  private static void checkSize(List<List<String>> files, Map<String, String> options) {
+    if (!isWithinLimit(options)) {
+      throw DbException.invalid(
+          "an import has at most %d options with %d characters in total"
+              .formatted(MAX_OPTIONS, MAX_OPTIONS_CHARS));
+    }
+    for (List<String> paths : files) {
+      if (paths.size() > MAX_PATHS_PER_FILE) {
+        throw DbException.outOfRange("paths in a group of files", paths.size(), 1, MAX_PATHS_PER_FILE);
+      }
+      for (String path : paths) {
+        if (path.length() > MAX_PATH_CHARS) {
+          throw DbException.outOfRange("length of an import path", path.length(), 1, MAX_PATH_CHARS);
+        }
+      }
+    }
+  }
+
+  private static boolean isWithinLimit(Map<String, String> options) {
+    return options.size() <= MAX_OPTIONS
+        && options.entrySet().stream()
+                .mapToLong(option -> (long) option.getKey().length() + option.getValue().length())
+                .sum()
+            <= MAX_OPTIONS_CHARS;
+  }
+
+  /// Returns an immutable copy of stored options. If they exceed the limit of a request, only those
+  /// that have an effect are kept.
+  static Map<String, String> withinLimit(Map<String, String> options) {
+    return isWithinLimit(options)
+        ? Map.copyOf(options)
+        : EFFECTIVE_OPTIONS.stream()
+            .filter(options::containsKey)
+            .collect(Collectors.toUnmodifiableMap(key -> key, options::get));
   }
 
   /// Parses the `timeout` option, a Go duration such as `300s` or `1h30m`. Returns zero if absent.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.HybridTs;
@@ -43,9 +44,6 @@ final class ImportRun {
   private static final Duration SERVED_POLL_INTERVAL = Duration.ofMillis(100);
   private static final Duration STORE_RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(1);
-
-  /// The failure reason of an aborted job. It is stored and compared, so it must not change.
-  private static final String ABORTED = "aborted by user";
 
   /// Keeps a transaction below etcd's limit of 128 operations.
   static final int MAX_SEGMENTS_PER_TXN = 100;
@@ -105,7 +103,7 @@ final class ImportRun {
   }
 
   private static String reasonOf(Message.EndImport abort) {
-    return Objects.requireNonNullElse(abort.reason(), ABORTED);
+    return Objects.requireNonNullElse(abort.reason(), ImportJob.ABORTED);
   }
 
   /// Recovers a commit through the WAL that may not have been applied.
@@ -280,6 +278,10 @@ final class ImportRun {
     if (hasExplicitPartition && collection.partition(job.request().partitionId()) == null) {
       return "the partition was dropped";
     }
+    MetadataBudget budget = deps.store().budget();
+    if (job.phase() == ImportPhase.IMPORTING && budget.isExceeded(MetadataBudget.Share.IMPORTS)) {
+      return budget.exceeded(MetadataBudget.Share.IMPORTS).getMessage();
+    }
     String failure = files.failure();
     long deadlineMs = job.request().deadlineMs();
     if (deadlineMs > 0 && failure == null) {
@@ -307,34 +309,6 @@ final class ImportRun {
   }
 
   // Manual commit and abort.
-
-  /// Validates a commit or abort request.
-  ///
-  /// @return false if the request would have no effect
-  /// @throws DbException IMPORT_FAILED if the job's mode or phase does not allow the request
-  boolean validateEnd(boolean commit) {
-    boolean aborted = job.phase() == ImportPhase.FAILED && job.reason().equals(ABORTED);
-    if (commit ? job.isCommitted() : aborted) {
-      return false;
-    }
-    if (!job.needsExplicitCommit()) {
-      throw ImportRequestValidator.rejection(
-          "job " + job.id() + " is auto-commit, manual commit/abort not allowed");
-    }
-    if (commit && job.phase() != ImportPhase.UNCOMMITTED) {
-      throw ImportRequestValidator.rejection(
-          "job " + job.id() + " is in state " + job.phase().text() + ", expected Uncommitted");
-    }
-    if (job.isCommitted()) {
-      throw ImportRequestValidator.rejection(
-          "job "
-              + job.id()
-              + " is in terminal/committed state "
-              + job.phase().text()
-              + ", abort not allowed");
-    }
-    return job.phase() != ImportPhase.FAILED;
-  }
 
   /// Commits or aborts the job, unless its phase does not allow that. The future completes once the
   /// new phase is durable.
@@ -377,8 +351,8 @@ final class ImportRun {
                 }));
   }
 
-  List<ImportedFile> writtenFiles() {
-    return progress.written();
+  List<ImportedFile> files() {
+    return progress.all();
   }
 
   /// Gives the job a new timestamp, so that earlier deletes do not apply to its rows.
@@ -533,12 +507,7 @@ final class ImportRun {
             .allMatch(record -> deps.queryCoord().isServed(segment.location(), record.id()));
   }
 
-  ImportStatus status() {
-    CollectionMeta collection = deps.catalog().collection(collection());
-    ImportStatus.Target target =
-        collection == null
-            ? job.request().target()
-            : new ImportStatus.Target(collection.id(), collection.name());
+  ImportStatus status(ImportStatus.Target target) {
     return progress.status(job, target, this::isReady);
   }
 }

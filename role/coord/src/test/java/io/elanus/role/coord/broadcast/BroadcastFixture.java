@@ -52,6 +52,8 @@ final class BroadcastFixture {
   final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   CoordConfig.Broadcasts config = CoordConfig.DEFAULT.broadcasts();
 
+  long maxMetadataBytes = Long.MAX_VALUE;
+
   BroadcastFixture() {
     this(newStore());
   }
@@ -73,7 +75,7 @@ final class BroadcastFixture {
     /// The names of the messages whose callbacks this instance has completed, in order.
     final List<String> applied = new ArrayList<>();
 
-    final FencedStore store = new FencedStore(meta);
+    final FencedStore store = new FencedStore(meta, maxMetadataBytes);
     final Broadcaster broadcaster;
     CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
     ClusterRole role = ClusterRole.PRIMARY;

@@ -617,6 +617,26 @@ class BroadcasterTest {
   }
 
   @Test
+  void evictsKeysOfTheUserWhoseTombstonesTakeTheMost() {
+    fixture.maxMetadataBytes = 25_000;
+    BroadcastFixture.Instance instance = start();
+    BroadcastMessage plain = message("1");
+
+    for (int i = 0; i < 30; i++) {
+      Map<String, String> properties =
+          Map.of(MessageHeader.IDEMPOTENCY_KEY, "1:0:k" + i, MessageHeader.IDEMPOTENCY_USER, i == 0 ? "ann" : "bob");
+      instance.threads.await(instance.send("a", plain.withProperties(properties)));
+    }
+    instance.threads.pump();
+
+    assertThat(fixture.tasks())
+        .map(task -> String.valueOf(((BroadcastTaskCodec.Tombstone) task).key()))
+        .hasSizeBetween(5, 15)
+        .anyMatch(key -> key.endsWith("@ann/1:0:k0"))
+        .anyMatch(key -> key.endsWith("@bob/1:0:k29"));
+  }
+
+  @Test
   void restartResetsTombstoneAge() {
     fixture.config =
         new CoordConfig.Broadcasts(

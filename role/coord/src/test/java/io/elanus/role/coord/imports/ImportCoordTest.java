@@ -80,7 +80,7 @@ class ImportCoordTest {
 
   private ImportStatus status() {
     return fixture
-        .await(fixture.importCoord.list(new FindImports(JOB, /* collectionId= */ null)))
+        .await(fixture.importCoord.list(CallContext.background("test"), new FindImports(JOB, /* collectionId= */ null)))
         .imports()
         .getFirst();
   }
@@ -548,15 +548,41 @@ class ImportCoordTest {
     fixture.threads.advance(Duration.ofMinutes(2));
     assertThat(
             fixture
-                .await(fixture.importCoord.list(new FindImports(/* jobId= */ 0, COLLECTION_ID)))
+                .await(fixture.importCoord.list(CallContext.background("test"), new FindImports(/* jobId= */ 0, COLLECTION_ID)))
                 .imports())
         .isEmpty();
     fixture.restart();
     assertThat(
             fixture
-                .await(fixture.importCoord.list(new FindImports(/* jobId= */ 0, COLLECTION_ID)))
+                .await(fixture.importCoord.list(CallContext.background("test"), new FindImports(/* jobId= */ 0, COLLECTION_ID)))
                 .imports())
         .isEmpty();
+  }
+
+  @Test
+  void listsTotalsOfFinishedJobAndDescribesItsFiles() {
+    start("import/a.json", "import/b.json");
+
+    for (int restarts = 0; restarts < 2; restarts++) {
+      FindImports all = new FindImports(/* jobId= */ 0, COLLECTION_ID);
+      ImportStatus listed = fixture.await(fixture.importCoord.list(CallContext.background("test"), all)).imports().getFirst();
+      assertThat(listed.importedRows()).isEqualTo(200);
+      assertThat(listed.progress()).isEqualTo(100);
+      assertThat(status().files()).extracting(ImportStatus.File::importedRows).containsExactly(100L, 100L);
+      fixture.restart();
+    }
+  }
+
+  @Test
+  void failsJobWhoseResultsOutgrowTheirShare() {
+    fixture.restartWithLimit(100_000);
+    fixture.dataNode.autoComplete = true;
+
+    start(IntStream.range(0, 20).mapToObj(i -> "import/" + i + ".json").toArray(String[]::new));
+
+    assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
+    assertThat(status().reason()).contains("the unfinished import jobs would exceed");
+    assertThat(liveRows()).isZero();
   }
 
   @Test

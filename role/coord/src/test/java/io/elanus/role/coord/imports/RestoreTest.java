@@ -9,6 +9,7 @@ import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.wire.service.CallContext;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -115,12 +116,12 @@ class RestoreTest {
     assertThat(
             fixture
                 .await(
-                    fixture.importCoord.list(
+                    fixture.importCoord.list(CallContext.background("test"), 
                         new FindImports(/* jobId= */ 0, /* collectionId= */ null)))
                 .imports())
         .isEmpty();
     assertThatThrownBy(() ->
-            fixture.await(fixture.importCoord.list(new FindImports(JOB, /* collectionId= */ null))))
+            fixture.await(fixture.importCoord.list(CallContext.background("test"), new FindImports(JOB, /* collectionId= */ null))))
         .isInstanceOf(DbException.class)
         .extracting("code")
         .isEqualTo(ErrorCode.IMPORT_SYSTEM_FAILED);

@@ -87,6 +87,7 @@ public final class DdlTask {
       case DdlRequest.AlterField alter -> checkAlterField(context, alter);
       case DdlRequest.Functions change -> functionValidator.prepare(context, change);
       case DdlRequest.CreateCollection create -> prepareCreateCollection(context, create);
+      case DdlRequest.RestoreExternalSnapshot restore -> checkRestore(context, restore);
       case DdlRequest.Access change -> rbacValidator.prepare(context, change);
       default -> {
         DdlValidator.check(request);
@@ -114,6 +115,23 @@ public final class DdlTask {
                 prepared.shards(),
                 prepared.partitions(),
                 prepared.options()));
+  }
+
+  /// Validates the collection in an exported snapshot like a new one. Its models are not probed, so
+  /// that a backup can be restored before they are available.
+  private CompletableFuture<DdlRequest> checkRestore(
+      CallContext context, DdlRequest.RestoreExternalSnapshot restore) {
+    DdlValidator.check(restore);
+    return deps.services()
+        .catalog()
+        .exportedCollection(context, new CatalogService.SnapshotExported(restore.uri()))
+        .thenApply(stored -> {
+          DdlRequest.CreateCollection create = RestoredDefinition.of(restore, stored.meta());
+          UnsupportedOptionValidator.check(create);
+          schemaValidator.checkCollection(
+              create.schema(), create.shards(), create.partitions(), create.options().properties());
+          return restore;
+        });
   }
 
   /// The defaults are one shard and, with a partition key, 16 partitions.

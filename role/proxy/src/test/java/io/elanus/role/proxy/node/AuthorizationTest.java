@@ -116,6 +116,11 @@ final class AuthorizationTest {
     }
 
     @Override
+    public CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export) {
+      return CompletableFuture.completedFuture(new CollectionView(GRANTED, List.of()));
+    }
+
+    @Override
     public CompletableFuture<DdlResponse> ddl(CallContext context, DdlRequest request) {
       Long bound = context.caller().boundId(DB, "alias");
       if (bound != null && bound != Objects.requireNonNull(names.get("alias")).id().value()) {

@@ -577,6 +577,11 @@ public final class FakeCluster {
     }
 
     @Override
+    public CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export) {
+      return unexpectedCall();
+    }
+
+    @Override
     public CompletableFuture<RestoreList> restores(CallContext context, FindImports request) {
       return unexpectedCall();
     }

@@ -1,0 +1,202 @@
+package io.elanus.role.coord.ddl;
+
+import static io.elanus.role.coord.fixture.CoordinatorFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.alias;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.drop;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.dropPartition;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.partition;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.schema;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.role.coord.fixture.CoordinatorFixture;
+import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.service.CatalogService.FindImports;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Tests the limit on stored metadata. There is no DataNode, so an import job stays unfinished until
+/// it is aborted or times out.
+class MetadataLimitTest {
+  private static final int LIMIT_BYTES = 200_000;
+  private static final String PADDING = "x".repeat(200);
+  private static final String PATH = "import/" + PADDING + ".json";
+
+  private final CoordinatorFixture fixture = new CoordinatorFixture();
+
+  private Instance start(long limitBytes) {
+    Coordinator.Options defaults = Coordinator.Options.DEFAULT;
+    fixture.options =
+        new Coordinator.Options(
+            defaults.segments(), defaults.loads(), defaults.imports(), defaults.replication(), limitBytes);
+    return fixture.start();
+  }
+
+  /// Sends requests until one exceeds the limit, and returns the number of those that were admitted.
+  private static int fill(Instance instance, IntFunction<DdlRequest> requests) {
+    for (int i = 0; i < 500; i++) {
+      Throwable failure = instance.threads.await(instance.send(requests.apply(i)).handle((_, e) -> e));
+      if (failure != null) {
+        assertThat(WireStatus.classify(Futures.unwrap(failure)).code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+        return i;
+      }
+    }
+    throw new AssertionError("every request was admitted");
+  }
+
+  static Stream<IntFunction<DdlRequest>> growingRequests() {
+    return Stream.of(
+        i -> newCollection("c" + i),
+        i -> alias("a", PADDING + i),
+        i -> partition("a", PADDING + i),
+        i -> new DdlRequest.AlterDatabase(DB, Map.of("k" + i, PADDING), List.of()),
+        i -> new DdlRequest.CreateRole("r" + i, PADDING),
+        i -> new DdlRequest.CreatePrivilegeGroup(PADDING + i),
+        i -> new DdlRequest.CreateResourceGroup(PADDING + i, new ResourceGroupMeta.Config(0, 0, List.of(), List.of(), Map.of())),
+        _ -> importInto("a", Map.of()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("growingRequests")
+  void limitsEveryKindOfRecordAcrossRestarts(IntFunction<DdlRequest> requests) {
+    Instance instance = start(LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+
+    int admitted = fill(instance, requests);
+
+    assertThat(admitted).isGreaterThan(3);
+    assertThat(fill(start(LIMIT_BYTES), i -> requests.apply(admitted + i))).isZero();
+  }
+
+  @Test
+  void countsSchemaOncePerShard() {
+    int single = fill(start(LIMIT_BYTES), i -> newCollection("c" + i));
+    Instance instance = start(LIMIT_BYTES);
+    IntStream.range(0, single).forEach(i -> instance.ddl(drop("c" + i)));
+
+    assertThat(fill(instance, i -> newCollection(schema("c" + i), /* shards= */ 8))).isBetween(1, single / 3);
+  }
+
+  @Test
+  void storeOverItsLimitOpensAndShrinks() {
+    Instance before = start(Long.MAX_VALUE);
+    before.ddl(newCollection("a"));
+    before.ddl(partition("a", "p"));
+    before.ddl(index("a", "vec", "i"));
+    before.ddl(alias("a", "b"));
+    before.ddl(new DdlRequest.AlterCollection(DB, "a", Map.of("k", PADDING), List.of()));
+    long job = before.ddl(importInto("a", Map.of("auto_commit", "false"))).jobId();
+
+    Instance full = start(/* limitBytes= */ 100);
+
+    assertThat(fill(full, _ -> newCollection("c"))).isZero();
+    full.ddl(new DdlRequest.EndImport(job, /* commit= */ false));
+    full.ddl(new DdlRequest.AlterCollection(DB, "a", Map.of(), List.of("k")));
+    full.ddl(new DdlRequest.DropAlias(DB, "b"));
+    full.ddl(dropPartition("a", "p"));
+    full.ddl(drop("a"));
+    assertThat(full.find(DB, "a")).isNull();
+  }
+
+  private static DdlRequest importInto(String collection, Map<String, String> options) {
+    return new DdlRequest.Import(DB, collection, "", Collections.nCopies(2, List.of(PATH)), options);
+  }
+
+  private static List<ImportStatus> jobs(Instance instance, long id) {
+    FindImports request = new FindImports(id, /* collectionId= */ null);
+    return instance.threads.await(instance.coordinator.catalog().imports(CONTEXT, request)).imports();
+  }
+
+  private static long failedJob(Instance instance, String collection) {
+    long id = instance.ddl(importInto(collection, Map.of("timeout", "1ms"))).jobId();
+    instance.threads.advance(Duration.ofMillis(10));
+    return id;
+  }
+
+  @Test
+  void unfinishedImportsBlockNoDdlAndFreeTheirShareWhenTheyEnd() {
+    Instance instance = start(LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+    int admitted = fill(instance, _ -> importInto("a", Map.of("timeout", "5s")));
+
+    instance.ddl(newCollection("b"));
+    instance.threads.advance(Duration.ofSeconds(6));
+
+    assertThat(fill(instance, _ -> importInto("b", Map.of("timeout", "5s")))).isEqualTo(admitted);
+  }
+
+  @Test
+  void evictsFinishedJobsOfTheCollectionThatHasTheMost() {
+    Instance instance = start(LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+    instance.ddl(newCollection("b"));
+    long quiet = failedJob(instance, "a");
+    List<Long> noisy = IntStream.range(0, 40).mapToObj(_ -> failedJob(instance, "b")).toList();
+
+    Instance next = start(LIMIT_BYTES);
+
+    List<Long> retained = jobs(next, /* id= */ 0).stream().map(ImportStatus::jobId).toList();
+    assertThat(retained).contains(quiet, noisy.getLast()).doesNotContain(noisy.getFirst());
+    assertThat(fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries()).hasSameSizeAs(retained);
+    ImportStatus described = jobs(next, quiet).getFirst();
+    assertThat(described.phase()).isEqualTo(ImportPhase.FAILED);
+    assertThat(described.files()).extracting(ImportStatus.File::path).allMatch(path -> path.contains(PATH)).hasSize(2);
+  }
+
+  @Test
+  void boundsWhatAnImportRequestStores() {
+    Instance instance = start(Long.MAX_VALUE);
+    instance.ddl(newCollection("a"));
+    Map<String, String> many =
+        IntStream.range(0, 65).boxed().collect(Collectors.toMap(String::valueOf, _ -> "a"));
+
+    assertThat(
+            Stream.of(
+                    importInto("a", many),
+                    importInto("a", Map.of("k", PADDING.repeat(50))),
+                    new DdlRequest.Import(DB, "a", "", List.of(List.of(PATH.repeat(5))), Map.of()),
+                    new DdlRequest.Import(DB, "a", "", List.of(Collections.nCopies(1025, "a.npy")), Map.of()))
+                .map(request -> instance.expectFailure(request).code()))
+        .containsOnly(ErrorCode.PARAMETER_INVALID);
+  }
+
+  @Test
+  void jobStoredWithUnboundedOptionsKeepsTheEffectiveOnes() {
+    Instance before = start(LIMIT_BYTES);
+    before.ddl(newCollection("a"));
+    long job = before.ddl(importInto("a", Map.of("auto_commit", "false"))).jobId();
+    before.threads.pump();
+    var stored = fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries().getFirst();
+    String unknown = IntStream.range(0, 5000).mapToObj("\"%d\":\"a\","::formatted).collect(Collectors.joining());
+    String json = new String(stored.value(), StandardCharsets.UTF_8).replace("\"options\":{", "\"options\":{" + unknown);
+    fixture.backingStore.txn(Txn.put(stored.key(), json.getBytes(StandardCharsets.UTF_8))).join();
+
+    Instance next = start(LIMIT_BYTES);
+    next.ddl(new DdlRequest.EndImport(job, /* commit= */ false));
+
+    assertThat(jobs(next, job).getFirst().reason()).isEqualTo("aborted by user");
+    assertThat(fixture.backingStore.get(stored.key()).join().orElseThrow().value()).hasSizeLessThan(2000);
+  }
+}
