@@ -18,7 +18,8 @@ class LogLayoutTest {
     Exception thrown = new IllegalStateException(input, new NumberFormatException(input));
     thrown.addSuppressed(new IllegalArgumentException(input));
     LoggingEvent event =
-        new LoggingEvent("", context.getLogger("test"), Level.WARN, "got {}", thrown, new Object[] {input});
+        new LoggingEvent(
+            "", context.getLogger("test"), Level.WARN, "got {}", thrown, new Object[] {input});
     event.addKeyValuePair(new KeyValuePair("name", input));
     return layout.doLayout(event);
   }
@@ -28,9 +29,11 @@ class LogLayoutTest {
     String text = format("a\r\nFORGED\033[0m\" b");
 
     assertThat(text.lines().findFirst().orElseThrow())
-        .endsWith("WARN  test got a\\r\\nFORGED\\u001b[0m\" b name=\"a\\r\\nFORGED\\u001b[0m\\\" b\"");
+        .endsWith(
+            "WARN  test got a\\r\\nFORGED\\u001b[0m\" b name=\"a\\r\\nFORGED\\u001b[0m\\\" b\"");
     assertThat(text.lines().skip(1).map(String::strip))
-        .allMatch(line -> line.matches("(at|\\.\\.\\.|Caused by:|Suppressed:|java\\.lang\\.\\w+:) .*"));
+        .allMatch(
+            line -> line.matches("(at|\\.\\.\\.|Caused by:|Suppressed:|java\\.lang\\.\\w+:) .*"));
     assertThat(text).contains("Caused by: java.lang.NumberFormatException: a\\r", "Suppressed: ");
   }
 

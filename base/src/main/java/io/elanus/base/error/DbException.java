@@ -73,7 +73,8 @@ public final class DbException extends RuntimeException {
     String head = message.isEmpty() ? "" : ErrorText.abbreviate(message) + ": ";
     return withExactMessage(
         ErrorCode.PARAMETER_INVALID,
-        "%sinvalid parameter[expected=%s][actual=%s]".formatted(head, ErrorText.abbreviate(expected), ErrorText.abbreviate(actual)));
+        "%sinvalid parameter[expected=%s][actual=%s]"
+            .formatted(head, ErrorText.abbreviate(expected), ErrorText.abbreviate(actual)));
   }
 
   /// Creates a `PARAMETER_INVALID` error for a value outside the inclusive range `[from, to]`.
@@ -91,7 +92,8 @@ public final class DbException extends RuntimeException {
 
   /// Returns a copy whose message is prefixed with `context` and a colon.
   public DbException inContext(String context) {
-    return new DbException(code, ErrorText.abbreviate(context) + ": " + getMessage(), type, retriable, this);
+    return new DbException(
+        code, ErrorText.abbreviate(context) + ": " + getMessage(), type, retriable, this);
   }
 
   /// Returns a copy with this cause.

@@ -124,7 +124,9 @@ final class OtelTracer implements Tracer {
 
     @Override
     public Span failed(Throwable cause) {
-      span.setStatus(StatusCode.ERROR, ErrorText.abbreviate(String.valueOf(cause.getMessage()), MAX_VALUE_CHARS));
+      span.setStatus(
+          StatusCode.ERROR,
+          ErrorText.abbreviate(String.valueOf(cause.getMessage()), MAX_VALUE_CHARS));
       return this;
     }
 

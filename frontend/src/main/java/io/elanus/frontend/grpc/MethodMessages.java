@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorText;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -19,12 +20,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class MethodMessages {
+  /// Clients accept 8 KB of trailers, in which a character takes up to nine bytes.
+  private static final int MAX_DESCRIPTION_CHARS = 800;
+
   private MethodMessages() {}
 
   /// Estimates the heap, in bytes, that parsing `request` allocates in addition to the array
   /// itself.
   ///
   /// @throws io.grpc.StatusRuntimeException INTERNAL, like [#parse], if it is malformed
+  /// @throws DbException PARAMETER_INVALID if its names or options exceed their limits
   public static long estimateHeapBytes(MethodDescriptor<?, ?> method, byte[] request) {
     try {
       return RequestHeapEstimator.estimate(request, schemaOf(method).getInputType());
@@ -72,6 +77,14 @@ public final class MethodMessages {
       }
     }
     return null;
+  }
+
+  /// Abbreviates the description of a status, which may quote client input, to fit in the trailers.
+  public static Status abbreviate(Status status) {
+    String description = status.getDescription();
+    return description == null
+        ? status
+        : status.withDescription(ErrorText.abbreviate(description, MAX_DESCRIPTION_CHARS));
   }
 
   private static Descriptors.MethodDescriptor schemaOf(MethodDescriptor<?, ?> method) {

@@ -84,6 +84,7 @@ final class RequestHeapEstimator {
           field(DummyRequest.getDescriptor(), "request_type"));
 
   private final byte[] request;
+  private final RequestStrings strings = new RequestStrings();
 
   /// Whether `BulkMarshaller` leaves the float vectors in the request instead of parsing them.
   private boolean extractsFloats;
@@ -237,6 +238,7 @@ final class RequestHeapEstimator {
     // The content is copied once more, into a column or a query.
     bytes += length;
     if (field.getJavaType() == FieldDescriptor.JavaType.STRING) {
+      strings.add(field, length);
       addWideCharacters(start, length);
     }
     if (JSON_STRINGS.contains(field)) {

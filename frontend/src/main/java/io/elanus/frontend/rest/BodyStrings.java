@@ -21,6 +21,21 @@ final class BodyStrings {
     new BodyStrings().addRequest(body);
   }
 
+  /// Returns the length in bytes of the longest string in a JSON text, without parsing it.
+  static int longest(byte[] json) {
+    int longest = 0;
+    int start = -1;
+    int offset = 0;
+    while (offset < json.length) {
+      if (json[offset] == '"') {
+        longest = start < 0 ? longest : Math.max(longest, offset - start);
+        start = start < 0 ? offset + 1 : -1;
+      }
+      offset += json[offset] == '\\' ? 2 : 1;
+    }
+    return start < 0 ? longest : Math.max(longest, json.length - start);
+  }
+
   /// Counts the body, or one of the searches of a hybrid search.
   private void addRequest(JsonNode request) {
     request.forEachEntry((member, value) -> {

@@ -58,6 +58,9 @@ public final class RestHandler implements HttpHandler {
       """;
   private static final int INLINE_BYTES = 64 * 1024;
 
+  /// Per character of a string: the parser's segments and a builder, with two bytes in each.
+  private static final long STRING_DECODING_BYTES = 4;
+
   private static final Map<String, String> FIXED_HEADERS =
       Map.of("X-Content-Type-Options", "nosniff");
 
@@ -182,9 +185,11 @@ public final class RestHandler implements HttpHandler {
   }
 
   /// Estimates the heap for a body's JSON tree, plus twice the body's length for the parser's
-  /// buffers and the resulting columns.
+  /// buffers and the resulting columns. The parser needs more while it decodes a long string.
   private static long parsedBytes(byte[] body) {
-    return JsonHeapEstimator.estimateBytes(body, 0, body.length) + 2L * body.length;
+    return JsonHeapEstimator.estimateBytes(body, 0, body.length)
+        + 2L * body.length
+        + (body.length <= INLINE_BYTES ? 0 : STRING_DECODING_BYTES * BodyStrings.longest(body));
   }
 
   /// Returns the response for a request that admission control rejected.

@@ -296,7 +296,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
       return;
     }
     try {
-      super.close(status, trailers);
+      super.close(MethodMessages.abbreviate(status), trailers);
     } finally {
       scope.execute(() -> {
         if (streamClosed) {

@@ -153,7 +153,7 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   @Override
   public synchronized void close(Status status, Metadata trailers) {
     if (closed.compareAndSet(false, true)) {
-      super.close(status, trailers);
+      super.close(MethodMessages.abbreviate(status), trailers);
     }
   }
 

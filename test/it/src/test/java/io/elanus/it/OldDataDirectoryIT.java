@@ -97,9 +97,27 @@ class OldDataDirectoryIT {
           "{'targetCollectionName':'from_export','snapshotMetadataURI':'exported/snapshot.json'}";
       var job = rest.postOk("jobs/snapshot/restore_external", export).getAsJsonObject();
       assertRestored(rest, job.get("jobId").getAsLong(), "from_export");
+      assertInvalidManifestsAreRejected(rest, data);
     }
     try (Elanus db = start(data, /* authorization= */ true)) {
       replayReads(fixture, db);
+    }
+  }
+
+  private static void assertInvalidManifestsAreRejected(RestClient rest, Path data)
+      throws IOException {
+    Path manifest = data.resolve("objects/exported/snapshot.json");
+    String genuine = Files.readString(manifest);
+    for (List<String> change :
+        List.of(
+            List.of("\"primaryKey\":true", "\"primaryKey\":false", "primary key is not specified"),
+            List.of("\"dim\":\"\\d+\"", "\"dim\":\"1000000\"", "invalid dimension"),
+            List.of("\"id\":101,", "\"id\":100,", "field ids must be distinct"),
+            List.of("\"vchannels\":\\[[^]]*]", "\"vchannels\":[]", "must have a shard"))) {
+      Files.writeString(manifest, genuine.replaceAll(change.get(0), change.get(1)));
+      String request = "{'targetCollectionName':'invalid','snapshotMetadataURI':'exported'}";
+      assertThat(rest.post("jobs/snapshot/restore_external", request).toString())
+          .contains(change.get(2));
     }
   }
 

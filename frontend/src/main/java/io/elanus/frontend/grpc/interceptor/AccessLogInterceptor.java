@@ -1,8 +1,8 @@
 package io.elanus.frontend.grpc.interceptor;
 
-import io.elanus.base.error.ErrorText;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogEntry;

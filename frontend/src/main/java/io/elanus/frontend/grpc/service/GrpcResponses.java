@@ -1,7 +1,7 @@
 package io.elanus.frontend.grpc.service;
 
-import io.elanus.base.error.ErrorText;
 import com.google.protobuf.MessageLite;
+import io.elanus.base.error.ErrorText;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallerInterceptor;

@@ -171,13 +171,7 @@ public final class Coordinator implements AutoCloseable {
     rootCoord.register(callbacks, broadcaster.executor(), importCoord);
     callbacks.checkComplete();
     this.catalogService =
-        rootCoord.createService(
-            broadcaster,
-            tso,
-            dataCoord,
-            queryCoord,
-            importCoord,
-            replicator);
+        rootCoord.createService(broadcaster, tso, dataCoord, queryCoord, importCoord, replicator);
     connectListeners();
   }
 

@@ -83,7 +83,8 @@ public interface CatalogService {
 
   /// Reads the definition of the collection in an exported snapshot. Fails with
   /// `SNAPSHOT_NOT_FOUND` if there is no such export.
-  CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export);
+  CompletableFuture<CollectionView> exportedCollection(
+      CallContext context, SnapshotExported export);
 
   /// Returns the status of snapshot restore jobs, which run as import jobs and are selected like
   /// them. Fails with `IMPORT_SYSTEM_FAILED` if the requested job is unknown or has expired.

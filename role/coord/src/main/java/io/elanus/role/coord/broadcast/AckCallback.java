@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 @FunctionalInterface
 public interface AckCallback<M extends Message.Broadcast> {
   /// Computes the effect of `message` on the current catalog without changing any state. If this
-  /// method throws, it is retried with backoff. It is also called before a local broadcast, to
-  /// find out how much the change adds to the metadata store.
+  /// method throws, it is retried with backoff. It is also called before a local broadcast, to find
+  /// out how much the change adds to the metadata store.
   ///
   /// @param acked the WAL positions and time ticks of the message's copies
   Effect apply(M message, AckedBroadcast acked);

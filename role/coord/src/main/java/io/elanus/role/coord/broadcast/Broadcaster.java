@@ -1,7 +1,5 @@
 package io.elanus.role.coord.broadcast;
 
-import io.elanus.engine.storage.meta.Txn;
-import io.elanus.base.time.HybridTs;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
@@ -12,6 +10,8 @@ import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;

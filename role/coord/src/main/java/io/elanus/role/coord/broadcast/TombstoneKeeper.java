@@ -1,19 +1,19 @@
 package io.elanus.role.coord.broadcast;
 
-import java.util.Objects;
-import java.util.Collections;
-import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.LoopTimeouts;
+import io.elanus.role.coord.context.MetadataBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /// Evicts *tombstones*, the records of finished broadcasts, by age and by count (rule B-15). Above
 /// the count limit, the oldest tombstones without an idempotency key are evicted first. Keyed
-/// tombstones are counted per user, so one user cannot evict another's keys. Beyond their
-/// share of the [MetadataBudget], the user whose tombstones take the most loses the oldest. Recovery
-/// resets a tombstone's age (rule B-25).
+/// tombstones are counted per user, so one user cannot evict another's keys. Beyond their share of
+/// the [MetadataBudget], the user whose tombstones take the most loses the oldest. Recovery resets
+/// a tombstone's age (rule B-25).
 ///
 /// Tombstones of replicated broadcasts are evicted by age only. A restarted consumer acknowledges
 /// old copies again, and without the tombstone these would look like a new broadcast.

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.compaction;
 
-import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
@@ -8,6 +7,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentCatalog;
 import io.elanus.role.coord.segment.SegmentChange;
@@ -250,11 +250,12 @@ public final class CompactionJobs {
     submit(planned, plans);
   }
 
-  /// Deletes the oldest finished jobs while there are more than [#MAX_FINISHED] jobs or they
-  /// exceed their share of the [MetadataBudget].
+  /// Deletes the oldest finished jobs while there are more than [#MAX_FINISHED] jobs or they exceed
+  /// their share of the [MetadataBudget].
   private void prune() {
     for (CompactionJob job : List.copyOf(jobs.values())) {
-      if (jobs.size() <= MAX_FINISHED && !store.budget().isExceeded(MetadataBudget.Share.COMPACTIONS)) {
+      if (jobs.size() <= MAX_FINISHED
+          && !store.budget().isExceeded(MetadataBudget.Share.COMPACTIONS)) {
         return;
       }
       if (job.count(CompactionJob.State.EXECUTING) == 0) {

@@ -184,9 +184,11 @@ public final class FencedStore {
   /// Loads all entries whose key starts with `prefix`, in key order, and adds them to the
   /// [#budget].
   public CompletableFuture<RangeResult> prefix(String prefix) {
-    return store.range(KeyRange.prefix(prefix)).thenApply(loaded -> {
-      loaded.entries().forEach(entry -> budget.add(entry.key(), entry.value()));
-      return loaded;
-    });
+    return store
+        .range(KeyRange.prefix(prefix))
+        .thenApply(loaded -> {
+          loaded.entries().forEach(entry -> budget.add(entry.key(), entry.value()));
+          return loaded;
+        });
   }
 }

@@ -225,7 +225,8 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   @Override
-  public CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export) {
+  public CompletableFuture<CollectionView> exportedCollection(
+      CallContext context, SnapshotExported export) {
     return ifServing(() -> snapshots.readExport(export.uri()))
         .thenCompose(read -> read)
         .thenApply(snapshot -> new CollectionView(snapshot.collection(), List.of()));

@@ -1,6 +1,5 @@
 package io.elanus.role.coord.ddl;
 
-import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
@@ -12,6 +11,7 @@ import io.elanus.role.coord.broadcast.BroadcastRouter;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.LoopTimeouts;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
@@ -216,7 +216,9 @@ final class DdlRunner {
             id -> {
               BroadcastMessage message = change.message().apply(id).withProperties(properties);
               Runnable release =
-                  isAlwaysAdmitted(message.body()) ? () -> {} : budget.admit(broadcaster.preview(message));
+                  isAlwaysAdmitted(message.body())
+                      ? () -> {}
+                      : budget.admit(broadcaster.preview(message));
               return handle
                   .broadcast(message)
                   .whenComplete((_, _) -> release.run())

@@ -227,7 +227,8 @@ final class SnapshotDdl {
       CallContext context, RestoreExternalSnapshot request) {
     // New auto-generated keys must exceed those that another cluster gave these rows.
     return readExport(request.uri())
-        .thenCompose(snapshot -> tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot)));
+        .thenCompose(snapshot ->
+            tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot)));
   }
 
   /// Reads the manifest of an exported snapshot and checks that it is consistent. The proxy
@@ -245,10 +246,14 @@ final class SnapshotDdl {
   private static void checkReferences(SnapshotMeta snapshot) {
     CollectionMeta collection = snapshot.collection();
     long partitions = collection.partitions().stream().map(PartitionMeta::name).distinct().count();
-    if (collection.shards() == 0 || partitions == 0 || partitions < collection.partitions().size()) {
-      throw DbException.invalid("the snapshot must have a shard, and partitions with distinct names");
+    if (collection.shards() == 0
+        || partitions == 0
+        || partitions < collection.partitions().size()) {
+      throw DbException.invalid(
+          "the snapshot must have a shard, and partitions with distinct names");
     }
-    if (snapshot.indexes().stream().anyMatch(index -> collection.schema().field(index.fieldId()) == null)) {
+    if (snapshot.indexes().stream()
+        .anyMatch(index -> collection.schema().field(index.fieldId()) == null)) {
       throw DbException.invalid("the snapshot has an index on a field that is not in its schema");
     }
     if (!snapshot.contents().segments().stream()

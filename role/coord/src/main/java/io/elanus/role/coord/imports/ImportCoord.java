@@ -1,10 +1,5 @@
 package io.elanus.role.coord.imports;
 
-import java.util.stream.Stream;
-import java.util.Comparator;
-import io.elanus.wire.service.CallContext;
-import io.elanus.role.coord.task.DataLoop;
-import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -16,11 +11,13 @@ import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CoordinatorContext;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.role.coord.task.DataLoop;
 import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
@@ -32,6 +29,7 @@ import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.CatalogService.ImportList;
 import io.elanus.wire.service.CatalogService.RestoreList;
@@ -40,6 +38,7 @@ import io.elanus.wire.service.DataNodeService.StopImport;
 import io.elanus.wire.service.ReplicationRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,6 +53,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,7 +145,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .readJobs(loop, this::recoverJob)
         .thenCompose(_ -> store.readFiles(loop, this::recoverFile))
         .thenCompose(_ -> store.readInFlightFiles(loop, recover(ImportRun::recoverInFlightFile)))
-        .thenCompose(_ -> store.readEndRequests(loop, recoverDecision(ImportRun::recoverEndRequest)))
+        .thenCompose(
+            _ -> store.readEndRequests(loop, recoverDecision(ImportRun::recoverEndRequest)))
         .thenCompose(_ -> store.readCommits(loop, recoverDecision(ImportRun::recoverCommit)));
   }
 
@@ -636,7 +637,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .submit(() -> {
           ImportJob job = require(jobId);
           return CompletableFuture.completedFuture(
-              job.validateEnd(commit) ? Optional.of(job.request().target().collectionId()) : Optional.empty());
+              job.validateEnd(commit)
+                  ? Optional.of(job.request().target().collectionId())
+                  : Optional.empty());
         });
   }
 
@@ -650,7 +653,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private ImportJob require(long jobId) {
     ImportJob job = find(jobId);
     if (job == null) {
-      throw DbException.withMessagePrefix(ErrorCode.IMPORT_SYSTEM_FAILED, "job " + jobId + " not found");
+      throw DbException.withMessagePrefix(
+          ErrorCode.IMPORT_SYSTEM_FAILED, "job " + jobId + " not found");
     }
     return job;
   }
@@ -663,12 +667,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         .sorted(Comparator.comparingLong(ImportJob::id));
   }
 
-  /// Returns the matching import jobs. Only a request by id lists the files of a finished job. Fails
-  /// with IMPORT_SYSTEM_FAILED for an unknown job id.
+  /// Returns the matching import jobs. Only a request by id lists the files of a finished job.
+  /// Fails with IMPORT_SYSTEM_FAILED for an unknown job id.
   public CompletableFuture<ImportList> list(CallContext context, FindImports request) {
     return deps.loop()
         .submit(() -> {
-          List<ImportJob> found = select(request, /* restoreJobs= */ false, "import job does not exist, jobID=");
+          List<ImportJob> found =
+              select(request, /* restoreJobs= */ false, "import job does not exist, jobID=");
           ImportList listed = new ImportList(found.stream().map(this::status).toList());
           FinishedJob finished = history.get(request.jobId());
           return finished == null || found.isEmpty()
@@ -683,7 +688,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private ImportList describe(ImportJobStore.Records finished) {
     ImportProgress progress = new ImportProgress();
     finished.files().forEach(progress::put);
-    return new ImportList(List.of(progress.status(finished.job(), targetOf(finished.job()), _ -> true)));
+    return new ImportList(
+        List.of(progress.status(finished.job(), targetOf(finished.job()), _ -> true)));
   }
 
   private ImportStatus status(ImportJob job) {
@@ -739,7 +745,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
           ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage + request.jobId());
     }
     return found.stream()
-        .filter(job -> collectionId == null || job.request().target().collectionId().equals(collectionId))
+        .filter(job ->
+            collectionId == null || job.request().target().collectionId().equals(collectionId))
         .filter(job -> isInDatabase(request.database(), job))
         .toList();
   }

@@ -1,7 +1,8 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.error.ErrorText;
+import io.elanus.base.error.DbException;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
@@ -140,8 +141,8 @@ record ImportJob(
     return phase != ImportPhase.FAILED;
   }
 
-  /// Returns a copy without the parts whose size a client chooses: the files, the options other than
-  /// `auto_commit`, an exported snapshot and the middle of a long reason.
+  /// Returns a copy without the parts whose size a client chooses: the files, the options other
+  /// than `auto_commit`, an exported snapshot and the middle of a long reason.
   ImportJob summary() {
     return new ImportJob(
         new Request(
@@ -159,7 +160,8 @@ record ImportJob(
         finishedMs,
         source == null
             ? null
-            : new SnapshotSource(source.collection(), source.snapshotId(), source.name(), /* exported= */ null),
+            : new SnapshotSource(
+                source.collection(), source.snapshotId(), source.name(), /* exported= */ null),
         replicated,
         commit);
   }

@@ -1,17 +1,17 @@
 package io.elanus.role.coord.imports;
 
-import java.util.Optional;
-import io.elanus.role.coord.task.DataLoop;
-import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.KeyRange;
-import io.elanus.role.coord.context.MetadataBudget;
+import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.MetadataBudget;
+import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -94,7 +94,11 @@ final class ImportJobStore {
   }
 
   private <T> void readPage(
-      KeyRange range, Class<T> type, DataLoop loop, Reader<T> reader, CompletableFuture<Void> done) {
+      KeyRange range,
+      Class<T> type,
+      DataLoop loop,
+      Reader<T> reader,
+      CompletableFuture<Void> done) {
     store
         .range(range, type == ImportJob.class ? JOBS_PER_PAGE : RESULTS_PER_PAGE)
         .thenCompose(page ->

@@ -1,7 +1,5 @@
 package io.elanus.role.coord.imports;
 
-import java.util.stream.Collectors;
-import java.util.Set;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.common.ingest.CsvOptions;
@@ -9,8 +7,10 @@ import io.elanus.common.ingest.ImportFileFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Validates the file list and the options of an import request, without reading the files.
 ///
@@ -24,7 +24,8 @@ public final class ImportRequestValidator {
   static final String AUTO_COMMIT = "auto_commit";
 
   /// The options that have an effect. Others are accepted, as in Milvus.
-  private static final Set<String> EFFECTIVE_OPTIONS = Set.of(AUTO_COMMIT, "timeout", "sep", "nullkey");
+  private static final Set<String> EFFECTIVE_OPTIONS =
+      Set.of(AUTO_COMMIT, "timeout", "sep", "nullkey");
 
   private static final int MAX_OPTIONS = 64;
   private static final int MAX_OPTIONS_CHARS = 8192;
@@ -44,9 +45,9 @@ public final class ImportRequestValidator {
   /// Validates a request.
   ///
   /// @param files the paths of each input: one row-based file, or one NumPy file per column
-  /// @throws DbException PARAMETER_INVALID for an empty request, an invalid `auto_commit`, or
-  ///   paths or options beyond their limits;
-  ///   IMPORT_FAILED for too many files or an unsupported file type or option
+  /// @throws DbException PARAMETER_INVALID for an empty request, an invalid `auto_commit`, or paths
+  ///   or options beyond their limits; IMPORT_FAILED for too many files or an unsupported file type
+  ///   or option
   public static void validate(List<List<String>> files, Map<String, String> options, int maxFiles) {
     if (files.isEmpty() || files.stream().anyMatch(List::isEmpty)) {
       throw DbException.invalid("import request is empty");
@@ -82,11 +83,13 @@ public final class ImportRequestValidator {
     }
     for (List<String> paths : files) {
       if (paths.size() > MAX_PATHS_PER_FILE) {
-        throw DbException.outOfRange("paths in a group of files", paths.size(), 1, MAX_PATHS_PER_FILE);
+        throw DbException.outOfRange(
+            "paths in a group of files", paths.size(), 1, MAX_PATHS_PER_FILE);
       }
       for (String path : paths) {
         if (path.length() > MAX_PATH_CHARS) {
-          throw DbException.outOfRange("length of an import path", path.length(), 1, MAX_PATH_CHARS);
+          throw DbException.outOfRange(
+              "length of an import path", path.length(), 1, MAX_PATH_CHARS);
         }
       }
     }

@@ -624,7 +624,11 @@ class BroadcasterTest {
 
     for (int i = 0; i < 30; i++) {
       Map<String, String> properties =
-          Map.of(MessageHeader.IDEMPOTENCY_KEY, "1:0:k" + i, MessageHeader.IDEMPOTENCY_USER, i == 0 ? "ann" : "bob");
+          Map.of(
+              MessageHeader.IDEMPOTENCY_KEY,
+              "1:0:k" + i,
+              MessageHeader.IDEMPOTENCY_USER,
+              i == 0 ? "ann" : "bob");
       instance.threads.await(instance.send("a", plain.withProperties(properties)));
     }
     instance.threads.pump();

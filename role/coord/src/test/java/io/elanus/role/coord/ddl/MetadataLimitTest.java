@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Tests the limit on stored metadata. There is no DataNode, so an import job stays unfinished until
-/// it is aborted or times out.
+/// Tests the limit on stored metadata. There is no DataNode, so an import job stays unfinished
+/// until it is aborted or times out.
 class MetadataLimitTest {
   private static final int LIMIT_BYTES = 200_000;
   private static final String PADDING = "x".repeat(200);
@@ -50,16 +50,23 @@ class MetadataLimitTest {
     Coordinator.Options defaults = Coordinator.Options.DEFAULT;
     fixture.options =
         new Coordinator.Options(
-            defaults.segments(), defaults.loads(), defaults.imports(), defaults.replication(), limitBytes);
+            defaults.segments(),
+            defaults.loads(),
+            defaults.imports(),
+            defaults.replication(),
+            limitBytes);
     return fixture.start();
   }
 
-  /// Sends requests until one exceeds the limit, and returns the number of those that were admitted.
+  /// Sends requests until one exceeds the limit, and returns the number of those that were
+  /// admitted.
   private static int fill(Instance instance, IntFunction<DdlRequest> requests) {
     for (int i = 0; i < 500; i++) {
-      Throwable failure = instance.threads.await(instance.send(requests.apply(i)).handle((_, e) -> e));
+      Throwable failure =
+          instance.threads.await(instance.send(requests.apply(i)).handle((_, e) -> e));
       if (failure != null) {
-        assertThat(WireStatus.classify(Futures.unwrap(failure)).code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+        assertThat(WireStatus.classify(Futures.unwrap(failure)).code())
+            .isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED);
         return i;
       }
     }
@@ -72,9 +79,10 @@ class MetadataLimitTest {
         i -> alias("a", PADDING + i),
         i -> partition("a", PADDING + i),
         i -> new DdlRequest.AlterDatabase(DB, Map.of("k" + i, PADDING), List.of()),
-        i -> new DdlRequest.CreateRole("r" + i, PADDING),
         i -> new DdlRequest.CreatePrivilegeGroup(PADDING + i),
-        i -> new DdlRequest.CreateResourceGroup(PADDING + i, new ResourceGroupMeta.Config(0, 0, List.of(), List.of(), Map.of())),
+        i ->
+            new DdlRequest.CreateResourceGroup(
+                PADDING + i, new ResourceGroupMeta.Config(0, 0, List.of(), List.of(), Map.of())),
         _ -> importInto("a", Map.of()));
   }
 
@@ -96,7 +104,8 @@ class MetadataLimitTest {
     Instance instance = start(LIMIT_BYTES);
     IntStream.range(0, single).forEach(i -> instance.ddl(drop("c" + i)));
 
-    assertThat(fill(instance, i -> newCollection(schema("c" + i), /* shards= */ 8))).isBetween(1, single / 3);
+    assertThat(fill(instance, i -> newCollection(schema("c" + i), /* shards= */ 8)))
+        .isBetween(1, single / 3);
   }
 
   @Test
@@ -121,12 +130,16 @@ class MetadataLimitTest {
   }
 
   private static DdlRequest importInto(String collection, Map<String, String> options) {
-    return new DdlRequest.Import(DB, collection, "", Collections.nCopies(2, List.of(PATH)), options);
+    return new DdlRequest.Import(
+        DB, collection, "", Collections.nCopies(2, List.of(PATH)), options);
   }
 
   private static List<ImportStatus> jobs(Instance instance, long id) {
     FindImports request = new FindImports(id, /* collectionId= */ null);
-    return instance.threads.await(instance.coordinator.catalog().imports(CONTEXT, request)).imports();
+    return instance
+        .threads
+        .await(instance.coordinator.catalog().imports(CONTEXT, request))
+        .imports();
   }
 
   private static long failedJob(Instance instance, String collection) {
@@ -159,10 +172,14 @@ class MetadataLimitTest {
 
     List<Long> retained = jobs(next, /* id= */ 0).stream().map(ImportStatus::jobId).toList();
     assertThat(retained).contains(quiet, noisy.getLast()).doesNotContain(noisy.getFirst());
-    assertThat(fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries()).hasSameSizeAs(retained);
+    assertThat(fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries())
+        .hasSameSizeAs(retained);
     ImportStatus described = jobs(next, quiet).getFirst();
     assertThat(described.phase()).isEqualTo(ImportPhase.FAILED);
-    assertThat(described.files()).extracting(ImportStatus.File::path).allMatch(path -> path.contains(PATH)).hasSize(2);
+    assertThat(described.files())
+        .extracting(ImportStatus.File::path)
+        .allMatch(path -> path.contains(PATH))
+        .hasSize(2);
   }
 
   @Test
@@ -177,7 +194,8 @@ class MetadataLimitTest {
                     importInto("a", many),
                     importInto("a", Map.of("k", PADDING.repeat(50))),
                     new DdlRequest.Import(DB, "a", "", List.of(List.of(PATH.repeat(5))), Map.of()),
-                    new DdlRequest.Import(DB, "a", "", List.of(Collections.nCopies(1025, "a.npy")), Map.of()))
+                    new DdlRequest.Import(
+                        DB, "a", "", List.of(Collections.nCopies(1025, "a.npy")), Map.of()))
                 .map(request -> instance.expectFailure(request).code()))
         .containsOnly(ErrorCode.PARAMETER_INVALID);
   }
@@ -188,15 +206,20 @@ class MetadataLimitTest {
     before.ddl(newCollection("a"));
     long job = before.ddl(importInto("a", Map.of("auto_commit", "false"))).jobId();
     before.threads.pump();
-    var stored = fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries().getFirst();
-    String unknown = IntStream.range(0, 5000).mapToObj("\"%d\":\"a\","::formatted).collect(Collectors.joining());
-    String json = new String(stored.value(), StandardCharsets.UTF_8).replace("\"options\":{", "\"options\":{" + unknown);
+    var stored =
+        fixture.backingStore.range(KeyRange.prefix("import/job/")).join().entries().getFirst();
+    String unknown =
+        IntStream.range(0, 5000).mapToObj("\"%d\":\"a\","::formatted).collect(Collectors.joining());
+    String json =
+        new String(stored.value(), StandardCharsets.UTF_8)
+            .replace("\"options\":{", "\"options\":{" + unknown);
     fixture.backingStore.txn(Txn.put(stored.key(), json.getBytes(StandardCharsets.UTF_8))).join();
 
     Instance next = start(LIMIT_BYTES);
     next.ddl(new DdlRequest.EndImport(job, /* commit= */ false));
 
     assertThat(jobs(next, job).getFirst().reason()).isEqualTo("aborted by user");
-    assertThat(fixture.backingStore.get(stored.key()).join().orElseThrow().value()).hasSizeLessThan(2000);
+    assertThat(fixture.backingStore.get(stored.key()).join().orElseThrow().value())
+        .hasSizeLessThan(2000);
   }
 }

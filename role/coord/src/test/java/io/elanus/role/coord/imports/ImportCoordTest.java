@@ -80,7 +80,9 @@ class ImportCoordTest {
 
   private ImportStatus status() {
     return fixture
-        .await(fixture.importCoord.list(CallContext.background("test"), new FindImports(JOB, /* collectionId= */ null)))
+        .await(
+            fixture.importCoord.list(
+                CallContext.background("test"), new FindImports(JOB, /* collectionId= */ null)))
         .imports()
         .getFirst();
   }
@@ -548,13 +550,19 @@ class ImportCoordTest {
     fixture.threads.advance(Duration.ofMinutes(2));
     assertThat(
             fixture
-                .await(fixture.importCoord.list(CallContext.background("test"), new FindImports(/* jobId= */ 0, COLLECTION_ID)))
+                .await(
+                    fixture.importCoord.list(
+                        CallContext.background("test"),
+                        new FindImports(/* jobId= */ 0, COLLECTION_ID)))
                 .imports())
         .isEmpty();
     fixture.restart();
     assertThat(
             fixture
-                .await(fixture.importCoord.list(CallContext.background("test"), new FindImports(/* jobId= */ 0, COLLECTION_ID)))
+                .await(
+                    fixture.importCoord.list(
+                        CallContext.background("test"),
+                        new FindImports(/* jobId= */ 0, COLLECTION_ID)))
                 .imports())
         .isEmpty();
   }
@@ -565,10 +573,16 @@ class ImportCoordTest {
 
     for (int restarts = 0; restarts < 2; restarts++) {
       FindImports all = new FindImports(/* jobId= */ 0, COLLECTION_ID);
-      ImportStatus listed = fixture.await(fixture.importCoord.list(CallContext.background("test"), all)).imports().getFirst();
+      ImportStatus listed =
+          fixture
+              .await(fixture.importCoord.list(CallContext.background("test"), all))
+              .imports()
+              .getFirst();
       assertThat(listed.importedRows()).isEqualTo(200);
       assertThat(listed.progress()).isEqualTo(100);
-      assertThat(status().files()).extracting(ImportStatus.File::importedRows).containsExactly(100L, 100L);
+      assertThat(status().files())
+          .extracting(ImportStatus.File::importedRows)
+          .containsExactly(100L, 100L);
       fixture.restart();
     }
   }

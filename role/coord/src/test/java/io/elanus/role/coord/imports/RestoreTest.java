@@ -9,7 +9,6 @@ import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.wire.service.CallContext;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -24,6 +23,7 @@ import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.DataCoordService.ListSegments;
@@ -116,12 +116,16 @@ class RestoreTest {
     assertThat(
             fixture
                 .await(
-                    fixture.importCoord.list(CallContext.background("test"), 
+                    fixture.importCoord.list(
+                        CallContext.background("test"),
                         new FindImports(/* jobId= */ 0, /* collectionId= */ null)))
                 .imports())
         .isEmpty();
     assertThatThrownBy(() ->
-            fixture.await(fixture.importCoord.list(CallContext.background("test"), new FindImports(JOB, /* collectionId= */ null))))
+            fixture.await(
+                fixture.importCoord.list(
+                    CallContext.background("test"),
+                    new FindImports(JOB, /* collectionId= */ null))))
         .isInstanceOf(DbException.class)
         .extracting("code")
         .isEqualTo(ErrorCode.IMPORT_SYSTEM_FAILED);

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// Converts the collection in an exported snapshot to the request that would create it, so that it
-/// is validated like a new one. A manifest is client input: anyone who can write to the object store
-/// can supply one.
+/// is validated like a new one. A manifest is client input: anyone who can write to the object
+/// store can supply one.
 ///
 /// The request omits what only later changes can produce, so that every genuine export passes.
 ///
@@ -36,7 +36,8 @@ final class RestoredDefinition {
         schema.withName(restore.target()).withDescription("").withFields(fields),
         stored.shards(),
         hasPartitionKey ? stored.partitions().size() : 0,
-        new DdlRequest.CreateCollection.Options(stored.options().consistency(), stored.options().properties()));
+        new DdlRequest.CreateCollection.Options(
+            stored.options().consistency(), stored.options().properties()));
   }
 
   /// Removes a default that is stored in another form than a client sends, or that may exceed a
@@ -44,8 +45,10 @@ final class RestoredDefinition {
   private static FieldSchema withoutStoredDefault(FieldSchema field) {
     boolean differs =
         switch (field.defaultValue()) {
-          case FieldSchema.DefaultValue.Integral _ -> field.type().isIntegerBacked() && field.type().isStringEncoded();
-          case FieldSchema.DefaultValue.Text _ -> field.type() == DataType.VARCHAR && !field.isPrimaryKey();
+          case FieldSchema.DefaultValue.Integral _ ->
+              field.type().isIntegerBacked() && field.type().isStringEncoded();
+          case FieldSchema.DefaultValue.Text _ ->
+              field.type() == DataType.VARCHAR && !field.isPrimaryKey();
           case null, default -> false;
         };
     return !differs
@@ -67,7 +70,8 @@ final class RestoredDefinition {
     if (struct == null || field.maxCapacity() <= 0) {
       return field;
     }
-    int capacity = schema.membersOf(struct).stream().mapToInt(FieldSchema::maxCapacity).max().orElse(0);
+    int capacity =
+        schema.membersOf(struct).stream().mapToInt(FieldSchema::maxCapacity).max().orElse(0);
     Map<String, String> params = new TreeMap<>(field.typeParams());
     params.put(TypeParamKeys.MAX_CAPACITY, Integer.toString(capacity));
     return field.withTypeParams(params);

@@ -116,7 +116,8 @@ final class AuthorizationTest {
     }
 
     @Override
-    public CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export) {
+    public CompletableFuture<CollectionView> exportedCollection(
+        CallContext context, SnapshotExported export) {
       return CompletableFuture.completedFuture(new CollectionView(GRANTED, List.of()));
     }
 

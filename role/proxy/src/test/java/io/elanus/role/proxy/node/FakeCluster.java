@@ -577,7 +577,8 @@ public final class FakeCluster {
     }
 
     @Override
-    public CompletableFuture<CollectionView> exportedCollection(CallContext context, SnapshotExported export) {
+    public CompletableFuture<CollectionView> exportedCollection(
+        CallContext context, SnapshotExported export) {
       return unexpectedCall();
     }
 
