@@ -1,7 +1,7 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.base.error.DbException;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorText;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;

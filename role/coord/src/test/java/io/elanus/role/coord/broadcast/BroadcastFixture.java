@@ -18,6 +18,7 @@ import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
+import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.fixture.FakeStreamingNodes;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
@@ -75,7 +76,7 @@ final class BroadcastFixture {
     /// The names of the messages whose callbacks this instance has completed, in order.
     final List<String> applied = new ArrayList<>();
 
-    final FencedStore store = new FencedStore(meta, maxMetadataBytes);
+    final FencedStore store = new FencedStore(meta, MetadataGuard.NONE, maxMetadataBytes);
     final Broadcaster broadcaster;
     CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
     ClusterRole role = ClusterRole.PRIMARY;

@@ -242,7 +242,11 @@ class DdlValidationTest {
     DbException databases = limited.expectFailure(new CreateDatabase("third", Map.of()));
     assertThat(databases.code()).isEqualTo(ErrorCode.DATABASE_NUM_LIMIT);
     assertThat(databases).hasMessage("exceeded the limit number of database[limit=2]");
-
+    limited.ddl(newCollection("a"));
+    limited.ddl(partition("a", "p1"));
+    limited.ddl(partition("a", "p2"));
+    assertThat(limited.expectFailure(partition("a", "p3")))
+        .hasMessageContaining("partition number (3) exceeds max configuration (3), collection: a");
     assertThat(limited.expectFailure(newCollection(schema("b"), /* shards= */ 4)))
         .hasMessageContaining("exceeding the max general capacity")
         .hasMessageContaining("general capacity exceeded[newGeneralSize=7][generalCapacity=6]");
@@ -905,10 +909,6 @@ class DdlValidationTest {
         Coordinator.Options.DEFAULT.withMemoryBudget(
             new MemoryBudget(/* heapBytes= */ 1 << 20, /* offHeapBytes= */ 0));
     CoordinatorFixture.Instance limited = small.start();
-    limited.ddl(newCollection("a"));
-    limited.ddl(
-        new DdlRequest.AlterCollection(
-            "default", "a", Map.of("k", "x".repeat(100_000)), List.of()));
 
     assertThat(limited.expectFailure(newCollection("b")))
         .hasMessageContaining(MemoryBudget.SETTING);
