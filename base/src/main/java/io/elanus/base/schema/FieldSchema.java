@@ -1,6 +1,7 @@
 package io.elanus.base.schema;
 
 import io.elanus.base.id.FieldId;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param elementType the element type of an ARRAY or ARRAY_OF_VECTOR field, otherwise null
 /// @param flags the field's roles and nullability
 /// @param typeParams the client's unparsed parameters (see [TypeParamKeys]) and the internal
-///   entries behind [#files]
+///   entries behind [#files] and [#formerFunction]
 /// @param defaultValue replaces missing and null values on insert; null if there is none
 public record FieldSchema(
     FieldId id,
@@ -29,6 +30,9 @@ public record FieldSchema(
     Map<String, String> typeParams,
     @Nullable DefaultValue defaultValue) {
   private static final String FILE_RESOURCE_PREFIX = "file_resource/";
+  private static final String FORMER_FUNCTION_PREFIX = "former_function/";
+  private static final String FORMER_INPUT = FORMER_FUNCTION_PREFIX + "input";
+  private static final String FORMER_PARAM_PREFIX = FORMER_FUNCTION_PREFIX + "param/";
 
   /// The boolean attributes of a field.
   ///
@@ -144,26 +148,62 @@ public record FieldSchema(
   /// Returns the object store paths of the file resources that the field's analyzers use, keyed by
   /// resource name. They are fixed when the field is created, so its tokenization never changes.
   public Map<String, String> files() {
-    Map<String, String> files = new TreeMap<>();
-    typeParams.forEach((key, path) -> {
-      if (key.startsWith(FILE_RESOURCE_PREFIX)) {
-        files.put(key.substring(FILE_RESOURCE_PREFIX.length()), path);
+    return paramsUnder(FILE_RESOURCE_PREFIX);
+  }
+
+  private Map<String, String> paramsUnder(String prefix) {
+    Map<String, String> found = new TreeMap<>();
+    typeParams.forEach((key, value) -> {
+      if (key.startsWith(prefix)) {
+        found.put(key.substring(prefix.length()), value);
       }
     });
-    return files;
+    return found;
+  }
+
+  private Map<String, String> paramsWithout(String prefix) {
+    Map<String, String> params = new TreeMap<>(typeParams);
+    params.keySet().removeIf(key -> key.startsWith(prefix));
+    return params;
   }
 
   /// Returns a copy with [#files] replaced.
   public FieldSchema withFiles(Map<String, String> files) {
-    Map<String, String> params = clientParams();
+    Map<String, String> params = paramsWithout(FILE_RESOURCE_PREFIX);
     files.forEach((name, path) -> params.put(FILE_RESOURCE_PREFIX + name, path));
     return params.equals(typeParams) ? this : withTypeParams(params);
   }
 
+  /// Returns the embedding function that computed this field until it was dropped, or null. Its
+  /// vectors remain in the rows. Its id, name and description are not kept.
+  public @Nullable FunctionSchema formerFunction() {
+    String input = typeParams.get(FORMER_INPUT);
+    return input == null
+        ? null
+        : new FunctionSchema(
+            /* id= */ 0,
+            /* name= */ "",
+            /* description= */ "",
+            FunctionType.TEXT_EMBEDDING,
+            List.of(input),
+            List.of(name),
+            paramsUnder(FORMER_PARAM_PREFIX));
+  }
+
+  /// Returns a copy with [#formerFunction] replaced.
+  public FieldSchema withFormerFunction(@Nullable FunctionSchema function) {
+    Map<String, String> params = paramsWithout(FORMER_FUNCTION_PREFIX);
+    if (function != null) {
+      params.put(FORMER_INPUT, function.inputs().getFirst());
+      function.params().forEach((key, value) -> params.put(FORMER_PARAM_PREFIX + key, value));
+    }
+    return withTypeParams(params);
+  }
+
   /// Returns a mutable copy of the type parameters without the internal entries.
   public Map<String, String> clientParams() {
-    Map<String, String> params = new TreeMap<>(typeParams);
-    params.keySet().removeIf(key -> key.startsWith(FILE_RESOURCE_PREFIX));
+    Map<String, String> params = paramsWithout(FILE_RESOURCE_PREFIX);
+    params.keySet().removeIf(key -> key.startsWith(FORMER_FUNCTION_PREFIX));
     return params;
   }
 

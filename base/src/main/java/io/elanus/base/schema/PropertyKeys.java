@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of collection and database properties, with the parsers that several modules share.
@@ -58,6 +59,28 @@ public final class PropertyKeys {
   /// Whether clients may supply the primary keys of an auto-id collection.
   public static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
 
+  /// The highest field id that the collection has assigned. It is derived from the schema when a
+  /// collection is described, and never stored.
+  public static final String MAX_FIELD_ID = "max_field_id";
+
+  /// Milvus's switch for creating a collection with the field ids of the request.
+  public static final String PRESERVE_FIELD_IDS = "preserve_field_ids";
+
+  /// The prefix of the database properties that each deny a class of requests.
+  public static final String FORCE_DENY_PREFIX = "database.force.deny.";
+
+  /// The database property that denies all DDL within the database.
+  public static final String FORCE_DENY_DDL = FORCE_DENY_PREFIX + "ddl";
+
+  /// The maximum size of a database's flushed segments, in MiB.
+  public static final String DATABASE_DISK_QUOTA = "database.diskQuota.mb";
+
+  /// The maximum size of a collection's flushed segments, in MiB.
+  public static final String COLLECTION_DISK_QUOTA = "collection.diskProtection.diskQuota.mb";
+
+  /// The maximum size of the flushed segments of each partition of a collection, in MiB.
+  public static final String PARTITION_DISK_QUOTA = "partition.diskProtection.diskQuota.mb";
+
   private PropertyKeys() {}
 
   /// Returns the [#TIMEZONE] of validated properties, or UTC if it is not set.
@@ -97,6 +120,19 @@ public final class PropertyKeys {
   /// Returns whether [#PARTITION_KEY_ISOLATION] is enabled.
   public static boolean hasPartitionKeyIsolation(Map<String, String> properties) {
     return Booleans.isTrue(properties.get(PARTITION_KEY_ISOLATION));
+  }
+
+  /// Returns those properties of a database that restrict requests: the force-deny switches that
+  /// are on, and [#DATABASE_DISK_QUOTA].
+  public static Map<String, String> databaseQuotas(Map<String, String> properties) {
+    Map<String, String> quotas = new TreeMap<>();
+    properties.forEach((key, value) -> {
+      if (key.equals(DATABASE_DISK_QUOTA)
+          || (key.startsWith(FORCE_DENY_PREFIX) && Booleans.isTrue(value))) {
+        quotas.put(key, value);
+      }
+    });
+    return quotas;
   }
 
   /// Returns whether [#ALLOW_INSERT_AUTO_ID] is enabled.

@@ -1,6 +1,7 @@
 package io.elanus.cli.client;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.cli.terminal.Progress;
 import io.elanus.cli.terminal.Terminal;
 import io.elanus.common.ingest.NamedColumn;
@@ -126,6 +127,7 @@ public record RemoteCollection(ApiClient client, String database, String name) {
         .forEach(schema::addFields);
     Map<String, String> properties = new TreeMap<>(definition.properties());
     properties.remove(CollectionDefinition.CHECKPOINT_PROPERTY);
+    properties.remove(PropertyKeys.PRESERVE_FIELD_IDS);
     properties.putAll(extraProperties);
     CreateCollectionRequest request =
         CreateCollectionRequest.newBuilder()

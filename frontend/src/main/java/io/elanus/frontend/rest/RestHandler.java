@@ -247,6 +247,7 @@ public final class RestHandler implements HttpHandler {
         call.method().equals("GET") ? queryToJson(call.query()) : parseObject(call.body());
     memberNames.normalize(body);
     BodyStrings.check(body);
+    UnsupportedMembers.check(body);
     String database = JsonMembers.getString(body, "dbName", "");
     if (database.isEmpty()) {
       @Nullable String header = call.header("db-name");

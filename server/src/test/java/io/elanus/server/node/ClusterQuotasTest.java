@@ -93,6 +93,7 @@ class ClusterQuotasTest {
     return proxies
         .get(proxy)
         .runIfAdmitted(
+            CallContext.background("test"),
             new QuotaRequest(type, database, "", List.of(), cost),
             CompletableFuture::new,
             () -> CompletableFuture.completedFuture(true))

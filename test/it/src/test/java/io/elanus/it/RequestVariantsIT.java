@@ -247,6 +247,16 @@ class RequestVariantsIT {
             "ezk",
             "namespace.enabled",
             "replicate.id",
+            "rls.enabled",
+            "rls.force",
+            "namespace.sharding.enabled",
+            "namespace.mode",
+            "collection.external_source",
+            "preserve_field_ids",
+            "end_ts",
+            "allow_insert_auto_id",
+            "collection.insertRate.max.mb",
+            "database.diskQuota.mb",
             "database.force.deny.writing")) {
       requests.forEach((route, members) -> {
         String body =

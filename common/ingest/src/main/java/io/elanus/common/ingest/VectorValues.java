@@ -31,13 +31,23 @@ public final class VectorValues {
   /// Checks that all components are finite. Sparse vectors must also have non-negative values and
   /// strictly ascending indices below `2^32 - 1`.
   public static void check(Column column) {
+    check(column, "unsorted or same indices in sparse float vector");
+  }
+
+  /// Like [#check], with Milvus's error message for the query vectors of a search.
+  public static void checkQueries(Column column) {
+    check(column, "Invalid sparse row: id should be strict ascending");
+  }
+
+  private static void check(Column column, String unsortedMessage) {
     switch (column.type()) {
       case FLOAT_VECTOR -> ColumnValidator.checkFinite(column.data());
       case FLOAT16_VECTOR -> checkFinite(column.data(), FLOAT16_EXPONENT_MASK, "float16");
       case BFLOAT16_VECTOR -> checkFinite(column.data(), BFLOAT16_EXPONENT_MASK, "bfloat16");
       case SPARSE_FLOAT_VECTOR -> {
         for (int row = 0; row < column.rows(); row++) {
-          checkSparse(column.data(), column.offsetAt(row), column.offsetAt(row + 1));
+          checkSparse(
+              column.data(), column.offsetAt(row), column.offsetAt(row + 1), unsortedMessage);
         }
       }
       default -> {}
@@ -53,7 +63,7 @@ public final class VectorValues {
     }
   }
 
-  private static void checkSparse(MemorySegment data, int from, int to) {
+  private static void checkSparse(MemorySegment data, int from, int to, String unsortedMessage) {
     if ((to - from) % ENTRY_BYTES != 0) {
       throw DbException.invalid("invalid data length in sparse float vector: " + (to - from));
     }
@@ -64,7 +74,7 @@ public final class VectorValues {
         throw DbException.invalid("invalid index in sparse float vector: must be less than 2^32-1");
       }
       if (index <= previous) {
-        throw DbException.invalid("unsorted or same indices in sparse float vector");
+        throw DbException.invalid(unsortedMessage);
       }
       previous = index;
       float value = data.get(FLOAT, offset + 4);

@@ -36,13 +36,18 @@ import java.util.Map;
 ///
 /// Thread-safe.
 public final class RequestReader {
+  // The numbers of `valid_data` in ScalarField and VectorField, which were added after Milvus 2.6.
+  private static final int SCALARS_VALID_DATA = 17;
+  private static final int VECTORS_VALID_DATA = 9;
+
   private RequestReader() {}
 
   /// Converts an Insert request in the resolved `database`.
   public static WriteRequest.Insert readInsert(BulkRequest<InsertRequest> bulk, String database) {
     InsertRequest request = bulk.message();
     int rows = request.getNumRows();
-    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    UnsupportedFields.checkNamespace(request.getNamespace());
+    UnsupportedFields.checkNewer(request);
     return new WriteRequest.Insert(
         database,
         request.getCollectionName(),
@@ -56,7 +61,9 @@ public final class RequestReader {
   public static WriteRequest.Upsert readUpsert(BulkRequest<UpsertRequest> bulk, String database) {
     UpsertRequest request = bulk.message();
     int rows = request.getNumRows();
-    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    UnsupportedFields.checkNamespace(request.getNamespace());
+    UnsupportedFields.checkNewer(request);
+    request.getFieldOpsList().forEach(UnsupportedFields::checkNewer);
     Map<String, ArrayOp> ops = ArrayFieldConverter.readOps(request.getFieldOpsList());
     return new WriteRequest.Upsert(
         database,
@@ -72,6 +79,7 @@ public final class RequestReader {
 
   /// Converts a Delete request in the resolved `database`.
   public static WriteRequest.Delete readDelete(DeleteRequest request, String database) {
+    UnsupportedFields.checkNewer(request);
     return new WriteRequest.Delete(
         database,
         request.getCollectionName(),
@@ -82,7 +90,15 @@ public final class RequestReader {
 
   /// Converts the alternative encoding of a hybrid search: a Search request with `sub_reqs`, whose
   /// search parameters are those of the reranker.
-  public static io.elanus.wire.proto.milvus.HybridSearchRequest toHybridMessage(
+  public static HybridSearchRequest readHybridSearch(
+      io.elanus.wire.proto.milvus.SearchRequest request, String database) {
+    UnsupportedFields.checkNewer(request);
+    request.getSubReqsList().forEach(UnsupportedFields::checkNewer);
+    rejectUnsupportedInHybridSearch(request);
+    return readHybridSearch(toHybridMessage(request), database);
+  }
+
+  private static io.elanus.wire.proto.milvus.HybridSearchRequest toHybridMessage(
       io.elanus.wire.proto.milvus.SearchRequest request) {
     var hybrid =
         io.elanus.wire.proto.milvus.HybridSearchRequest.newBuilder()
@@ -95,6 +111,7 @@ public final class RequestReader {
             .setFunctionScore(request.getFunctionScore())
             .setUseDefaultConsistency(request.getUseDefaultConsistency())
             .setConsistencyLevelValue(request.getConsistencyLevelValue())
+            .setTravelTimestamp(request.getTravelTimestamp())
             .setGuaranteeTimestamp(request.getGuaranteeTimestamp());
     for (SubSearchRequest sub : request.getSubReqsList()) {
       hybrid
@@ -120,7 +137,9 @@ public final class RequestReader {
   /// Converts a HybridSearch request in the resolved `database`.
   public static HybridSearchRequest readHybridSearch(
       io.elanus.wire.proto.milvus.HybridSearchRequest request, String database) {
-    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    UnsupportedFields.checkNamespace(request.getNamespace());
+    UnsupportedFields.checkNewer(request);
+    UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
     List<SearchRequest> searches = new ArrayList<>();
     request
         .getRequestsList()
@@ -151,7 +170,9 @@ public final class RequestReader {
   /// Converts a Query request in the resolved `database`.
   public static QueryRequest readQuery(
       io.elanus.wire.proto.milvus.QueryRequest request, String database) {
-    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    UnsupportedFields.checkNamespace(request.getNamespace());
+    UnsupportedFields.checkNewer(request);
+    UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
     ReadTarget target =
         new ReadTarget(
             database,
@@ -169,17 +190,15 @@ public final class RequestReader {
             request.getGuaranteeTimestamp()));
   }
 
-  /// Rejects a non-empty namespace. Namespaces isolate tenants, so ignoring one would mix their
-  /// rows.
-  private static void rejectNamespace(boolean present, String namespace) {
-    if (present && !namespace.isEmpty()) {
-      throw DbException.invalid("namespaces are not supported yet");
-    }
-  }
-
   /// Rejects unsupported options, because ignoring them would change the result.
+  @SuppressWarnings("deprecation") // Old clients may still set search_by_primary_keys.
   private static void rejectUnsupported(io.elanus.wire.proto.milvus.SearchRequest request) {
-    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    UnsupportedFields.checkNamespace(request.getNamespace());
+    UnsupportedFields.checkNewer(request);
+    UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
+    if (request.getSearchByPrimaryKeys() && !request.hasIds()) {
+      throw DbException.invalid("search_by_primary_keys requires the primary keys in ids");
+    }
     if (request.getHighlighter().getType() != HighlightType.Lexical) {
       throw DbException.invalid("semantic highlighters are not supported yet");
     }
@@ -192,12 +211,17 @@ public final class RequestReader {
   /// Rejects options that are not valid in a sub-search of a hybrid search.
   private static void rejectUnsupportedInSubSearch(
       io.elanus.wire.proto.milvus.SearchRequest request) {
-    if (request.hasIds()) {
-      throw DbException.invalid("search by primary keys is not supported in a hybrid search");
-    }
     if (request.getFunctionScore().getFunctionsCount() > 0) {
       throw DbException.invalid(
           "rerank functions must be set on the hybrid search, not on a sub-search");
+    }
+    rejectUnsupportedInHybridSearch(request);
+  }
+
+  private static void rejectUnsupportedInHybridSearch(
+      io.elanus.wire.proto.milvus.SearchRequest request) {
+    if (request.hasIds()) {
+      throw DbException.invalid("search by primary keys is not supported in a hybrid search");
     }
     if (request.hasHighlighter()) {
       throw DbException.invalid("not support hybrid search with highlight now");
@@ -289,6 +313,17 @@ public final class RequestReader {
       List<FieldData> fields, BulkRequest<?> bulk, int rows) {
     if (fields.isEmpty() && rows > 0) {
       throw DbException.invalid("no field has data for the passed num_rows (" + rows + ")");
+    }
+    for (FieldData field : fields) {
+      // Newer clients repeat the validity in the payload. Alone, it would be overlooked.
+      if (field.getValidDataCount() == 0
+          && (field.getScalars().getUnknownFields().hasField(SCALARS_VALID_DATA)
+              || field.getVectors().getUnknownFields().hasField(VECTORS_VALID_DATA))) {
+        throw DbException.invalid(
+            "null values of field "
+                + field.getFieldName()
+                + " must be marked in FieldData.valid_data");
+      }
     }
     return FieldDataReader.read(fields, bulk.floats());
   }

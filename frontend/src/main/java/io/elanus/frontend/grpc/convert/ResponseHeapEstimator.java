@@ -25,7 +25,9 @@ public final class ResponseHeapEstimator {
 
   /// Returns the estimate for a Query response.
   public static long estimate(QueryResponse response) {
-    return estimateColumns(response.columns());
+    // Each row's element offsets become a small serialized message.
+    return estimateColumns(response.columns())
+        + response.elements().stream().mapToLong(offsets -> 64 + 2L * offsets.length).sum();
   }
 
   /// Returns the estimate for a Search or HybridSearch response. The key and score of each hit

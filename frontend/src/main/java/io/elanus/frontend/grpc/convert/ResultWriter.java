@@ -1,6 +1,8 @@
 package io.elanus.frontend.grpc.convert;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import io.elanus.base.column.Column;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.QueryResponse;
@@ -17,12 +19,16 @@ import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.proto.schema.SearchIteratorV2Results;
 import io.elanus.wire.proto.schema.SearchResultData;
 import io.elanus.wire.status.WireStatus;
+import java.util.Arrays;
 import java.util.List;
 
 /// Converts the results of writes, searches and queries to protobuf responses.
 ///
 /// Thread-safe.
 public final class ResultWriter {
+  /// Field number of `QueryResults.element_indices`, which was added after Milvus 2.6.
+  private static final int QUERY_ELEMENT_INDICES = 7;
+
   private ResultWriter() {}
 
   /// Returns the response to a successful write, which lists the offsets below `rows` in
@@ -133,6 +139,21 @@ public final class ResultWriter {
             .setPrimaryFieldName(response.primaryField())
             .setSessionTs(response.sessionTs().value());
     out.addAllFieldsData(StructFieldConverter.write(response.columns()));
+    if (!response.elements().isEmpty()) {
+      UnknownFieldSet.Field.Builder rows = UnknownFieldSet.Field.newBuilder();
+      response.elements().forEach(offsets -> rows.addLengthDelimited(toElementIndices(offsets)));
+      out.setUnknownFields(
+          UnknownFieldSet.newBuilder().addField(QUERY_ELEMENT_INDICES, rows.build()).build());
+    }
     return out.build();
+  }
+
+  /// Serializes an `ElementIndices` message, whose field 1 is a LongArray.
+  private static ByteString toElementIndices(int[] offsets) {
+    LongArray.Builder indices = LongArray.newBuilder();
+    Arrays.stream(offsets).forEach(indices::addData);
+    var field =
+        UnknownFieldSet.Field.newBuilder().addLengthDelimited(indices.build().toByteString());
+    return UnknownFieldSet.newBuilder().addField(1, field.build()).build().toByteString();
   }
 }

@@ -16,6 +16,7 @@ import io.elanus.base.time.TimestampText;
 import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.validation.SchemaValidator;
 import io.elanus.role.proxy.validation.StructFieldValidator;
+import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.proto.schema.StructArrayFieldSchema;
 import io.elanus.wire.proto.schema.ValueField;
 import java.nio.charset.StandardCharsets;
@@ -59,8 +60,9 @@ public final class SchemaConverter {
           "collection name " + name + " is not the schema's name " + proto.getName());
     }
     if (proto.getEnableNamespace()) {
-      throw DbException.invalid("namespaces are not supported yet; use a partition key");
+      throw UnsupportedFeature.NAMESPACES.rejection("enable_namespace");
     }
+    UnsupportedFields.checkNewer(proto);
     checkTypes(proto.getFieldsList());
     List<FieldSchema> fields = new ArrayList<>(proto.getFieldsCount());
     for (io.elanus.wire.proto.schema.FieldSchema field : proto.getFieldsList()) {
@@ -174,25 +176,38 @@ public final class SchemaConverter {
 
   private static FieldSchema.@Nullable DefaultValue readDefaultValue(
       String name, DataType type, ValueField value) {
+    String mismatch = mismatchedType(type, value.getDataCase());
+    if (mismatch != null) {
+      throw DbException.invalid(
+          "type (%s) of field (%s) is not equal to the type(DataType_%s) of default_value"
+              .formatted(type.wireName(), name, mismatch));
+    }
     return switch (value.getDataCase()) {
       case BOOL_DATA -> new FieldSchema.DefaultValue.Bool(value.getBoolData());
       case INT_DATA -> new FieldSchema.DefaultValue.Integral(value.getIntData());
       case LONG_DATA -> new FieldSchema.DefaultValue.Integral(value.getLongData());
-      case TIMESTAMPTZ_DATA -> {
-        if (type != DataType.TIMESTAMPTZ) {
-          throw DbException.invalid(
-              "type (%s) of field (%s) is not equal to the type(DataType_Timestamptz) of default_value"
-                  .formatted(type.wireName(), name));
-        }
-        yield new FieldSchema.DefaultValue.Text(
-            TimestampText.format(value.getTimestamptzData(), ZoneOffset.UTC));
-      }
+      case TIMESTAMPTZ_DATA ->
+          new FieldSchema.DefaultValue.Text(
+              TimestampText.format(value.getTimestamptzData(), ZoneOffset.UTC));
       case FLOAT_DATA -> new FieldSchema.DefaultValue.Real(value.getFloatData());
       case DOUBLE_DATA -> new FieldSchema.DefaultValue.Real(value.getDoubleData());
       case STRING_DATA -> new FieldSchema.DefaultValue.Text(value.getStringData());
       case BYTES_DATA ->
           new FieldSchema.DefaultValue.Text(value.getBytesData().toString(StandardCharsets.UTF_8));
       case DATA_NOT_SET -> null;
+    };
+  }
+
+  /// Returns Milvus's name for the wire type of a default value if it does not suit the field, and
+  /// otherwise null. This covers only what the conversion discards; the proxy validates the rest.
+  /// `long_data` suits every integer field, because pymilvus sends a plain `int` that way.
+  private static @Nullable String mismatchedType(DataType type, ValueField.DataCase wireType) {
+    return switch (wireType) {
+      case INT_DATA -> type == DataType.INT64 || type.isFloating() ? "Int" : null;
+      case FLOAT_DATA -> type == DataType.DOUBLE || type.isInteger() ? "Float" : null;
+      case DOUBLE_DATA -> type == DataType.FLOAT ? "Double" : null;
+      case TIMESTAMPTZ_DATA -> type == DataType.TIMESTAMPTZ ? null : "Timestamptz";
+      case BOOL_DATA, LONG_DATA, STRING_DATA, BYTES_DATA, DATA_NOT_SET -> null;
     };
   }
 

@@ -29,17 +29,13 @@ final class SearchAggregationConverter {
 
   /// Returns the aggregation of a search, or null if it has none.
   ///
-  /// @throws DbException PARAMETER_INVALID if the unknown fields are malformed or contain function
-  ///   chains
+  /// @throws DbException PARAMETER_INVALID if the unknown fields are malformed
   static @Nullable BucketRequest read(SearchRequest request) {
     SearchRequestPart part;
     try {
       part = SearchRequestPart.parseFrom(request.getUnknownFields().toByteString());
     } catch (InvalidProtocolBufferException e) {
       throw DbException.invalid("search request can't be read: " + e.getMessage()).causedBy(e);
-    }
-    if (part.getFunctionChainsCount() > 0) {
-      throw DbException.invalid("function chains are not supported yet");
     }
     return part.hasSearchAggregation() ? read(part.getSearchAggregation()) : null;
   }

@@ -9,6 +9,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.convert.SchemaConverter;
+import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -115,7 +116,10 @@ final class CollectionCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.hasCollection(context, database, request.getCollectionName()),
+        () -> {
+          UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
+          return proxy.hasCollection(context, database, request.getCollectionName());
+        },
         GrpcResponses::bool,
         status -> BoolResponse.newBuilder().setStatus(status).build());
   }
@@ -127,10 +131,12 @@ final class CollectionCalls {
     String name = request.getCollectionName();
     GrpcResponses.respond(
         observer,
-        () ->
-            name.isEmpty() && request.getCollectionID() != 0
-                ? findById(context, request.getCollectionID())
-                : proxy.describeCollection(context, FindCollection.byName(database, name)),
+        () -> {
+          UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
+          return name.isEmpty() && request.getCollectionID() != 0
+              ? findById(context, request.getCollectionID())
+              : proxy.describeCollection(context, FindCollection.byName(database, name));
+        },
         CollectionCalls::toDescription,
         status -> describeFailure(status, database, name));
   }
@@ -171,7 +177,7 @@ final class CollectionCalls {
             .addAllAliases(view.aliases())
             .setConsistencyLevelValue(meta.options().consistency().number())
             .setCollectionName(meta.name())
-            .addAllProperties(KeyValuePairs.toList(meta.options().properties()))
+            .addAllProperties(KeyValuePairs.toList(meta.describedProperties()))
             .setDbName(meta.owner().databaseName())
             .setDbId(meta.owner().databaseId().value())
             .setNumPartitions(meta.partitions().size())
@@ -249,16 +255,18 @@ final class CollectionCalls {
     Set<String> names = new HashSet<>(request.getCollectionNamesList());
     GrpcResponses.respond(
         observer,
-        () ->
-            proxy
-                .listCollections(context, database)
-                .thenCompose(list ->
-                    inMemory
-                        ? withLoadStatus(context, list.collections(), names)
-                        : CompletableFuture.completedFuture(
-                            list.collections().stream()
-                                .map(v -> new ListedCollection(v, /* load= */ null))
-                                .toList())),
+        () -> {
+          UnsupportedFields.checkTimeTravel("time_stamp", request.getTimeStamp());
+          return proxy
+              .listCollections(context, database)
+              .thenCompose(list ->
+                  inMemory
+                      ? withLoadStatus(context, list.collections(), names)
+                      : CompletableFuture.completedFuture(
+                          list.collections().stream()
+                              .map(v -> new ListedCollection(v, /* load= */ null))
+                              .toList()));
+        },
         CollectionCalls::toCollectionList,
         status -> ShowCollectionsResponse.newBuilder().setStatus(status).build());
   }

@@ -63,16 +63,14 @@ final class DataCalls {
   }
 
   void search(SearchRequest request, StreamObserver<SearchResults> observer) {
-    // Sub-requests encode a hybrid search. With a highlighter or ids, readSearch rejects them.
-    if (request.getSubReqsCount() > 0 && !request.hasHighlighter() && !request.hasIds()) {
-      hybridSearch(RequestReader.toHybridMessage(request), observer);
-      return;
-    }
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.search(context, RequestReader.readSearch(request, database)),
+        () ->
+            request.getSubReqsCount() > 0
+                ? proxy.hybridSearch(context, RequestReader.readHybridSearch(request, database))
+                : proxy.search(context, RequestReader.readSearch(request, database)),
         ResponseHeapEstimator::estimate,
         ResultWriter::toSearchResults,
         status -> SearchResults.newBuilder().setStatus(status).build());

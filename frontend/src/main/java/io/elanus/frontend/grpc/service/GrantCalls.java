@@ -1,6 +1,7 @@
 package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
+import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.AuthenticationInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -57,7 +58,8 @@ final class GrantCalls {
                       entity.getGrantor().getPrivilege().getName(),
                       grantor),
                   /* typed= */ true,
-                  /* revoke= */ request.getType() == OperatePrivilegeType.Revoke));
+                  /* revoke= */ UnsupportedFields.known("type", request.getType())
+                      == OperatePrivilegeType.Revoke));
         });
   }
 
@@ -83,7 +85,8 @@ final class GrantCalls {
                 new DdlRequest.OperatePrivilege(
                     grant,
                     /* typed= */ false,
-                    /* revoke= */ request.getType() == OperatePrivilegeType.Revoke)));
+                    /* revoke= */ UnsupportedFields.known("type", request.getType())
+                        == OperatePrivilegeType.Revoke)));
   }
 
   void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {

@@ -14,6 +14,7 @@ import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.CreateIndexRequest;
 import io.elanus.wire.proto.milvus.DescribeIndexRequest;
 import io.elanus.wire.proto.milvus.DescribeIndexResponse;
+import io.elanus.wire.proto.milvus.DropIndexRequest;
 import io.elanus.wire.proto.milvus.GetIndexBuildProgressRequest;
 import io.elanus.wire.proto.milvus.GetIndexBuildProgressResponse;
 import io.elanus.wire.proto.milvus.GetIndexStateRequest;
@@ -22,6 +23,7 @@ import io.elanus.wire.proto.milvus.GetIndexStatisticsRequest;
 import io.elanus.wire.proto.milvus.GetIndexStatisticsResponse;
 import io.elanus.wire.proto.milvus.IndexDescription;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlResponse;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DdlRequest;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /// Handles the RPCs that create and describe indexes.
 ///
@@ -139,13 +142,47 @@ final class IndexCalls {
         status -> GetIndexStatisticsResponse.newBuilder().setStatus(status).build());
   }
 
-  /// Returns the one index that a legacy RPC refers to; throws INDEX_DUPLICATE if several match.
-  private static IndexStatus onlyIndex(CollectionIndexes found) {
-    if (found.indexes().size() > 1) {
+  /// Returns the one index that a request refers to, which is that of `field` if it names a field
+  /// but no index. Throws INDEX_NOT_FOUND or INDEX_DUPLICATE if none or several match.
+  private static IndexStatus onlyIndex(CollectionIndexes found, String indexName, String field) {
+    List<IndexStatus> matching =
+        found.indexes().stream()
+            .filter(status ->
+                !indexName.isEmpty()
+                    || field.isEmpty()
+                    || field.equals(found.fieldNames().get(status.index().fieldId()))
+                    || field.equals(fieldName(status, found.fieldNames())))
+            .toList();
+    if (matching.isEmpty()) {
+      throw DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "field", field);
+    }
+    if (matching.size() > 1) {
       throw DbException.withMessagePrefix(
           ErrorCode.INDEX_DUPLICATE, "there are multiple indexes, please specify the index_name");
     }
-    return found.indexes().getFirst();
+    return matching.getFirst();
+  }
+
+  void dropIndex(DropIndexRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String collection = request.getCollectionName();
+    Function<String, CompletableFuture<DdlResponse>> drop =
+        name -> proxy.ddl(context, new DdlRequest.DropIndex(database, collection, name));
+    String field = request.getFieldName();
+    if (!request.getIndexName().isEmpty() || field.isEmpty()) {
+      GrpcResponses.respondWithStatus(observer, () -> drop.apply(request.getIndexName()));
+      return;
+    }
+    GrpcResponses.respond(
+        observer,
+        () ->
+            findIndexes(context, database, collection, "")
+                .thenCompose(found -> drop.apply(onlyIndex(found, "", field).index().name())),
+        _ -> WireStatus.success(),
+        // As with an index name, dropping an index that does not exist succeeds.
+        status ->
+            status.getCode() == ErrorCode.INDEX_NOT_FOUND.number() ? WireStatus.success() : status);
   }
 
   void indexState(GetIndexStateRequest request, StreamObserver<GetIndexStateResponse> observer) {
@@ -155,7 +192,8 @@ final class IndexCalls {
         observer,
         () ->
             findIndexes(context, database, request.getCollectionName(), request.getIndexName())
-                .thenApply(IndexCalls::onlyIndex),
+                .thenApply(
+                    found -> onlyIndex(found, request.getIndexName(), request.getFieldName())),
         status ->
             GetIndexStateResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -178,7 +216,8 @@ final class IndexCalls {
         observer,
         () ->
             findIndexes(context, database, request.getCollectionName(), request.getIndexName())
-                .thenApply(IndexCalls::onlyIndex),
+                .thenApply(
+                    found -> onlyIndex(found, request.getIndexName(), request.getFieldName())),
         status ->
             GetIndexBuildProgressResponse.newBuilder()
                 .setStatus(WireStatus.success())

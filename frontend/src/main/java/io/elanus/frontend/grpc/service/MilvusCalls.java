@@ -447,10 +447,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropIndex(DropIndexRequest request, StreamObserver<Status> out) {
-    ddl(
-        new DdlRequest.DropIndex(
-            db(request.getDbName()), request.getCollectionName(), request.getIndexName()),
-        out);
+    indexes.dropIndex(request, out);
   }
 
   @Override
@@ -569,7 +566,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void connect(ConnectRequest request, StreamObserver<ConnectResponse> out) {
-    system.connect(out);
+    system.connect(request, out);
   }
 
   @Override

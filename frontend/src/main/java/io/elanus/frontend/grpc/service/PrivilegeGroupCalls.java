@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
@@ -47,13 +48,18 @@ final class PrivilegeGroupCalls {
   }
 
   void operate(OperatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
-    runDdl(
-        new DdlRequest.OperatePrivilegeGroup(
-            request.getGroupName(),
-            request.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList(),
-            request.getType() == OperatePrivilegeGroupType.AddPrivilegesToGroup),
+    var context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(
+        observer,
         ErrorCode.OperatePrivilegeGroupFailure,
-        observer);
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.OperatePrivilegeGroup(
+                    request.getGroupName(),
+                    request.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList(),
+                    UnsupportedFields.known("type", request.getType())
+                        == OperatePrivilegeGroupType.AddPrivilegesToGroup)));
   }
 
   void list(StreamObserver<ListPrivilegeGroupsResponse> observer) {

@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.service;
 
+import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.RbacMeta;
@@ -69,13 +70,18 @@ final class RoleCalls {
   }
 
   void operateUserRole(OperateUserRoleRequest request, StreamObserver<Status> observer) {
-    runDdl(
-        new DdlRequest.OperateUserRole(
-            request.getUsername().strip(),
-            request.getRoleName().strip(),
-            request.getType() == OperateUserRoleType.AddUserToRole),
+    var context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(
+        observer,
         ErrorCode.OperateUserRoleFailure,
-        observer);
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.OperateUserRole(
+                    request.getUsername().strip(),
+                    request.getRoleName().strip(),
+                    UnsupportedFields.known("type", request.getType())
+                        == OperateUserRoleType.AddUserToRole)));
   }
 
   /// Returns the named entry if `byName`, otherwise all entries. An unknown name yields an empty

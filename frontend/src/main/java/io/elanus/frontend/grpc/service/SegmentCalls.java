@@ -1,7 +1,10 @@
 package io.elanus.frontend.grpc.service;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.SegmentMeta;
@@ -27,7 +30,9 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// Handles the RPCs that list and compact segments.
@@ -35,6 +40,9 @@ import java.util.TreeMap;
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
 final class SegmentCalls {
+  /// The field `states` of GetPersistentSegmentInfoRequest, which newer clients send.
+  private static final int STATES_FIELD = 4;
+
   private final ProxyApi proxy;
 
   SegmentCalls(ProxyApi proxy) {
@@ -52,7 +60,11 @@ final class SegmentCalls {
         list -> {
           GetPersistentSegmentInfoResponse.Builder out =
               GetPersistentSegmentInfoResponse.newBuilder().setStatus(WireStatus.success());
+          Set<Integer> states = requestedStates(request);
           for (SegmentMeta segment : list.segments()) {
+            if (!states.isEmpty() && !states.contains(segment.state().number())) {
+              continue;
+            }
             out.addInfos(
                 PersistentSegmentInfo.newBuilder()
                     .setSegmentID(segment.id().value())
@@ -68,6 +80,18 @@ final class SegmentCalls {
           return out.build();
         },
         status -> GetPersistentSegmentInfoResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// Returns the states of the segments to list, or an empty set for all.
+  private static Set<Integer> requestedStates(GetPersistentSegmentInfoRequest request) {
+    UnknownFieldSet.Field field = request.getUnknownFields().getField(STATES_FIELD);
+    Set<Integer> states = new HashSet<>();
+    field.getVarintList().forEach(state -> states.add(state.intValue()));
+    // Every state is below 128, so a packed list has one byte per element.
+    for (ByteString packed : field.getLengthDelimitedList()) {
+      packed.forEach(state -> states.add((int) state));
+    }
+    return states;
   }
 
   void querySegments(
@@ -122,18 +146,17 @@ final class SegmentCalls {
             request.getMajorCompaction(), request.getTargetSize());
     GrpcResponses.respond(
         observer,
-        () ->
-            request.getCollectionName().isEmpty()
-                ? proxy
-                    .describeCollection(
-                        context, FindCollection.byId(new CollectionId(request.getCollectionID())))
-                    .thenCompose(view ->
-                        proxy.compact(
-                            context,
-                            view.meta().owner().databaseName(),
-                            view.meta().name(),
-                            options))
-                : proxy.compact(context, database, request.getCollectionName(), options),
+        () -> {
+          UnsupportedFields.checkTimeTravel("timetravel", request.getTimetravel());
+          return request.getCollectionName().isEmpty()
+              ? proxy
+                  .describeCollection(
+                      context, FindCollection.byId(new CollectionId(request.getCollectionID())))
+                  .thenCompose(view ->
+                      proxy.compact(
+                          context, view.meta().owner().databaseName(), view.meta().name(), options))
+              : proxy.compact(context, database, request.getCollectionName(), options);
+        },
         started ->
             ManualCompactionResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -169,7 +192,10 @@ final class SegmentCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.compactionStatus(context, request.getCompactionID()),
+        () -> {
+          UnsupportedFields.checkNewer(request);
+          return proxy.compactionStatus(context, request.getCompactionID());
+        },
         found -> {
           GetCompactionPlansResponse.Builder out =
               GetCompactionPlansResponse.newBuilder()

@@ -11,6 +11,7 @@ import io.elanus.wire.proto.milvus.*;
 import io.elanus.wire.proto.milvus.CheckHealthResponse;
 import io.elanus.wire.proto.milvus.ComponentInfo;
 import io.elanus.wire.proto.milvus.ComponentStates;
+import io.elanus.wire.proto.milvus.ConnectRequest;
 import io.elanus.wire.proto.milvus.ConnectResponse;
 import io.elanus.wire.proto.milvus.GetMetricsRequest;
 import io.elanus.wire.proto.milvus.GetMetricsResponse;
@@ -18,6 +19,7 @@ import io.elanus.wire.proto.milvus.GetVersionResponse;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -29,6 +31,10 @@ import tools.jackson.databind.json.JsonMapper;
 final class SystemCalls {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
+  /// The names under which the versions of milvus-backup connect.
+  private static final Set<String> BACKUP_TOOL_SDK_TYPES =
+      Set.of("BackupToolCustomSDK", "Backup Tool Custom SDK");
+
   private final ProxyApi proxy;
 
   private final ProxyInfo localNode;
@@ -39,12 +45,15 @@ final class SystemCalls {
     this.localNode = localNode;
   }
 
-  void connect(StreamObserver<ConnectResponse> observer) {
+  void connect(ConnectRequest request, StreamObserver<ConnectResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database("");
     GrpcResponses.respond(
         observer,
-        () -> proxy.connect(context, database),
+        () -> {
+          rejectBackupTool(request.getClientInfo().getSdkType());
+          return proxy.connect(context, database);
+        },
         timestamp ->
             ConnectResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -56,6 +65,18 @@ final class SystemCalls {
                         .setDeployMode(localNode.deployMode()))
                 .build(),
         status -> ConnectResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// milvus-backup copies binlog files, finds none, and reports a successful backup without rows.
+  /// Its other calls are those of any client, and it ignores the failure of the REST call that
+  /// lists binlogs, so it can be stopped only here.
+  private static void rejectBackupTool(String sdkType) {
+    if (BACKUP_TOOL_SDK_TYPES.contains(sdkType)) {
+      throw DbException.invalid(
+          "milvus-backup cannot back up or restore this server, which is Elanus and stores no Milvus"
+              + " binlogs; use `elanus backup` and `elanus restore`, or `elanus migrate` to copy a"
+              + " running Milvus");
+    }
   }
 
   /// Returns the same version as Connect, although Milvus leaves this field empty.

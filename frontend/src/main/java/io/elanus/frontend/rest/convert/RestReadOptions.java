@@ -31,10 +31,20 @@ public final class RestReadOptions {
     return new ReadTarget(
         call.database(),
         call.collectionName(),
-        call.getStrings("partitionNames"),
+        partitions(call),
         filter,
         templates(call.body()),
         outputs.isEmpty() ? defaultOutputs : outputs);
+  }
+
+  /// Returns `partitionNames`, together with the singular `partitionName` that writes use.
+  private static List<String> partitions(RestCall call) {
+    List<String> names = new ArrayList<>(call.getStrings("partitionNames"));
+    String single = call.getString("partitionName", "");
+    if (!single.isEmpty() && !names.contains(single)) {
+      names.add(single);
+    }
+    return names;
   }
 
   /// Reads `consistencyLevel` and `guaranteeTimestamp`. Without a level, the collection's default

@@ -39,6 +39,9 @@ public final class RestSearchParams {
           PropertyKeys.TIMEZONE,
           "time_fields",
           "analyzer_name",
+          "anns_field",
+          "order_by_fields",
+          "group_by_fields",
           "group_by_field",
           "group_size",
           "strict_group_size",
@@ -75,6 +78,15 @@ public final class RestSearchParams {
           });
     }
     out.put("params", inner.toString());
+  }
+
+  /// Rejects range bounds in the obsolete top-level member `params`, which has no effect.
+  public static void rejectMisplacedRange(JsonNode search) {
+    JsonNode params = search.path("params");
+    if (params.hasNonNull("radius") || params.hasNonNull("range_filter")) {
+      throw DbException.invalid(
+          "radius and range_filter must be set in searchParams, not in params");
+    }
   }
 
   /// Reads the member `functionScore`, or returns [FunctionScore#NONE] if it is absent.

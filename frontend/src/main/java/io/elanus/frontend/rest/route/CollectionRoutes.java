@@ -213,8 +213,7 @@ final class CollectionRoutes {
     out.put("consistencyLevel", meta.options().consistency().wireName());
     out.put("enableDynamicField", schema.dynamicFieldEnabled());
     ArrayNode properties = out.putArray("properties");
-    meta.options()
-        .properties()
+    meta.describedProperties()
         .forEach((key, value) -> properties.addObject().put("key", key).put("value", value));
     return out;
   }

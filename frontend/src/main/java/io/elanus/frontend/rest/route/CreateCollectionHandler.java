@@ -95,6 +95,7 @@ final class CreateCollectionHandler implements RouteHandler {
       shards = intParam(params, "shardsNum", 1);
       partitions = intParam(params, "partitionsNum", 0);
       copyIfSet(params, "ttlSeconds", properties, PropertyKeys.TTL_SECONDS);
+      copyIfSet(params, "ttlField", properties, PropertyKeys.TTL_FIELD);
       copyIfSet(params, "partitionKeyIsolation", properties, PropertyKeys.PARTITION_KEY_ISOLATION);
       for (String key : PASS_THROUGH_PROPERTIES) {
         copyIfSet(params, key, properties, key);

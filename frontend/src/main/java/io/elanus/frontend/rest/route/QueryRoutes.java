@@ -41,6 +41,7 @@ final class QueryRoutes {
             .required("collectionName", "id")
             .optional(
                 "outputFields",
+                "partitionName",
                 "partitionNames",
                 "timezone",
                 "consistencyLevel",
@@ -55,6 +56,7 @@ final class QueryRoutes {
                 "limit",
                 "offset",
                 "orderByFields",
+                "groupByFields",
                 "partitionNames",
                 "exprParams",
                 "timezone",
@@ -83,8 +85,11 @@ final class QueryRoutes {
     call.requireString("collectionName"); // Reported before any other error.
     ReadTarget target = RestReadOptions.target(call, call.getString("filter", ""), List.of("*"));
     Map<String, String> params = RestReadOptions.filterParams(call.body());
+    List<String> groups = call.getStrings("groupByFields");
+    putIfSet(params, "group_by_fields", String.join(",", groups));
     boolean isCount =
-        target.outputFields().size() == 1
+        groups.isEmpty()
+            && target.outputFields().size() == 1
             && target.outputFields().getFirst().equalsIgnoreCase("count(*)");
     // The proxy rejects a count with a limit, so the default limit must not be added.
     if (!isCount) {

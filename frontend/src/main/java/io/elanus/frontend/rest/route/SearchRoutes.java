@@ -83,6 +83,7 @@ final class SearchRoutes {
 
   private CompletableFuture<ObjectNode> search(RestCall call) {
     call.requireString("collectionName"); // Reported before any other error.
+    RestSearchParams.rejectMisplacedRange(call.body());
     BucketRequest buckets = RestSearchAggregations.read(call);
     @Nullable JsonNode ids = nonEmptyArray(call, "ids");
     @Nullable JsonNode data = nonEmptyArray(call, "data");

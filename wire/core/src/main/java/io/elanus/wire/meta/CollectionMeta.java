@@ -13,6 +13,7 @@ import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The catalog record of a collection.
@@ -88,6 +89,13 @@ public record CollectionMeta(
       }
     }
     return null;
+  }
+
+  /// Returns the properties that clients see: the stored ones and [PropertyKeys#MAX_FIELD_ID].
+  public Map<String, String> describedProperties() {
+    Map<String, String> described = new TreeMap<>(options.properties());
+    described.put(PropertyKeys.MAX_FIELD_ID, Long.toString(schema.nextFieldId().value() - 1));
+    return described;
   }
 
   /// Returns the time zone of timestamps without an offset; UTC by default.

@@ -17,6 +17,7 @@ import io.elanus.wire.meta.ResourceGroupMeta;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -128,10 +129,28 @@ public interface CatalogService {
     }
   }
 
-  /// A collection's catalog record, `meta`, and the `aliases` that resolve to it.
-  record CollectionView(CollectionMeta meta, List<String> aliases) {
+  /// A collection as a proxy needs to know it.
+  ///
+  /// @param meta its catalog record
+  /// @param aliases the aliases that resolve to it
+  /// @param databaseQuotas the force-deny and disk quota properties of its database; null is read
+  ///   as none
+  record CollectionView(
+      CollectionMeta meta, List<String> aliases, @Nullable Map<String, String> databaseQuotas) {
     public CollectionView {
       aliases = List.copyOf(aliases);
+      databaseQuotas =
+          databaseQuotas == null ? Map.of() : databaseQuotas; // Earlier builds omit it.
+    }
+
+    /// Describes a collection whose database has no quotas.
+    public CollectionView(CollectionMeta meta, List<String> aliases) {
+      this(meta, aliases, Map.of());
+    }
+
+    @Override
+    public Map<String, String> databaseQuotas() {
+      return Objects.requireNonNull(databaseQuotas);
     }
   }
 

@@ -106,8 +106,28 @@ public interface QueryCoordService {
   /// @param loadedPartitions the partitions that can be read
   /// @param replicas all replicas in the order of their numbers, including those that cannot serve
   ///   at present
+  /// @param loadingPartitions the partitions that cannot be read yet; null is read as none
   record ShardList(
-      List<Shard> shards, List<PartitionId> loadedPartitions, List<Replica> replicas) {}
+      List<Shard> shards,
+      List<PartitionId> loadedPartitions,
+      List<Replica> replicas,
+      @Nullable List<PartitionId> loadingPartitions) {
+    public ShardList {
+      // Earlier builds omit it.
+      loadingPartitions = loadingPartitions == null ? List.of() : loadingPartitions;
+    }
+
+    /// Describes a collection of which no partition is loading.
+    public ShardList(
+        List<Shard> shards, List<PartitionId> loadedPartitions, List<Replica> replicas) {
+      this(shards, loadedPartitions, replicas, List.of());
+    }
+
+    @Override
+    public List<PartitionId> loadingPartitions() {
+      return Objects.requireNonNull(loadingPartitions);
+    }
+  }
 
   /// A complete copy of a collection, with its own delegators and QueryNodes.
   ///

@@ -4,7 +4,10 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.source.ColumnSource;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// A compiled predicate on the elements of a struct array. Elements are numbered consecutively
 /// across the rows of a source.
@@ -47,6 +50,34 @@ public final class ElementFilter {
       predicate.retainMatching(elements, passing);
       return new ChunkMatches(elements, passing);
     }
+  }
+
+  /// Returns the ARRAY fields that the predicate reads.
+  public List<FieldSchema> fields() {
+    return arrayFields;
+  }
+
+  /// Returns, for each row of `source`, the ascending offsets of its matching elements.
+  public List<int[]> matchingOffsets(ColumnSource source) {
+    List<int[]> offsets = new ArrayList<>(source.rows());
+    ChunkCursor chunk = new ChunkCursor(source, arrayFields);
+    long[] allRows = chunk.borrowBitSet();
+    Arrays.fill(allRows, -1L);
+    for (int from = 0; from < source.rows(); from += ChunkCursor.CHUNK_ROWS) {
+      chunk.moveTo(from, Math.min(ChunkCursor.CHUNK_ROWS, source.rows() - from));
+      ChunkMatches matches = evaluate(chunk, allRows);
+      // An int per element, and an array header and a reference per row.
+      WorkScope.reserve(4L * matches.elements.rows() + 24L * chunk.rows());
+      for (int row = 0; row < chunk.rows(); row++) {
+        int start = matches.elements.start(row);
+        offsets.add(
+            IntStream.range(start, matches.elements.start(row + 1))
+                .filter(element -> (matches.passing[element >> 6] >>> element & 1) != 0)
+                .map(element -> element - start)
+                .toArray());
+      }
+    }
+    return offsets;
   }
 
   /// Clears the bits of elements that do not match or whose row is not selected.

@@ -134,7 +134,7 @@ final class Parser {
       case BIT_XOR -> BIT_XOR;
       case BIT_AND -> BIT_AND;
       case EQ, NE -> EQUALITY;
-      case LT, LE, GT, GE -> isRange() ? RANGE : RELATION;
+      case LT, LE, GT, GE -> isRange(position) ? RANGE : RELATION;
       case IN -> IN_LIST;
       case NOT -> tokens.kind(position + 1) == TokenKind.IN ? IN_LIST : 0;
       case SHIFT_LEFT, SHIFT_RIGHT -> SHIFT;
@@ -180,17 +180,23 @@ final class Parser {
     };
   }
 
-  /// Returns whether the next tokens are `op name op` with both operators in the same direction.
-  private boolean isRange() {
-    TokenKind name = tokens.kind(position + 1);
+  /// Returns whether the tokens at `from` are `op name op` with both operators in the same
+  /// direction.
+  private boolean isRange(int from) {
+    TokenKind name = tokens.kind(from + 1);
     if (name != TokenKind.IDENTIFIER
         && name != TokenKind.PATH
         && name != TokenKind.MEMBER
         && name != TokenKind.ELEMENT) {
       return false;
     }
-    TokenKind second = tokens.kind(position + 2);
-    return isLess(peek()) ? isLess(second) : second == TokenKind.GT || second == TokenKind.GE;
+    TokenKind first = tokens.kind(from);
+    TokenKind second = tokens.kind(from + 2);
+    return isLess(first) ? isLess(second) : isGreater(first) && isGreater(second);
+  }
+
+  private static boolean isGreater(TokenKind kind) {
+    return kind == TokenKind.GT || kind == TokenKind.GE;
   }
 
   private static boolean isLess(TokenKind kind) {
@@ -560,10 +566,27 @@ final class Parser {
     Value value = templates.get(name);
     if (value == null) {
       throw ParseFailure.wholeFilterError(
-          "the value of expression template variable name {" + name + "} is not found");
+          "the "
+              + boundName()
+              + "value of expression template variable name {"
+              + name
+              + "} is not found");
     }
     WorkScope.reserve(FilterSizeEstimator.of(value));
     return new Operand.Constant(value, /* template= */ true);
+  }
+
+  /// Returns `lower ` or `upper ` if the placeholder just consumed is a bound of a range, and
+  /// otherwise an empty string.
+  private String boundName() {
+    if (isRange(position)) {
+      return isLess(peek()) ? "lower " : "upper ";
+    }
+    int first = position - 6; // The tokens of `op name op { name }`.
+    if (first >= 0 && isRange(first)) {
+      return isLess(tokens.kind(first)) ? "upper " : "lower ";
+    }
+    return "";
   }
 
   private List<Value> array() {

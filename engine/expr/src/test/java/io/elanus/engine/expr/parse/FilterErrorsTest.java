@@ -196,6 +196,10 @@ final class FilterErrorsTest {
         "arr; predicate is not a boolean expression: arr, data type: Array",
         "{one}; predicate is not a boolean expression: {one}, data type: None",
         "a == {none}; the value of expression template variable name {none} is not found",
+        "1 < a < {none}; the upper value of expression template variable name {none} is not found",
+        "{none} <= a < 1; the lower value of expression template variable name {none} is not found",
+        "{none} > a > 1; the upper value of expression template variable name {none} is not found",
+        "1 > a >= {none}; the lower value of expression template variable name {none} is not found",
         "a in {one}; the value of term expression template variable {one} is not array",
         "s like {one}; the value of like expression template variable {one} is not string",
       })

@@ -12,6 +12,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.core.json.JsonFactory;
 
 /// A parsed JSON object that preserves member order. Values are [AnalyzerParams], lists, strings,
@@ -31,7 +32,13 @@ record AnalyzerParams(Map<String, @Nullable Object> values) {
         throw DbException.invalid("analyzer params are more than one JSON value");
       }
     } catch (JacksonException e) {
-      throw DbException.invalid("analyzer params are not JSON: " + e.getOriginalMessage())
+      // Clients match on the first name with Milvus 2.6, and on the second with later versions.
+      TokenStreamLocation location = e.getLocation();
+      throw DbException.invalid(
+              "json error (JsonError): analyzer params are not JSON"
+                  + (location == null
+                      ? ""
+                      : " at line " + location.getLineNr() + " column " + location.getColumnNr()))
           .causedBy(e);
     }
     if (value instanceof AnalyzerParams params) {

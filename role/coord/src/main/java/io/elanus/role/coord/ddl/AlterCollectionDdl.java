@@ -91,6 +91,12 @@ final class AlterCollectionDdl {
   private DdlPlan checkCollection(AlterCollection request) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     PropertyKeys.checkTimezone(request.set());
+    if (request.set().containsKey(PropertyKeys.MAX_FIELD_ID)
+        || request.deleteKeys().contains(PropertyKeys.MAX_FIELD_ID)) {
+      throw DbException.invalid(
+          "cannot %s reserved collection property %s"
+              .formatted(request.set().isEmpty() ? "delete" : "alter", PropertyKeys.MAX_FIELD_ID));
+    }
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
     TtlValidator.check(meta.schema(), meta.options().properties(), request.set());
     if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {
@@ -110,7 +116,7 @@ final class AlterCollectionDdl {
   }
 
   /// Plans the property changes. The description and consistency level arrive as properties but are
-  /// stored separately; an unknown level is ignored.
+  /// stored separately.
   private DdlPlan changeProperties(CollectionMeta meta, AlterCollection request) {
     Map<String, String> properties = new TreeMap<>(meta.options().properties());
     CollectionSchema schema = meta.schema();
@@ -119,10 +125,8 @@ final class AlterCollectionDdl {
       String value = property.getValue();
       switch (property.getKey()) {
         case DdlPropertyRules.DESCRIPTION -> schema = schema.withDescription(value);
-        case DdlPropertyRules.CONSISTENCY -> {
-          ConsistencyLevel level = DdlPropertyRules.parseConsistencyLevel(value);
-          consistency = level == null ? consistency : level;
-        }
+        case DdlPropertyRules.CONSISTENCY ->
+            consistency = DdlPropertyRules.parseConsistencyLevel(value);
         default -> properties.put(property.getKey(), value);
       }
     }

@@ -2,6 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
@@ -21,6 +22,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -164,7 +166,11 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   private CollectionView view(CollectionMeta meta) {
-    return new CollectionView(meta, catalog.aliasesOf(meta.id()));
+    DatabaseMeta database = catalog.database(meta.owner().databaseName());
+    return new CollectionView(
+        meta,
+        catalog.aliasesOf(meta.id()),
+        database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()));
   }
 
   @Override

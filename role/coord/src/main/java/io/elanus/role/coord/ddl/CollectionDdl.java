@@ -1,5 +1,6 @@
 package io.elanus.role.coord.ddl;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -105,10 +106,7 @@ final class CollectionDdl {
             shards,
             partitionNames(hasPartitionKey, partitions),
             /* source= */ null);
-    CollectionMeta.Options options =
-        new CollectionMeta.Options(
-            request.options().consistency(),
-            withTimezone(request.options().properties(), database));
+    CollectionMeta.Options options = optionsOf(request, database);
     CollectionMeta existing = catalog.collectionByName(database, name);
     if (existing != null) {
       if (hasSameDefinition(existing, draft, options)) {
@@ -171,12 +169,26 @@ final class CollectionDdl {
     return names;
   }
 
-  private static Map<String, String> withTimezone(
-      Map<String, String> properties, DatabaseMeta database) {
-    Map<String, String> complete = new TreeMap<>(properties);
-    complete.putIfAbsent(
+  /// Returns the options to store. As when a collection is altered, a consistency level may arrive
+  /// as a property.
+  private static CollectionMeta.Options optionsOf(CreateCollection request, DatabaseMeta database) {
+    Map<String, String> properties = new TreeMap<>(request.options().properties());
+    // Clients copy it from the description of another collection.
+    properties.remove(PropertyKeys.MAX_FIELD_ID);
+    String level = properties.remove(DdlPropertyRules.CONSISTENCY);
+    String dynamic = properties.get(DdlPropertyRules.DYNAMIC_FIELD);
+    if (dynamic != null && Booleans.isTrue(dynamic) != request.schema().dynamicFieldEnabled()) {
+      throw DbException.invalid(
+          DdlPropertyRules.DYNAMIC_FIELD
+              + " contradicts the schema; set enable_dynamic_field instead");
+    }
+    properties.putIfAbsent(
         PropertyKeys.TIMEZONE, database.properties().getOrDefault(PropertyKeys.TIMEZONE, "UTC"));
-    return complete;
+    return new CollectionMeta.Options(
+        level == null
+            ? request.options().consistency()
+            : DdlPropertyRules.parseConsistencyLevel(level),
+        properties);
   }
 
   private static boolean hasSameDefinition(

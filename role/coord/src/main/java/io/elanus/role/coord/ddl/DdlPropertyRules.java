@@ -13,7 +13,6 @@ import io.elanus.wire.meta.WarmupPolicy;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /// Validates database, collection and index properties against the state of the catalog.
 ///
@@ -127,14 +126,15 @@ final class DdlPropertyRules {
     }
   }
 
-  /// Parses a level by number or case-insensitive name. Returns null if it is unknown.
-  static @Nullable ConsistencyLevel parseConsistencyLevel(String value) {
+  /// Parses a level by number or case-insensitive name. Throws PARAMETER_INVALID if it is unknown.
+  static ConsistencyLevel parseConsistencyLevel(String value) {
     for (ConsistencyLevel level : ConsistencyLevel.values()) {
       if (value.equals(Integer.toString(level.number()))
           || level.wireName().toLowerCase(Locale.ROOT).equals(value.toLowerCase(Locale.ROOT))) {
         return level;
       }
     }
-    return null;
+    throw DbException.invalid(
+        CONSISTENCY, "Strong, Session, Bounded, Eventually or Customized", value);
   }
 }

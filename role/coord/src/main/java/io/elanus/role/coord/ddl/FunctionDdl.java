@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Adds, alters and drops functions. Changing a text embedding function leaves stored vectors
-/// unchanged. Other functions can only be added together with their output field, which is also
-/// computed for existing rows.
+/// unchanged; the proxy has verified that they remain valid. Other functions can only be added
+/// together with their output field, which is also computed for existing rows.
 ///
 /// Errors that Milvus also reports keep its wording, mistakes included, for client compatibility.
 ///
@@ -169,12 +169,14 @@ final class FunctionDdl {
   private static CollectionSchema withFunctions(
       CollectionSchema schema, List<FunctionSchema> functions) {
     List<FieldSchema> fields = new ArrayList<>(schema.fields());
-    fields.replaceAll(field ->
-        field.withFlags(
-            field
-                .flags()
-                .withFunctionOutput(
-                    functions.stream().anyMatch(f -> f.outputs().contains(field.name())))));
+    fields.replaceAll(field -> {
+      boolean isOutput = functions.stream().anyMatch(f -> f.outputs().contains(field.name()));
+      return isOutput == field.flags().functionOutput()
+          ? field
+          : field
+              .withFlags(field.flags().withFunctionOutput(isOutput))
+              .withFormerFunction(isOutput ? null : schema.functionOf(field));
+    });
     return schema.nextVersion(fields, schema.structs(), functions);
   }
 }

@@ -62,9 +62,9 @@ final class LoadDdl {
     if (!wholeCollection) {
       PartitionDdl.checkNoPartitionKey(meta, "load partitions");
     }
-    List<PartitionId> requested = partitionsOf(meta, request.partitions());
     List<FieldId> fields = fieldsOf(meta, request.fields());
     checkIndexes(meta, fields);
+    List<PartitionId> requested = partitionsOf(meta, request.partitions());
     LoadMeta current = catalog.load(meta.id());
     List<String> replicaGroups = groupsOf(request, meta, current);
     if (!wholeCollection && current != null && replicaGroups.size() != current.replicas()) {

@@ -320,8 +320,7 @@ final class CollectionLoad {
         firstReason(shard -> shard.loader().memoryRejection()));
   }
 
-  /// Returns the shard leaders and the served partitions, omitting partitions that are still
-  /// loading.
+  /// Returns the shard leaders and the partitions that are served or still loading.
   ///
   /// @throws DbException CHANNEL_NOT_AVAILABLE while a shard is changing its leader or is being
   ///   taken over, or COLLECTION_NOT_FULLY_LOADED if it has had no leader or no partition is served
@@ -350,7 +349,9 @@ final class CollectionLoad {
               ? describe(group, replicas.get(described.size()), routes)
               : new Replica(group, List.of()));
     }
-    return new ShardList(routes, List.copyOf(served), described);
+    SortedSet<PartitionId> loading = partitions();
+    loading.removeAll(served);
+    return new ShardList(routes, List.copyOf(served), described, List.copyOf(loading));
   }
 
   private Replica describe(String group, ReplicaPlacement replica, List<Shard> routes) {

@@ -14,10 +14,13 @@ import java.util.List;
 /// @param primaryField the name of the primary key field
 /// @param sessionTs the read timestamp on the first page of an iterator, and zero otherwise
 /// @param longestWait the longest time that a shard waited for the guarantee timestamp
+/// @param elements for each row, the offsets of the struct elements that an `element_filter`
+///   selected; empty without such a filter
 public record QueryResponse(
     String collection,
     List<NamedColumn> columns,
     List<String> outputNames,
     String primaryField,
     HybridTs sessionTs,
-    ReadResponse.Wait longestWait) {}
+    ReadResponse.Wait longestWait,
+    List<int[]> elements) {}

@@ -141,6 +141,23 @@ public final class CollectionCache {
     loading.clear();
   }
 
+  /// Evicts the collections of a database, and all loads in flight.
+  public synchronized void invalidateDatabase(String database) {
+    loading.forEach(entries::remove);
+    loading.clear();
+    for (Set<FindCollection> keys : keysByCollection.values()) {
+      keys.removeIf(key -> mayBeIn(database, entries.get(key)) && entries.remove(key) != null);
+    }
+    keysByCollection.values().removeIf(Set::isEmpty);
+  }
+
+  /// An entry is indexed just before it completes, so an incomplete one can be in any database.
+  private static boolean mayBeIn(
+      String database, @Nullable CompletableFuture<CachedCollection> entry) {
+    return entry != null
+        && (!entry.isDone() || entry.join().meta().owner().databaseName().equals(database));
+  }
+
   /// Evicts all entries, including loads in flight.
   public synchronized void clear() {
     entries.clear();

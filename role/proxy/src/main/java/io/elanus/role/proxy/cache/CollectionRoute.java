@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record CollectionRoute(
     List<QueryCoordService.Shard> shards,
     Set<PartitionId> loadedPartitions,
+    Set<PartitionId> loadingPartitions,
     Map<FieldId, IndexMeta> indexes,
     Map<VChannel, ReplicaSelector> selectors) {
   public CollectionRoute {

@@ -106,7 +106,11 @@ public final class RouteCache {
       }
     }
     return new CollectionRoute(
-        shards.shards(), Set.copyOf(shards.loadedPartitions()), byField, selectors);
+        shards.shards(),
+        Set.copyOf(shards.loadedPartitions()),
+        Set.copyOf(shards.loadingPartitions()),
+        byField,
+        selectors);
   }
 
   /// Starts to replace `suspect`, unless that has happened or is in progress. It stays in use until

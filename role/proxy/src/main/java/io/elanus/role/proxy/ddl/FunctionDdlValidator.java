@@ -101,7 +101,11 @@ final class FunctionDdlValidator {
               request instanceof DdlRequest.AlterFunction && old.name().equals(added.name()));
           functions.add(added);
           FunctionValidator.check(withFunctions(schema, functions));
-          return deps.models().embeddings().check(withFunctions(schema, List.of(added)));
+          return deps.models()
+              .embeddings()
+              .check(withFunctions(schema, List.of(added)))
+              .thenCompose(
+                  _ -> new EmbeddingChangeValidator(deps, context, collection).check(added));
         })
         .thenApply(_ -> request);
   }

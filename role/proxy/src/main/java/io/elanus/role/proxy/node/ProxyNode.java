@@ -188,9 +188,9 @@ public final class ProxyNode implements ProxyCacheService, AutoCloseable {
     } else if (request.equals(InvalidateCache.ACCESS)) {
       access.invalidate();
     } else {
-      // Without collection names, database properties may have changed, and quotas depend on them.
-      if (request.names().isEmpty() && quotas.isEnabled()) {
-        quotas.refreshUsage();
+      // Without collection names, the database's quotas may have changed.
+      if (request.names().isEmpty()) {
+        collections.invalidateDatabase(request.database());
       }
       collections.invalidate(request.database(), request.names(), request.collectionId());
       routes.invalidate(request.collectionId());

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.node;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.WriteRequest;
@@ -9,11 +10,13 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.role.proxy.ddl.DdlTask;
 import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
+import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReadResponse;
+import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -69,7 +72,12 @@ final class RequestPipeline {
     return metrics.measureWrite(
         operation,
         context,
-        () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work));
+        () -> {
+          if (!context.idempotencyKey().isEmpty()) {
+            throw UnsupportedFeature.IDEMPOTENT_WRITES.rejection("idempotency-key");
+          }
+          return admit(context, QuotaRequest.ofWrite(operation, request, bytes), work);
+        });
   }
 
   /// Runs a search or query with retries, and logs it if it is slow.
@@ -99,11 +107,20 @@ final class RequestPipeline {
   /// Applies only the quota stage, for operations that resolve their collection before it.
   <T> CompletableFuture<T> admit(
       CallContext context, QuotaRequest quota, Supplier<CompletableFuture<T>> work) {
-    return quotas.runIfAdmitted(
-        quota,
-        () ->
-            deps.resolveCollection(context, quota.database(), quota.collection())
-                .thenApply(CachedCollection::meta),
-        work);
+    return quotas.runIfAdmitted(context, quota, () -> findCollection(context, quota), work);
+  }
+
+  /// Resolves the collection of a request, retrying if the proxy has too many lookups waiting.
+  private CompletableFuture<CatalogService.CollectionView> findCollection(
+      CallContext context, QuotaRequest quota) {
+    Supplier<CompletableFuture<CachedCollection>> lookup =
+        () -> deps.resolveCollection(context, quota.database(), quota.collection());
+    return lookup
+        .get()
+        .exceptionallyCompose(failure ->
+            WireStatus.classify(failure).code() == ErrorCode.RATE_LIMIT
+                ? deps.retry().runRead(context, lookup)
+                : CompletableFuture.failedFuture(failure))
+        .thenApply(CachedCollection::view);
   }
 }

@@ -6,6 +6,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.QueryRequest;
@@ -23,6 +24,7 @@ import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.read.TimestampOptions;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadRequest;
@@ -48,14 +50,27 @@ public final class QueryTask {
     this.aggregations = new AggregationExecutor(deps, shardReader);
   }
 
-  /// A validated query.
+  /// A validated query. `page` counts rows; `elements` is null unless the results are elements.
   private record Plan(
       FilterPlan filter,
       OutputPlan outputs,
       List<PartitionId> partitions,
       Page page,
       TimestampOptions timeOptions,
-      @Nullable AggregationPlan aggregation) {
+      @Nullable AggregationPlan aggregation,
+      @Nullable ElementPage elements) {
+    /// Returns the fields to fetch for the final rows.
+    List<FieldId> fieldIds() {
+      List<FieldId> ids = outputs.fieldIds();
+      if (elements != null) {
+        elements.filter().fields().stream()
+            .map(FieldSchema::id)
+            .filter(id -> !ids.contains(id))
+            .forEach(ids::add);
+      }
+      return ids;
+    }
+
     /// Returns whether the only output is `count(*)`, which shards compute without returning rows.
     boolean countOnly() {
       return aggregation == null && outputs.names().isEmpty() && !outputs.primaryKey();
@@ -104,6 +119,7 @@ public final class QueryTask {
   private Plan plan(CachedCollection collection, QueryRequest request) {
     List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
     Map<String, String> params = request.params();
+    UnsupportedOptionValidator.checkRead(params);
     Page page = page(collection, params);
     ReadScopes.checkCollectionId(collection, params);
     List<String> requested = request.target().outputFields();
@@ -123,7 +139,14 @@ public final class QueryTask {
         throw DbException.invalid("count entities with pagination is not allowed");
       }
       OutputPlan none = OutputPlan.of(List.of(), collection.schema());
-      return new Plan(filter, none, partitions, page, timeOptions, /* aggregation= */ null);
+      return new Plan(
+          filter,
+          none,
+          partitions,
+          page,
+          timeOptions,
+          /* aggregation= */ null,
+          /* elements= */ null);
     }
     if (aggregation != null) {
       checkAggregation(aggregation, page);
@@ -140,7 +163,18 @@ public final class QueryTask {
     OutputPlan withKey =
         new OutputPlan(
             outputs.fields(), outputs.names(), outputs.dynamicKeys(), /* primaryKey= */ true);
-    return new Plan(filter, withKey, partitions, page, timeOptions, aggregation);
+    ElementPage elements =
+        aggregation != null && aggregation.isGrouped()
+            ? null
+            : ElementPage.of(filter, page, params, collection.primaryKey());
+    return new Plan(
+        filter,
+        withKey,
+        partitions,
+        elements == null ? page : elements.rowPage(),
+        timeOptions,
+        aggregation,
+        elements);
   }
 
   private static void checkAggregation(AggregationPlan aggregation, Page page) {
@@ -172,7 +206,7 @@ public final class QueryTask {
               groups -> buildResponse(collection, groups.columns(), outputs, groups.responses()));
     }
     return aggregations
-        .readOrdered(context, source, aggregation, plan.outputs().fieldIds())
+        .readOrdered(context, source, aggregation, plan.fieldIds())
         .thenCompose(found -> respond(context, collection, plan, found, HybridTs.ZERO));
   }
 
@@ -187,13 +221,14 @@ public final class QueryTask {
         names,
         collection.primaryKey().name(),
         HybridTs.ZERO,
-        ShardReader.longestWait(responses));
+        ShardReader.longestWait(responses),
+        /* elements= */ List.of());
   }
 
   private Page page(CachedCollection collection, Map<String, String> params) {
     RequestParams.getBoolean(params, "reduce_stop_for_best"); // Validated, but has no effect.
     boolean iterating = RequestParams.getBoolean(params, "iterator");
-    boolean ignoreGrowing = RequestParams.isTrue(params, "ignore_growing");
+    boolean ignoreGrowing = RequestParams.ignoresGrowing(params);
     Long limit = RequestParams.getLong(params, "limit");
     if (limit == null) {
       return new Page(/* offset= */ 0, /* limit= */ -1, iterating, ignoreGrowing);
@@ -240,7 +275,8 @@ public final class QueryTask {
               List.of(COUNT),
               collection.primaryKey().name(),
               HybridTs.ZERO,
-              ShardReader.longestWait(responses));
+              ShardReader.longestWait(responses),
+              /* elements= */ List.of());
         });
   }
 
@@ -263,7 +299,7 @@ public final class QueryTask {
         .run(
             counts,
             List.of(),
-            plan.outputs().fieldIds(),
+            plan.fieldIds(),
             fields -> read(context, collection, plan, guarantee, fields))
         .thenCompose(found ->
             respond(
@@ -308,6 +344,25 @@ public final class QueryTask {
       Plan plan,
       AggregationExecutor.RowResult found,
       HybridTs sessionTs) {
+    ElementPage elements = plan.elements();
+    if (elements == null) {
+      return respond(context, collection, plan, found, sessionTs, List.of());
+    }
+    return shardReader
+        .steps()
+        .rank(context, collection, List.of(found.rows()), () -> elements.select(found.rows()))
+        .thenCompose(page ->
+            respond(
+                context, collection, plan, found.withRows(page.rows()), sessionTs, page.offsets()));
+  }
+
+  private CompletableFuture<QueryResponse> respond(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      AggregationExecutor.RowResult found,
+      HybridTs sessionTs,
+      List<int[]> elements) {
     return shardReader
         .steps()
         .respond(
@@ -324,6 +379,7 @@ public final class QueryTask {
                     plan.outputs().names(),
                     collection.primaryKey().name(),
                     sessionTs,
-                    ShardReader.longestWait(found.responses())));
+                    ShardReader.longestWait(found.responses()),
+                    elements));
   }
 }

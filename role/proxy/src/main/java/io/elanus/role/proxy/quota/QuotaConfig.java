@@ -5,6 +5,7 @@ import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /// The settings for quotas and rate limits. Keys follow Milvus's configuration.
 ///
@@ -40,22 +41,40 @@ public record QuotaConfig(
         RateTable.bind(settings));
   }
 
+  /// Returns a configuration in which no setting limits or denies a request.
+  QuotaConfig withoutLimits() {
+    QuotaConfig unlimited =
+        bind(
+            Settings.of(
+                Map.of(
+                    "quotaAndLimits.flushRate.enabled", "false",
+                    "quotaAndLimits.limitWriting.memProtection.enabled", "false")));
+    return new QuotaConfig(
+        new Switches(
+            /* enabled= */ false,
+            switches.interval,
+            /* denyDdl= */ false,
+            /* denyWriting= */ false,
+            /* denyReading= */ false),
+        unlimited.protection,
+        unlimited.diskQuotas,
+        unlimited.rates);
+  }
+
   /// The master switch and the force-deny switches.
   public record Switches(
       @Key(
               value = "quotaAndLimits.enabled",
               defaultValue = "false",
               doc =
-                  "Whether rate limits, force-deny switches and memory and disk protection are"
-                      + " enforced.")
+                  "Whether the settings for rate limits, force-deny switches and memory and disk"
+                      + " protection are enforced. Database and collection properties always are.")
           boolean enabled,
       @Key(
               value = "quotaAndLimits.quotaCenterCollectInterval",
               defaultValue = "3",
               unit = "s",
-              doc =
-                  "Interval at which storage usage, memory usage and database properties are"
-                      + " refreshed.")
+              doc = "Interval at which storage and memory usage are sampled.")
           Duration interval,
       @Key(
               value = "quotaAndLimits.forceDenyAllDDL",

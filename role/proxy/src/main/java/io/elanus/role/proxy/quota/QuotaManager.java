@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.quota;
 
-import io.elanus.base.config.Booleans;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -8,24 +8,27 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.CatalogService.ListDatabases;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.ListStoredSizes;
 import io.elanus.wire.service.QuotaService;
+import io.elanus.wire.status.WireStatus;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
@@ -35,6 +38,9 @@ import org.slf4j.LoggerFactory;
 
 /// Enforces quotas and rate limits. The rates apply to all proxies together; see [RateLimiter].
 ///
+/// The properties of databases and collections always apply, and the settings only if quotas are
+/// enabled.
+///
 /// A request fails with QUOTA_EXCEEDED if it is denied by a setting, a database property, memory
 /// protection or a disk quota. It fails with the retriable RATE_LIMIT if it exceeds a rate.
 ///
@@ -43,13 +49,26 @@ public final class QuotaManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(QuotaManager.class);
   private static final String DENIED = "access has been disabled by the administrator";
 
+  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(10);
+  private static final Set<ErrorCode> UNKNOWN_NAME =
+      Set.of(
+          ErrorCode.COLLECTION_NOT_FOUND,
+          ErrorCode.DATABASE_NOT_FOUND,
+          ErrorCode.PARAMETER_INVALID);
+
   private final QuotaConfig config;
   private final Sources sources;
   private final MeterRegistry metrics;
   private final RateLimiter limiter;
 
-  /// Null if quotas are disabled.
-  private final Timers.@Nullable Cancellable refreshTimer;
+  private final Threads threads;
+
+  /// Null until a quota needs the usage.
+  @GuardedBy("this")
+  private Timers.@Nullable Cancellable refreshTimer;
+
+  /// Completes when `usage` may be relied on; null until a quota needs it.
+  private volatile @Nullable CompletableFuture<Void> firstSample;
 
   private volatile UsageSnapshot usage = UsageSnapshot.NONE;
 
@@ -61,20 +80,14 @@ public final class QuotaManager implements AutoCloseable {
       QuotaPeers peers) {}
 
   public QuotaManager(QuotaConfig config, Sources sources, Threads threads, MeterRegistry metrics) {
-    this.config = config;
+    this.config = config.switches().enabled() ? config : config.withoutLimits();
     this.sources = sources;
     this.limiter = new RateLimiter(sources.peers(), threads.clock());
     this.metrics = metrics;
-    this.refreshTimer =
-        config.switches().enabled()
-            ? threads
-                .timers()
-                .every(
-                    config.switches().interval(),
-                    threads.blocking("proxy/quotas"),
-                    this::refreshUsage)
-            : null;
-    if (refreshTimer != null) {
+    this.threads = threads;
+    if (config.switches().enabled()) {
+      scheduleRefresh();
+      firstSample = CompletableFuture.completedFuture(null);
       config.rates().rates().forEach(this::registerRateGauge);
     }
   }
@@ -96,28 +109,42 @@ public final class QuotaManager implements AutoCloseable {
     }
   }
 
-  public boolean isEnabled() {
-    return refreshTimer != null;
+  private synchronized void scheduleRefresh() {
+    refreshTimer =
+        threads
+            .timers()
+            .every(
+                config.switches().interval(), threads.blocking("proxy/quotas"), this::refreshUsage);
+  }
+
+  /// Starts to sample the usage, which a server without any quota never does.
+  private CompletableFuture<Void> startSampling() {
+    CompletableFuture<Void> sample = firstSample;
+    if (sample == null) {
+      synchronized (this) {
+        sample = firstSample;
+        if (sample == null) {
+          scheduleRefresh();
+          sample = refreshUsage();
+          firstSample = sample;
+        }
+      }
+    }
+    return sample;
   }
 
   /// Reloads the usage snapshot and evicts idle token buckets. On failure, the previous snapshot
   /// stays in effect.
   public CompletableFuture<Void> refreshUsage() {
-    CallContext context = CallContext.background("quotas");
+    CallContext context =
+        new CallContext(Deadline.after(threads.clock(), REFRESH_TIMEOUT), "quotas");
     limiter.evictIdle();
     return sources
-        .catalog()
-        .databases(context, new ListDatabases())
-        .thenCombine(
-            sources.data().storedSizes(context, new ListStoredSizes()),
-            (databases, sizes) -> {
-              Map<String, DatabaseMeta> byName = new TreeMap<>();
-              databases.databases().forEach(database -> byName.put(database.name(), database));
-              return new UsageSnapshot(
-                  byName,
-                  UsageSnapshot.Sizes.of(sizes.sizes()),
-                  sources.memoryUsage().getAsDouble());
-            })
+        .data()
+        .storedSizes(context, new ListStoredSizes())
+        .thenApply(sizes ->
+            new UsageSnapshot(
+                UsageSnapshot.Sizes.of(sizes.sizes()), sources.memoryUsage().getAsDouble()))
         .handle((snapshot, failure) -> {
           if (failure == null) {
             usage = snapshot;
@@ -132,32 +159,71 @@ public final class QuotaManager implements AutoCloseable {
 
   /// Charges the request and runs `work`. A rejection is returned as a failed future.
   ///
-  /// @param collection resolves the request's collection. If it fails, only the cluster and
-  ///   database quotas apply, and `work` is left to report the error.
+  /// @param collection resolves the request's collection. If that does not exist, only the settings
+  ///   for the cluster and database apply, and `work` is left to report the error.
   public <T> CompletableFuture<T> runIfAdmitted(
+      CallContext context,
       QuotaRequest request,
-      Supplier<CompletableFuture<CollectionMeta>> collection,
+      Supplier<CompletableFuture<CollectionView>> collection,
       Supplier<CompletableFuture<T>> work) {
-    if (!isEnabled()) {
-      return work.get();
-    }
-    if (request.collection().isEmpty()) {
-      return admit(request, /* collection= */ null).thenCompose(_ -> work.get());
-    }
-    return collection
-        .get()
-        .<@Nullable CollectionMeta>handle((found, _) -> found)
-        .thenCompose(found -> admit(request, found))
-        .thenCompose(_ -> work.get());
+    RateClass rateClass = request.rateClass();
+    return findScope(context, request, collection)
+        .thenCompose(scope -> {
+          if (!config.switches().enabled() && !scope.restricts(rateClass)) {
+            return work.get();
+          }
+          CompletableFuture<Void> sampled = startSampling();
+          return (scope.limitsDisk(rateClass)
+                  ? sampled.thenCompose(_ -> admit(request, scope))
+                  : admit(request, scope))
+              .thenCompose(_ -> work.get());
+        });
   }
 
-  private CompletableFuture<Void> admit(QuotaRequest request, @Nullable CollectionMeta collection) {
+  /// Fails if the properties cannot be read, because they might deny the request.
+  private CompletableFuture<QuotaScope> findScope(
+      CallContext context,
+      QuotaRequest request,
+      Supplier<CompletableFuture<CollectionView>> collection) {
+    if (!request.collection().isEmpty()) {
+      return collection
+          .get()
+          .handle((view, failure) -> {
+            if (failure == null) {
+              return new QuotaScope(view.databaseQuotas(), view.meta());
+            }
+            DbException error = WireStatus.classify(failure);
+            if (!UNKNOWN_NAME.contains(error.code())) {
+              throw error;
+            }
+            return QuotaScope.NONE;
+          });
+    }
+    if (request.rateClass().kind() != RateClass.Kind.DDL) {
+      return CompletableFuture.completedFuture(QuotaScope.NONE);
+    }
+    // DDL needs the coordinator anyway, so these properties are not cached.
+    return sources
+        .catalog()
+        .databases(context, new ListDatabases())
+        .thenApply(list ->
+            list.databases().stream()
+                .filter(database -> database.name().equals(request.database()))
+                .map(database ->
+                    new QuotaScope(
+                        PropertyKeys.databaseQuotas(database.properties()), /* collection= */ null))
+                .findFirst()
+                .orElse(QuotaScope.NONE));
+  }
+
+  private CompletableFuture<Void> admit(QuotaRequest request, QuotaScope scope) {
+    CollectionMeta collection = scope.collection();
     count(request.rateClass(), "total");
     CompletableFuture<Void> admitted;
     try {
       UsageSnapshot snapshot = usage;
       List<PartitionId> partitions = partitions(request, collection);
-      String denial = denialReason(request, snapshot, collection, partitions);
+      String denial = denialReason(request, snapshot, scope, partitions);
       if (denial != null) {
         throw DbException.withFields(ErrorCode.QUOTA_EXCEEDED, "reason", denial);
       }
@@ -192,7 +258,7 @@ public final class QuotaManager implements AutoCloseable {
   private @Nullable String denialReason(
       QuotaRequest request,
       UsageSnapshot snapshot,
-      @Nullable CollectionMeta collection,
+      QuotaScope scope,
       List<PartitionId> partitions) {
     RateClass rateClass = request.rateClass();
     QuotaConfig.Switches switches = config.switches();
@@ -205,9 +271,7 @@ public final class QuotaManager implements AutoCloseable {
     if (denied) {
       return DENIED;
     }
-    if (isTrue(snapshot.property(request.database(), rateClass.denyProperty()))
-        || (rateClass.kind() == RateClass.Kind.DDL
-            && isTrue(snapshot.property(request.database(), "database.force.deny.ddl")))) {
+    if (scope.denies(rateClass)) {
       return DENIED + ": force deny in database properties";
     }
     if (rateClass.kind() != RateClass.Kind.WRITE) {
@@ -218,17 +282,14 @@ public final class QuotaManager implements AutoCloseable {
     }
     // Deletes are exempt because they free space.
     String violation =
-        !config.protection().disk() || rateClass == RateClass.DML_DELETE
+        !(config.protection().disk() || scope.limitsDisk(rateClass))
+                || rateClass == RateClass.DML_DELETE
             ? null
             : snapshot.diskQuotaViolation(
-                config.diskQuotas(), request.database(), collection, partitions);
+                config.diskQuotas(), request.database(), scope, partitions);
     return violation == null
         ? null
         : "disk quota exceeded, please allocate more resources: " + violation;
-  }
-
-  private static boolean isTrue(@Nullable String text) {
-    return Booleans.isTrue(text);
   }
 
   /// Returns the factor for per-collection write rates, which falls linearly from 1 at the low
@@ -286,7 +347,7 @@ public final class QuotaManager implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     if (refreshTimer != null) {
       refreshTimer.cancel();
     }

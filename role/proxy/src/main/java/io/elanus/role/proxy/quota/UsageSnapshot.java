@@ -2,21 +2,19 @@ package io.elanus.role.proxy.quota;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.DataCoordService.StoredSize;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The inputs to quota decisions at one point in time: database properties, the size of persisted
-/// segments, and the memory usage ratio.
+/// The size of persisted segments and the memory usage ratio at one point in time.
 ///
 /// Immutable.
-record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double memoryUsage) {
-  static final UsageSnapshot NONE =
-      new UsageSnapshot(Map.of(), Sizes.of(List.of()), /* memoryUsage= */ 0);
+record UsageSnapshot(Sizes sizes, double memoryUsage) {
+  static final UsageSnapshot NONE = new UsageSnapshot(Sizes.of(List.of()), /* memoryUsage= */ 0);
 
   /// Persisted bytes at each level.
   record Sizes(
@@ -39,18 +37,13 @@ record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double me
     }
   }
 
-  /// Returns a database property, or null if it is not set.
-  @Nullable String property(String database, String key) {
-    DatabaseMeta meta = databases.get(database);
-    return meta == null ? null : meta.properties().get(key);
-  }
-
   /// Returns a message if any of the given scopes has reached its disk quota, and null otherwise.
   @Nullable String diskQuotaViolation(
       QuotaConfig.DiskQuotas quotas,
       String database,
-      @Nullable CollectionMeta collection,
+      QuotaScope scope,
       List<PartitionId> requested) {
+    CollectionMeta collection = scope.collection();
     if (isFull(sizes.cluster(), quotas.cluster(), /* overrideMb= */ null)) {
       return "cluster disk quota exceeded";
     }
@@ -58,15 +51,14 @@ record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double me
         isFull(
             sizes.databases().getOrDefault(database, 0L),
             quotas.database(),
-            property(database, "database.diskQuota.mb"));
+            scope.databaseQuotas().get(PropertyKeys.DATABASE_DISK_QUOTA));
     if (collection != null) {
       full |=
           isFull(
               sizes.collections().getOrDefault(collection.id(), 0L),
               quotas.collection(),
-              collection.options().properties().get("collection.diskProtection.diskQuota.mb"));
-      String partitionOverride =
-          collection.options().properties().get("partition.diskProtection.diskQuota.mb");
+              scope.property(PropertyKeys.COLLECTION_DISK_QUOTA));
+      String partitionOverride = scope.property(PropertyKeys.PARTITION_DISK_QUOTA);
       for (PartitionId partition : requested) {
         full |=
             isFull(

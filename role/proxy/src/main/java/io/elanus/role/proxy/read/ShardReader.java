@@ -246,16 +246,23 @@ public final class ShardReader {
           return deps.caches()
               .routes()
               .get(context, collection.id())
-              .thenApply(fresh -> checkLoaded(fresh, partitions));
+              .thenApply(fresh -> checkLoaded(collection, fresh, partitions));
         });
   }
 
-  private static CollectionRoute checkLoaded(CollectionRoute route, List<PartitionId> partitions) {
+  /// Reports a partition that is still loading like a collection that is, so that the read waits.
+  private static CollectionRoute checkLoaded(
+      CachedCollection collection, CollectionRoute route, List<PartitionId> partitions) {
     for (PartitionId partition : partitions) {
-      if (!route.loadedPartitions().contains(partition)) {
+      if (!route.loadedPartitions().contains(partition)
+          && !route.loadingPartitions().contains(partition)) {
         throw DbException.withFields(
             ErrorCode.PARTITION_NOT_LOADED, "partition", partition.value());
       }
+    }
+    if (!route.loadedPartitions().containsAll(partitions)) {
+      throw DbException.withFields(
+          ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", collection.id());
     }
     return route;
   }

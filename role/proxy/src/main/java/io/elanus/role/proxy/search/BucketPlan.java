@@ -83,7 +83,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     if (!request.functionScore().functions().isEmpty()) {
       throw DbException.invalid("rerank functions are not supported with search_aggregation");
     }
-    if (RequestParams.isTrue(request.params(), "iterator")) {
+    if (RequestParams.getBoolean(request.params(), "iterator")) {
       throw DbException.invalid("search iterator is not supported with search_aggregation");
     }
     Long offset = RequestParams.getLong(request.params(), "offset");

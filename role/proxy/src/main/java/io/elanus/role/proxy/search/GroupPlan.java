@@ -53,7 +53,7 @@ record GroupPlan(GroupKey key, int size) {
             fieldRef.field(),
             fieldRef.path(),
             jsonType(RequestParams.getString(params, "json_type")),
-            RequestParams.isTrue(params, "strict_cast")),
+            RequestParams.getBoolean(params, "strict_cast")),
         size);
   }
 
@@ -135,7 +135,10 @@ record GroupPlan(GroupKey key, int size) {
         return type;
       }
     }
-    return null; // An unknown type name is ignored.
+    if (name.isEmpty() || name.equals("None")) {
+      return null;
+    }
+    throw DbException.invalid("json_type", "Bool, Int8, Int16, Int32, Int64 or VarChar", name);
   }
 
   /// Throws SEGCORE, as Milvus does, if a field's type does not support grouping.

@@ -27,6 +27,7 @@ import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.rerank.ModelReranker;
 import io.elanus.role.proxy.rerank.RerankerParser;
 import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -206,7 +207,7 @@ public final class HybridSearchTask {
       params.put(PropertyKeys.TIMEZONE, TimestampOptions.zoneName(request.rankParams()));
     }
     // SDKs send `false` with every sub-search, so that does not count as a choice.
-    if (RequestParams.isTrue(request.rankParams(), "ignore_growing")) {
+    if (RequestParams.ignoresGrowing(request.rankParams())) {
       params.put("ignore_growing", "true");
     }
     params.putIfAbsent(
@@ -345,6 +346,7 @@ public final class HybridSearchTask {
           "maximum of ann search requests is " + MAX_SEARCHES + ", but got " + count);
     }
     Map<String, String> params = request.rankParams();
+    UnsupportedOptionValidator.checkRead(params);
     String limitText = params.get("limit");
     if (limitText == null) {
       throw DbException.withMessagePrefix(

@@ -56,7 +56,7 @@ final class QueryVectors {
       out.addBytes(blob);
     }
     Column vectors = out.build();
-    VectorValues.check(vectors);
+    VectorValues.checkQueries(vectors);
     return needsHalfPrecision ? VectorValues.toHalfPrecision(vectors, expected) : vectors;
   }
 

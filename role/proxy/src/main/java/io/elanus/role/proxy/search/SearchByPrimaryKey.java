@@ -17,6 +17,7 @@ import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.read.ReadScopes;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.validation.RequestParams;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.ReadResponse;
@@ -100,6 +101,13 @@ final class SearchByPrimaryKey {
       throw DbException.invalid("duplicate IDs found in search request");
     }
     deps.config().limits(collection).checkNq(keys.size());
+    if (RequestParams.getString(request.params(), "anns_field").isEmpty()
+        && collection.vectorFields().size() > 1) {
+      throw DbException.invalid(
+          "multiple vector fields exist, please specify anns_field in search_params",
+          "valid anns_field in search_params",
+          "missing");
+    }
     FieldSchema searched = SearchPlanner.annsField(collection, request.params());
     TextFunction function = collection.functions().of(searched);
     FieldSchema field = function == null ? searched : function.input();

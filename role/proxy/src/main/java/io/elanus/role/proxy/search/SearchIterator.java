@@ -33,7 +33,7 @@ record SearchIterator(
   /// Returns the iterator, or null unless `search_iter_v2` is set.
   static @Nullable SearchIterator parse(
       Map<String, String> params, boolean iterator, long offset, ReadLimits limits, Rng rng) {
-    if (!RequestParams.isTrue(params, "search_iter_v2")) {
+    if (!RequestParams.getBoolean(params, "search_iter_v2")) {
       return null;
     }
     String errorPrefix = "parse iterator v2 info failed: ";

@@ -26,6 +26,7 @@ import io.elanus.role.proxy.read.TimestampOptions;
 import io.elanus.role.proxy.rerank.BoostParser;
 import io.elanus.role.proxy.validation.ReadLimits;
 import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class SearchPlanner {
   private static final Set<String> KNOWN_HINTS = Set.of("iterative_filter", "disable");
+
+  private static final List<String> RANGE_BOUNDS = List.of("radius", "range_filter");
 
   private final ProxyConfig config;
   private final SearchParamsCache paramsCache = new SearchParamsCache();
@@ -76,7 +79,7 @@ public final class SearchPlanner {
     int queryCount = request.queries().values().size();
     limits.checkNq(
         request.queries().declaredCount() == 0 ? queryCount : request.queries().declaredCount());
-    boolean iterating = RequestParams.isTrue(params, "iterator");
+    boolean iterating = RequestParams.getBoolean(params, "iterator");
     SearchPlan.Window window = window(params, limits, iterating, hybridDepth);
     SearchIterator iterator = SearchIterator.parse(params, iterating, window.offset(), limits, rng);
     if (iterator != null) {
@@ -134,6 +137,8 @@ public final class SearchPlanner {
   private Map<String, String> indexParams(Map<String, String> params) {
     Map<String, String> searchParams =
         new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
+    UnsupportedOptionValidator.checkRead(searchParams);
+    addRangeBounds(params, searchParams);
     checkHints(params, searchParams);
     if (searchParams.containsKey("element_scope")) {
       throw DbException.withMessagePrefix(
@@ -147,7 +152,7 @@ public final class SearchPlanner {
     if (iterating) {
       throw DbException.invalid("Not allowed to do groupBy when doing iteration");
     }
-    if (RequestParams.getString(params, "params").contains("radius")) {
+    if (isRangeSearch(params)) {
       throw DbException.invalid("Not allowed to do range-search when doing search-group-by");
     }
     if (field.type() == DataType.BINARY_VECTOR) {
@@ -161,7 +166,7 @@ public final class SearchPlanner {
   /// Rejects the options that a search by embedding lists does not support.
   private static void checkEmbeddingListSearch(
       Map<String, String> params, boolean iterating, @Nullable GroupPlan grouping) {
-    boolean isRange = RequestParams.getString(params, "params").contains("radius");
+    boolean isRange = isRangeSearch(params);
     String subject = isRange ? "range search" : iterating ? "search iterator" : "group by";
     if (isRange || iterating || grouping != null) {
       throw DbException.invalid(
@@ -200,6 +205,21 @@ public final class SearchPlanner {
     }
   }
 
+  /// Adds the bounds that are given only outside `params`, as the Go SDK allows.
+  private static void addRangeBounds(Map<String, String> params, Map<String, String> searchParams) {
+    for (String bound : RANGE_BOUNDS) {
+      String value = RequestParams.getString(params, bound);
+      if (!value.isEmpty()) {
+        searchParams.putIfAbsent(bound, value);
+      }
+    }
+  }
+
+  private static boolean isRangeSearch(Map<String, String> params) {
+    return params.containsKey("radius")
+        || RequestParams.getString(params, "params").contains("radius");
+  }
+
   /// Accepts Milvus's hints without acting on them, because QueryNodes choose the filter strategy.
   /// Rejects unknown hints, except in a range search.
   private static void checkHints(Map<String, String> params, Map<String, String> searchParams) {
@@ -215,12 +235,14 @@ public final class SearchPlanner {
   /// index.
   private static boolean ignoresGrowing(
       Map<String, String> params, Map<String, String> searchParams) {
-    String inner = searchParams.remove("ignore_growing");
-    return RequestParams.isTrue(params, "ignore_growing")
-        || (inner != null && inner.replace("\"", "").equalsIgnoreCase("true"));
+    boolean outer = RequestParams.ignoresGrowing(params);
+    boolean inner = RequestParams.ignoresGrowing(searchParams);
+    searchParams.remove(RequestParams.IGNORE_GROWING);
+    return outer || inner;
   }
 
   private static void checkSupported(Map<String, String> params, boolean inHybrid) {
+    UnsupportedOptionValidator.checkRead(params);
     if (inHybrid && !RequestParams.getString(params, "order_by_fields").isEmpty()) {
       throw DbException.invalid(
           "order_by_fields must be set on the hybrid search, not on a sub-search");

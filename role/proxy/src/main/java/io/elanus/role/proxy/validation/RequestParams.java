@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class RequestParams {
+  /// Whether a read skips growing segments.
+  public static final String IGNORE_GROWING = "ignore_growing";
+
   private RequestParams() {}
 
   /// Returns an integer, or null if the key is absent. Throws PARAMETER_INVALID if the value is
@@ -48,9 +51,18 @@ public final class RequestParams {
     }
   }
 
-  /// Returns whether a flag is set to true. An absent or malformed value counts as false.
-  public static boolean isTrue(Map<String, String> params, String key) {
-    return Booleans.isTrue(params.get(key));
+  /// Returns the flag `ignore_growing`, whose value may be quoted as in JSON. Throws
+  /// PARAMETER_INVALID if the value is malformed.
+  public static boolean ignoresGrowing(Map<String, String> params) {
+    String text = params.get(IGNORE_GROWING);
+    if (text == null || text.equals("null")) {
+      return false;
+    }
+    Boolean value = Booleans.parse(text.replace("\"", ""));
+    if (value == null) {
+      throw DbException.invalid("parse ignore growing field failed, expected true or false");
+    }
+    return value;
   }
 
   /// Returns a flag, or false if the key is absent. Throws PARAMETER_INVALID if the value is

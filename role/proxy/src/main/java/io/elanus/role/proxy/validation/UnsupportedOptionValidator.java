@@ -1,25 +1,88 @@
 package io.elanus.role.proxy.validation;
 
+import static java.util.Map.entry;
+
 import io.elanus.base.config.Booleans;
-import io.elanus.base.error.DbException;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.service.DdlRequest;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Rejects options that promise a protection that this server does not provide. Other unknown
-/// options are stored without effect; see docs/reference/compatibility.md.
+/// Rejects options that would change results or protect data, but that this server cannot apply.
+/// Other unknown options are accepted without effect; see docs/reference/compatibility.md.
 ///
 /// Thread-safe: stateless.
 public final class UnsupportedOptionValidator {
+  private static final Map<String, UnsupportedFeature> FEATURES =
+      Map.ofEntries(
+          entry("cipher.", UnsupportedFeature.ENCRYPTION),
+          entry("ezk", UnsupportedFeature.ENCRYPTION),
+          entry("namespace.", UnsupportedFeature.NAMESPACES),
+          entry("replicate.", UnsupportedFeature.REPLICATION_TARGET),
+          entry("rls.", UnsupportedFeature.ROW_LEVEL_SECURITY),
+          entry("collection.external_source", UnsupportedFeature.EXTERNAL_COLLECTIONS),
+          entry("collection.external_spec", UnsupportedFeature.EXTERNAL_COLLECTIONS),
+          entry(PropertyKeys.PRESERVE_FIELD_IDS, UnsupportedFeature.PRESERVED_FIELD_IDS),
+          entry("start_ts", UnsupportedFeature.BACKUP_TIME_RANGE),
+          entry("startts", UnsupportedFeature.BACKUP_TIME_RANGE),
+          entry("end_ts", UnsupportedFeature.BACKUP_TIME_RANGE),
+          entry("endts", UnsupportedFeature.BACKUP_TIME_RANGE));
+
+  /// The boolean options of unsupported features, besides those that end in `.enabled`.
+  private static final Set<String> SWITCHES = Set.of("rls.force", PropertyKeys.PRESERVE_FIELD_IDS);
+
+  private static final Map<String, UnsupportedFeature> READ_FEATURES =
+      new TreeMap<>(
+          Map.of(
+              "travel_timestamp", UnsupportedFeature.TIME_TRAVEL,
+              "enable_recall_calculation", UnsupportedFeature.RECALL_CALCULATION,
+              "namespace", UnsupportedFeature.NAMESPACES,
+              "rls_principal", UnsupportedFeature.ROW_LEVEL_SECURITY));
+
+  /// The values with which clients send a parameter that the application did not set.
+  private static final Set<String> UNSET = Set.of("", "0", "false", "null");
+
+  private static final Set<String> BOOLEAN_KEYS =
+      Set.of(
+          PropertyKeys.ALLOW_INSERT_AUTO_ID,
+          "collection.autocompaction.enabled",
+          "collection.function.allowInsertNonBM25FunctionOutputs",
+          "enable_analyzer",
+          "enable_match");
+
+  private static final Set<String> DENY_KEYS =
+      keysOf(RateClass::denyProperty, PropertyKeys.FORCE_DENY_DDL);
+
+  private static final Set<String> LIMIT_KEYS =
+      keysOf(
+          RateClass::rateProperty,
+          PropertyKeys.DATABASE_DISK_QUOTA,
+          PropertyKeys.COLLECTION_DISK_QUOTA,
+          PropertyKeys.PARTITION_DISK_QUOTA,
+          "database.max.collections");
+
   private UnsupportedOptionValidator() {}
+
+  private static Set<String> keysOf(Function<RateClass, String> property, String... others) {
+    Set<String> keys = new TreeSet<>(List.of(others));
+    Stream.of(RateClass.values()).map(property).filter(key -> !key.isEmpty()).forEach(keys::add);
+    return keys;
+  }
 
   /// Checks every option that a DDL request sets, and throws PARAMETER_INVALID for an unsupported
   /// one. Removing an option is always allowed.
   public static void check(DdlRequest request) {
     switch (request) {
-      case DdlRequest.CreateDatabase create -> check(create.properties());
-      case DdlRequest.AlterDatabase alter -> check(alter.set());
+      case DdlRequest.CreateDatabase create -> check(create.properties(), /* ofDatabase= */ true);
+      case DdlRequest.AlterDatabase alter -> check(alter.set(), /* ofDatabase= */ true);
       case DdlRequest.CreateCollection create -> {
         check(create.options().properties());
         create.schema().fields().forEach(field -> check(field.typeParams()));
@@ -40,36 +103,78 @@ public final class UnsupportedOptionValidator {
     }
   }
 
-  /// Checks properties, type parameters or import options, and throws PARAMETER_INVALID for an
-  /// unsupported one.
+  /// Checks collection properties, type parameters or import options, and throws PARAMETER_INVALID
+  /// for an unsupported one.
   public static void check(Map<String, String> options) {
+    check(options, /* ofDatabase= */ false);
+  }
+
+  private static void check(Map<String, String> options, boolean ofDatabase) {
     options.forEach((key, value) -> {
-      String reason = rejectionReason(key.strip().toLowerCase(Locale.ROOT), value);
+      if (value.isEmpty()) {
+        return;
+      }
+      String normalized = key.strip().toLowerCase(Locale.ROOT);
+      UnsupportedFeature feature = featureOf(normalized, value);
+      if (feature != null) {
+        throw feature.rejection(key);
+      }
+      String reason =
+          normalized.startsWith(PropertyKeys.FORCE_DENY_PREFIX)
+              ? whyNotDenied(key, value, ofDatabase)
+              : whyMalformed(key, value);
       if (reason != null) {
-        // The value may be a secret, so it is not repeated.
-        throw DbException.invalid("option " + key + " cannot be applied: " + reason);
+        throw UnsupportedFeature.rejection(key, reason);
       }
     });
   }
 
-  /// Returns null if the option is acceptable. `ezk` is Milvus's import option for an encryption
-  /// zone key.
-  private static @Nullable String rejectionReason(String key, String value) {
-    if (value.isEmpty() || (key.endsWith(".enabled") && Booleans.isFalse(value))) {
+  /// Returns the feature that an option turns on, or null if there is none or it is supported.
+  /// `ezk` is Milvus's import option for an encryption zone key.
+  private static @Nullable UnsupportedFeature featureOf(String key, String value) {
+    boolean isSwitch = key.endsWith(".enabled") || SWITCHES.contains(key);
+    if (isSwitch && Booleans.isFalse(value)) {
       return null;
     }
-    if (key.startsWith("cipher.") || key.equals("ezk")) {
-      return "encryption at rest is not supported; encrypt the volume or the bucket instead";
+    if (key.equals("namespace.mode") && value.equals("partition_key")) {
+      return null; // Milvus's default.
     }
-    if (key.equals("namespace.enabled")) {
-      return "namespaces are not supported; use a partition key";
-    }
-    if (key.startsWith("replicate.")) {
-      return "write protection of a replication target by property is not supported";
-    }
-    if (key.startsWith("database.force.deny.") && Booleans.parse(value) == null) {
+    // A key that ends in a dot stands for its whole group.
+    return FEATURES.getOrDefault(key, FEATURES.get(key.substring(0, key.indexOf('.') + 1)));
+  }
+
+  /// Returns why a force-deny property would not take effect, or null if it does.
+  private static @Nullable String whyNotDenied(String key, String value, boolean ofDatabase) {
+    if (Booleans.parse(value) == null) {
       return "expected true or false";
     }
-    return null;
+    if (Booleans.isFalse(value)) {
+      return null;
+    }
+    if (!DENY_KEYS.contains(key)) {
+      return "expected one of " + DENY_KEYS;
+    }
+    return ofDatabase ? null : "it is a property of a database";
+  }
+
+  /// Returns why the value of a switch or limit would count as absent, or null if it is valid.
+  private static @Nullable String whyMalformed(String key, String value) {
+    if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
+      return "expected true or false";
+    }
+    return LIMIT_KEYS.contains(key) && RequestParams.tryParseDouble(value) == null
+        ? "expected a number"
+        : null;
+  }
+
+  /// Checks the parameters of a search or query, whose values may be quoted as in JSON. Throws
+  /// PARAMETER_INVALID for an unsupported one.
+  public static void checkRead(Map<String, String> params) {
+    READ_FEATURES.forEach((key, feature) -> {
+      String value = params.get(key);
+      if (value != null && !UNSET.contains(value.replace("\"", "").toLowerCase(Locale.ROOT))) {
+        throw feature.rejection(key);
+      }
+    });
   }
 }

@@ -72,7 +72,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeCluster {
   public static final CollectionId COLLECTION = new CollectionId(7);
   public static final PartitionId DEFAULT_PARTITION = new PartitionId(70);
-  static final PartitionId OTHER_PARTITION = new PartitionId(71);
+  public static final PartitionId OTHER_PARTITION = new PartitionId(71);
   public static final long FIRST_TS = HybridTs.of(1_000_000, 0).value();
 
   public static final long FIRST_ID = 5000;
@@ -135,6 +135,8 @@ public final class FakeCluster {
   String metric = "L2";
   public String indexType = "HNSW";
   public boolean loaded = true;
+  public List<PartitionId> loadedPartitions = List.of(DEFAULT_PARTITION);
+  public List<PartitionId> loadingPartitions = List.of();
 
   /// The clock time until which the collection is reported as loading.
   public long loadingUntilNanos;
@@ -365,11 +367,12 @@ public final class FakeCluster {
                 yield CompletableFuture.completedFuture(
                     new QueryCoordService.ShardList(
                         shards,
-                        List.of(DEFAULT_PARTITION),
+                        loadedPartitions,
                         Collections.nCopies(
                             replicas,
                             new QueryCoordService.Replica(
-                                ResourceGroupMeta.DEFAULT.name(), List.of(leader)))));
+                                ResourceGroupMeta.DEFAULT.name(), List.of(leader))),
+                        loadingPartitions));
               }
               default -> throw new AssertionError(request);
             });
@@ -467,6 +470,11 @@ public final class FakeCluster {
                 request.name()));
       }
       return CompletableFuture.completedFuture(new CollectionView(meta, List.of()));
+    }
+
+    @Override
+    public CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request) {
+      return CompletableFuture.completedFuture(new DatabaseList(List.of()));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.TestThreads;
@@ -16,6 +17,7 @@ import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DataCoordService.StoredSize;
 import io.elanus.wire.service.DataCoordService.StoredSizes;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Tests rate limits, force-deny switches, and memory and disk protection.
@@ -39,6 +42,7 @@ class QuotaManagerTest {
       new HashMap<>(Map.of("quotaAndLimits.enabled", "true"));
   private Map<String, String> databaseProperties = Map.of();
   private CollectionMeta collection = FakeCluster.collection(/* shards= */ 1);
+  private @Nullable DbException lookupFailure;
   private long storedBytes;
   private double memoryUsage;
 
@@ -89,8 +93,17 @@ class QuotaManagerTest {
   private String submit(QuotaManager quotas, RateClass type, double cost) {
     return quotas
         .runIfAdmitted(
-            new QuotaRequest(type, "default", "c", List.of(), cost),
-            () -> CompletableFuture.completedFuture(collection),
+            CallContext.background("test"),
+            new QuotaRequest(
+                type, "default", type == RateClass.DDL_INDEX ? "" : "c", List.of(), cost),
+            () ->
+                lookupFailure != null
+                    ? CompletableFuture.failedFuture(lookupFailure)
+                    : CompletableFuture.completedFuture(
+                        new CollectionView(
+                            collection,
+                            List.of(),
+                            PropertyKeys.databaseQuotas(databaseProperties))),
             () -> CompletableFuture.completedFuture("done"))
         .join();
   }
@@ -113,6 +126,38 @@ class QuotaManagerTest {
     settings.put("quotaAndLimits.limitWriting.forceDeny", "true");
 
     assertThat(submit(quotas(), RateClass.DML_INSERT, 1e9)).isEqualTo("done");
+  }
+
+  @Test
+  void enforcesPropertiesButNoSettingsWhenDisabled() {
+    settings.put("quotaAndLimits.enabled", "false");
+    settings.put("quotaAndLimits.limitWriting.forceDeny", "true");
+    memoryUsage = 1;
+    storedBytes = 2 * MB;
+    QuotaManager quotas = quotas();
+
+    withProperties(Map.of("collection.diskProtection.diskQuota.mb", "1"));
+    assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1)).hasMessageContaining("disk quota");
+    withProperties(Map.of("collection.insertRate.max.mb", "1"));
+    submit(quotas, RateClass.DML_INSERT, 2 * MB);
+    assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1).code())
+        .isEqualTo(ErrorCode.RATE_LIMIT);
+    databaseProperties =
+        Map.of("database.force.deny.reading", "true", "database.force.deny.index", "true");
+    assertRejected(quotas, RateClass.DQL_QUERY, 1);
+    assertRejected(quotas, RateClass.DDL_INDEX, 1);
+    submit(quotas, RateClass.DML_DELETE, 1);
+  }
+
+  @Test
+  void rejectsRequestWhosePropertiesCannotBeRead() {
+    QuotaManager quotas = quotas();
+
+    lookupFailure = DbException.of(ErrorCode.SERVICE_NOT_READY);
+    assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1).code())
+        .isEqualTo(ErrorCode.SERVICE_NOT_READY);
+    lookupFailure = DbException.of(ErrorCode.COLLECTION_NOT_FOUND);
+    assertThat(submit(quotas, RateClass.DML_INSERT, 1)).isEqualTo("done");
   }
 
   @Test
@@ -198,9 +243,6 @@ class QuotaManagerTest {
     submit(quotas, RateClass.DDL_INDEX, 1);
 
     databaseProperties = Map.of("database.force.deny.ddl", "true");
-    quotas.refreshUsage();
-    threads.pump();
-
     submit(quotas, RateClass.DML_DELETE, 1);
     assertRejected(quotas, RateClass.DDL_INDEX, 1);
   }

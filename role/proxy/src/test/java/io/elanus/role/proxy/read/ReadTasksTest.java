@@ -436,6 +436,22 @@ class ReadTasksTest {
   }
 
   @Test
+  void waitsForLoadingPartition() {
+    cluster.loadingPartitions = List.of(FakeCluster.OTHER_PARTITION);
+    ReadTarget loading = new ReadTarget("default", "c", List.of("p1"), "", Map.of(), List.of());
+
+    CompletableFuture<SearchResponse> response =
+        proxy.search(CONTEXT, new SearchRequest(loading, queries(1), params(), STRONG));
+    cluster.threads.advance(Duration.ofSeconds(2));
+    assertThat(response).isNotDone();
+
+    cluster.loadedPartitions = List.of(FakeCluster.DEFAULT_PARTITION, FakeCluster.OTHER_PARTITION);
+    cluster.loadingPartitions = List.of();
+    cluster.threads.await(response, Duration.ofSeconds(1));
+    assertThat(cluster.reads).hasSize(1);
+  }
+
+  @Test
   void refreshesRouteWhenLeaderIsOffline() {
     proxy.search(CONTEXT, search(params())).join();
     cluster.offlineNodes.add(cluster.leader);

@@ -1,0 +1,55 @@
+package io.elanus.frontend.rest;
+
+import io.elanus.role.proxy.validation.UnsupportedFeature;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import tools.jackson.databind.JsonNode;
+
+/// Rejects the members of a REST request that ask for an [UnsupportedFeature]. Other unknown
+/// members are ignored.
+///
+/// Thread-safe.
+final class UnsupportedMembers {
+  /// By member name, in lower case and without underscores.
+  private static final Map<String, UnsupportedFeature> FEATURES =
+      Map.of(
+          "traveltimestamp", UnsupportedFeature.TIME_TRAVEL,
+          "namespace", UnsupportedFeature.NAMESPACES,
+          "enablenamespace", UnsupportedFeature.NAMESPACES,
+          "rlsprincipal", UnsupportedFeature.ROW_LEVEL_SECURITY,
+          "writecondition", UnsupportedFeature.CONDITIONAL_UPSERT,
+          "functionchains", UnsupportedFeature.FUNCTION_CHAINS,
+          "externalsource", UnsupportedFeature.EXTERNAL_COLLECTIONS,
+          "externalfield", UnsupportedFeature.EXTERNAL_COLLECTIONS);
+
+  /// The members that can contain such members. Rows and properties have the client's own keys.
+  private static final List<String> CONTAINERS =
+      List.of("schema", "fields", "structFields", "outputField", "search");
+
+  private UnsupportedMembers() {}
+
+  /// Checks a body whose member names have been normalized, and throws PARAMETER_INVALID.
+  static void check(JsonNode node) {
+    if (node.isArray()) {
+      node.forEach(UnsupportedMembers::check);
+      return;
+    }
+    for (Map.Entry<String, JsonNode> member : node.properties()) {
+      String name = member.getKey();
+      UnsupportedFeature feature = FEATURES.get(name.replace("_", "").toLowerCase(Locale.ROOT));
+      if (feature != null && isSet(member.getValue())) {
+        throw feature.rejection(name);
+      }
+      if (CONTAINERS.contains(name)) {
+        check(member.getValue());
+      }
+    }
+  }
+
+  private static boolean isSet(JsonNode value) {
+    return value.isContainer()
+        ? !value.isEmpty()
+        : !value.isNull() && !List.of("", "0", "false").contains(value.asString());
+  }
+}

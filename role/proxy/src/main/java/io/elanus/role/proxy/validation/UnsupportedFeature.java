@@ -1,0 +1,49 @@
+package io.elanus.role.proxy.validation;
+
+import io.elanus.base.error.DbException;
+
+/// The Milvus features that a request cannot be served without, if it asks for them. Each has one
+/// error message for all protocols, which names an alternative.
+///
+/// Immutable.
+public enum UnsupportedFeature {
+  BACKUP_TIME_RANGE(
+      "it selects rows of a Milvus backup, which cannot be imported; use `elanus migrate`"),
+  COMPACTION_HISTORY(
+      "compactions cannot be listed by collection; pass the id that compact returned"),
+  CONDITIONAL_UPSERT("conditional upserts are not supported; query the stored version first"),
+  ENCRYPTION("encryption at rest is not supported; encrypt the volume or the bucket instead"),
+  EXTERNAL_COLLECTIONS("external collections are not supported; import the files instead"),
+  FUNCTION_CHAINS("function chains are not supported yet; use a rerank function"),
+  IDEMPOTENT_WRITES(
+      "only DDL and imports are deduplicated, not inserts, upserts and deletes; omit the key, and"
+          + " upsert whole rows with your own primary keys to make a retry safe"),
+  NAMESPACES("namespaces are not supported yet; use a partition key"),
+  PATH_UPDATE("updating a part of a value is not supported; upsert the whole field"),
+  PRESERVED_FIELD_IDS("the server assigns field ids; omit the option and refer to fields by name"),
+  RECALL_CALCULATION(
+      "recall is not calculated; compare the hits with those of a search iterator, which is exact"),
+  REPLICATION_TARGET(
+      "write protection of a replication target by property is not supported; use"
+          + " database.force.deny.writing"),
+  ROW_LEVEL_SECURITY(
+      "row-level security is not supported; keep the rows in separate collections and grant"
+          + " privileges on those"),
+  TIME_TRAVEL("time travel is not supported; omit the timestamp, or keep past states as snapshots");
+
+  private final String reason;
+
+  UnsupportedFeature(String reason) {
+    this.reason = reason;
+  }
+
+  /// Returns the PARAMETER_INVALID error for the field, parameter or property `option`. It omits
+  /// the value, which may be a secret.
+  public DbException rejection(String option) {
+    return rejection(option, reason);
+  }
+
+  static DbException rejection(String option, String reason) {
+    return DbException.invalid("option " + option + " cannot be applied: " + reason);
+  }
+}

@@ -1,0 +1,544 @@
+package io.elanus.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import com.google.protobuf.UnknownFieldSet;
+import com.sun.net.httpserver.HttpServer;
+import io.elanus.it.support.RestClient;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.wire.proto.common.PlaceholderGroup;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.ConnectRequest;
+import io.elanus.wire.proto.milvus.CreateCollectionRequest;
+import io.elanus.wire.proto.milvus.DeleteRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.DropIndexRequest;
+import io.elanus.wire.proto.milvus.GetCompactionPlansRequest;
+import io.elanus.wire.proto.milvus.GetPersistentSegmentInfoRequest;
+import io.elanus.wire.proto.milvus.HasCollectionRequest;
+import io.elanus.wire.proto.milvus.HybridSearchRequest;
+import io.elanus.wire.proto.milvus.InsertRequest;
+import io.elanus.wire.proto.milvus.ManualCompactionRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.OperateUserRoleRequest;
+import io.elanus.wire.proto.milvus.QueryRequest;
+import io.elanus.wire.proto.milvus.QueryResults;
+import io.elanus.wire.proto.milvus.SearchRequest;
+import io.elanus.wire.proto.milvus.UpsertRequest;
+import io.elanus.wire.proto.schema.CollectionSchema;
+import io.elanus.wire.proto.schema.LongArray;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Tests that an option that affects results or protection is either applied or rejected.
+@Timeout(value = 120, unit = TimeUnit.SECONDS)
+@SuppressWarnings("NullAway.Init") // The static fields are set in start().
+class RequestOptionsIT {
+  private static final String ROWS =
+      "'data':[{'id':1,'vector':[1,0],'n':1},{'id':2,'vector':[3,0],'n':1}]";
+
+  /// Three TEI servers. The first two have the same model.
+  private static final List<HttpServer> models = new ArrayList<>();
+
+  private static Elanus db;
+  private static RestClient rest;
+  private static ManagedChannel channel;
+  private static MilvusServiceGrpc.MilvusServiceBlockingStub grpc;
+
+  @BeforeAll
+  static void start() throws IOException {
+    for (String vector : List.of("[1,0]", "[1,0.001]", "[0,1]")) {
+      HttpServer server =
+          HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+      server.createContext(
+          "/embed",
+          exchange -> {
+            JsonObject request =
+                JsonParser.parseString(new String(exchange.getRequestBody().readAllBytes(), UTF_8))
+                    .getAsJsonObject();
+            byte[] body =
+                Collections.nCopies(request.getAsJsonArray("inputs").size(), vector)
+                    .toString()
+                    .getBytes(UTF_8);
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+          });
+      server.start();
+      models.add(server);
+    }
+    db = Elanus.inMemory(Map.of("elanus.model.allowedEndpoints", "http://127.0.0.1:*"));
+    rest = new RestClient(db.uri());
+    channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", URI.create(db.uri()).getPort())
+            .usePlaintext()
+            .build();
+    grpc = MilvusServiceGrpc.newBlockingStub(channel);
+  }
+
+  private static String endpoint(int model) {
+    return "http://127.0.0.1:" + models.get(model).getAddress().getPort();
+  }
+
+  @AfterEach
+  void dropCollection() {
+    ok("collections/drop", "");
+  }
+
+  @AfterAll
+  static void stop() {
+    rest.close();
+    channel.shutdownNow();
+    db.close();
+    models.forEach(server -> server.stop(0));
+  }
+
+  private static String body(String members) {
+    return "{'collectionName':'c'" + (members.isEmpty() ? "" : ",") + members + "}";
+  }
+
+  private static String ok(String route, String members) {
+    return String.valueOf(rest.postOk(route, body(members)));
+  }
+
+  private static void assertRejected(String route, String members, String reason) {
+    assertThat(rest.post(route, body(members)).toString()).contains("\"code\":1100", reason);
+  }
+
+  private static void assertRejected(Status status, String reason) {
+    assertThat(status.getReason()).contains(reason);
+    assertThat(status.getCode()).isEqualTo(1100);
+  }
+
+  private static <T extends Message> T proto(Class<T> type, String text) {
+    try {
+      return TextFormat.parse(text, type);
+    } catch (TextFormat.ParseException e) {
+      throw new IllegalArgumentException(e);
+    }
+  }
+
+  /// Returns a request on the collection with these fields.
+  private static <T extends Message> T request(Class<T> type, String text) {
+    return proto(type, "collection_name: 'c' " + text);
+  }
+
+  /// Adds a field that the 2.6 protocol does not have.
+  @SuppressWarnings("unchecked")
+  private static <T extends Message> T newer(T message, int number, String value) {
+    var field =
+        UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFromUtf8(value));
+    return (T)
+        message.toBuilder()
+            .setUnknownFields(UnknownFieldSet.newBuilder().addField(number, field.build()).build())
+            .build();
+  }
+
+  private static String param(String list, String key, String value) {
+    return " %s {key: '%s' value: '%s'}".formatted(list, key, value);
+  }
+
+  /// Returns the fields of a search for `[0, 0]`.
+  private static String search() {
+    PlaceholderGroup queries =
+        proto(
+            PlaceholderGroup.class,
+            "placeholders {type: FloatVector values: '" + "\\0".repeat(8) + "'}");
+    return "placeholder_group: '"
+        + TextFormat.escapeBytes(queries.toByteString())
+        + "'"
+        + param("search_params", "topk", "5");
+  }
+
+  private static void createWithRows() {
+    ok("collections/create", "'dimension':2,'metricType':'L2','consistencyLevel':'Strong'");
+    ok("entities/insert", ROWS);
+  }
+
+  private static Status create(String fields) {
+    String key = "fields {name: 'id' data_type: Int64 is_primary_key: true}";
+    String vector =
+        " fields {name: 'v' data_type: FloatVector" + param("type_params", "dim", "2") + "}";
+    return create(proto(CollectionSchema.class, key + vector + fields));
+  }
+
+  private static Status create(CollectionSchema schema) {
+    return grpc.createCollection(
+        CreateCollectionRequest.newBuilder()
+            .setCollectionName("c")
+            .setSchema(schema.toByteString())
+            .build());
+  }
+
+  @Test
+  void rejectsTimeTravel() {
+    String travel = "travel_timestamp: 7 ";
+    for (Status status :
+        List.of(
+            grpc.search(request(SearchRequest.class, travel + search())).getStatus(),
+            grpc.search(request(SearchRequest.class, travel + "sub_reqs {" + search() + "}"))
+                .getStatus(),
+            grpc.hybridSearch(request(HybridSearchRequest.class, travel)).getStatus(),
+            grpc.hybridSearch(request(HybridSearchRequest.class, "requests {" + travel + "}"))
+                .getStatus(),
+            grpc.query(request(QueryRequest.class, travel)).getStatus(),
+            grpc.hasCollection(request(HasCollectionRequest.class, "time_stamp: 7")).getStatus(),
+            grpc.describeCollection(request(DescribeCollectionRequest.class, "time_stamp: 7"))
+                .getStatus(),
+            grpc.manualCompaction(request(ManualCompactionRequest.class, "timetravel: 7"))
+                .getStatus())) {
+      assertRejected(status, "time travel is not supported");
+    }
+    createWithRows();
+    assertRejected("entities/query", "'travelTimestamp':7", "time travel");
+    assertRejected(
+        "entities/search", "'data':[[0,0]],'searchParams':{'travel_timestamp':7}", "time travel");
+    ok(
+        "entities/search",
+        "'data':[[0,0]],'travelTimestamp':0,'searchParams':{'travel_timestamp':0}");
+  }
+
+  @Test
+  void rejectsFieldsOfLaterVersions() {
+    InsertRequest insert = request(InsertRequest.class, "");
+    UpsertRequest upsert = request(UpsertRequest.class, "");
+    DeleteRequest delete = request(DeleteRequest.class, "expr: 'id > 0'");
+    HybridSearchRequest hybrid = request(HybridSearchRequest.class, "");
+    for (Status status :
+        List.of(
+            grpc.insert(newer(insert, 10, "ann")).getStatus(),
+            grpc.upsert(newer(upsert, 12, "ann")).getStatus(),
+            grpc.delete(newer(delete, 10, "ann")).getStatus(),
+            grpc.search(newer(request(SearchRequest.class, ""), 25, "ann")).getStatus(),
+            grpc.hybridSearch(newer(hybrid, 16, "ann")).getStatus(),
+            grpc.query(newer(request(QueryRequest.class, ""), 15, "ann")).getStatus())) {
+      assertRejected(status, "row-level security");
+    }
+    assertRejected(grpc.delete(newer(delete, 9, "tenant")).getStatus(), "namespaces");
+    assertRejected(grpc.upsert(newer(upsert, 14, "x")).getStatus(), "write_condition");
+    assertRejected(grpc.hybridSearch(newer(hybrid, 15, "x")).getStatus(), "function chains");
+    assertRejected(
+        create(newer(CollectionSchema.getDefaultInstance(), 11, "s3://b")), "external collections");
+    assertRejected(
+        grpc.getCompactionStateWithPlans(
+                newer(GetCompactionPlansRequest.getDefaultInstance(), 3, "c"))
+            .getStatus(),
+        "by collection");
+    assertRejected(
+        grpc.operateUserRole(OperateUserRoleRequest.newBuilder().setTypeValue(9).build()),
+        "type is not");
+    assertRejected("entities/delete", "'filter':'id > 0','namespace':'tenant'", "namespaces");
+    assertRejected(
+        "entities/hybrid_search", "'search':[{'functionChains':[{}]}]", "function chains");
+    assertRejected(
+        "collections/create", "'schema':{'externalSource':'s3://b'}", "external collections");
+  }
+
+  @Test
+  void rejectsIdempotencyKeyOnWrites() throws Exception {
+    createWithRows();
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("idempotency-key", Metadata.ASCII_STRING_MARSHALLER), "k");
+    var keyed = grpc.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+
+    assertRejected(keyed.insert(request(InsertRequest.class, "")).getStatus(), "idempotency-key");
+    assertRejected(keyed.upsert(request(UpsertRequest.class, "")).getStatus(), "idempotency-key");
+    assertRejected(
+        keyed.delete(request(DeleteRequest.class, "expr: 'id > 0'")).getStatus(),
+        "idempotency-key");
+    for (String route : List.of("insert", "upsert", "delete")) {
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create(db.uri() + "/v2/vectordb/entities/" + route))
+              .header("Content-Type", "application/json")
+              .header("Idempotency-Key", "k")
+              .POST(
+                  HttpRequest.BodyPublishers.ofString(
+                      body(ROWS + ",'filter':'id > 0'").replace('\'', '"')))
+              .build();
+      assertThat(rest.http().send(request, HttpResponse.BodyHandlers.ofString()).body())
+          .contains("1100", "idempotency-key");
+    }
+    assertThat(ok("entities/query", "'outputFields':['count(*)']")).contains(":2}");
+  }
+
+  @Test
+  void turnsAwayMilvusBackup() {
+    assertRejected(
+        grpc.connect(proto(ConnectRequest.class, "client_info {sdk_type: 'BackupToolCustomSDK'}"))
+            .getStatus(),
+        "elanus backup");
+    assertThat(
+            grpc.connect(proto(ConnectRequest.class, "client_info {sdk_type: 'nodejs'}"))
+                .getStatus()
+                .getCode())
+        .isZero();
+  }
+
+  @Test
+  void deniesRequestsAtOnceWithoutQuotaSettings() {
+    createWithRows();
+    rest.postOk(
+        "databases/alter",
+        "{'dbName':'default','properties':{'database.force.deny.writing':true,'database.force.deny.partitionDDL':true}}");
+    assertThat(rest.post("entities/insert", body(ROWS)).toString()).contains("force deny");
+    assertThat(rest.post("partitions/create", body("'partitionName':'p'")).toString())
+        .contains("force deny");
+
+    rest.postOk(
+        "databases/drop_properties",
+        "{'dbName':'default','propertyKeys':['database.force.deny.writing','database.force.deny.partitionDDL']}");
+    ok("entities/insert", ROWS);
+    assertRejected(
+        "collections/alter_properties",
+        "'properties':{'database.force.deny.writing':true}",
+        "property of a database");
+    assertRejected(
+        "databases/alter",
+        "'dbName':'default','properties':{'database.force.deny.writes':true}",
+        "expected one of");
+  }
+
+  @Test
+  void appliesReadOptionsWhereverTheyAreGiven() {
+    createWithRows();
+    ok("partitions/create", "'partitionName':'p'");
+
+    assertThat(ok("entities/get", "'id':[1],'partitionName':'p'")).isEqualTo("[]");
+    assertThat(
+            rest.postOk(
+                    "entities/query", body("'groupByFields':['id'],'outputFields':['count(*)']"))
+                .getAsJsonArray())
+        .hasSize(2);
+    SearchRequest range =
+        request(SearchRequest.class, search() + param("search_params", "radius", "4"));
+    assertThat(grpc.search(range).getResults().getIds().getIntId().getDataList())
+        .containsExactly(1L);
+    String hybrid = "requests {" + search() + "}" + param("rank_params", "limit", "5");
+    assertRejected(
+        grpc.hybridSearch(
+                request(
+                    HybridSearchRequest.class,
+                    hybrid + param("rank_params", "ignore_growing", "x")))
+            .getStatus(),
+        "parse ignore growing");
+    assertRejected("entities/search", "'data':[[0,0]],'params':{'radius':4}", "searchParams");
+    assertRejected(
+        "entities/search",
+        "'data':[[0,0]],'searchParams':{'params':{'enable_recall_calculation':true}}",
+        "recall is not calculated");
+  }
+
+  @Test
+  void selectsIndexByFieldAndSegmentsByState() {
+    createWithRows();
+    ok("collections/flush", "");
+    ok("collections/release", "");
+
+    assertThat(grpc.dropIndex(request(DropIndexRequest.class, "field_name: 'id'")).getCode())
+        .isZero();
+    assertThat(ok("indexes/list", "")).contains("vector");
+    assertThat(grpc.dropIndex(request(DropIndexRequest.class, "field_name: 'vector'")).getCode())
+        .isZero();
+    assertThat(ok("indexes/list", "")).isEqualTo("[]");
+    assertThat(rest.post("partitions/load", body("'partitionNames':['absent']")).toString())
+        .contains("index not found");
+
+    // The states are a packed list, in which 4 is Flushed and 6 is Dropped.
+    var segments = proto(GetPersistentSegmentInfoRequest.class, "collectionName: 'c'");
+    assertThat(grpc.getPersistentSegmentInfo(newer(segments, 4, "\4\6")).getInfosList()).hasSize(1);
+    assertThat(grpc.getPersistentSegmentInfo(newer(segments, 4, "\6")).getInfosList()).isEmpty();
+  }
+
+  @Test
+  void rejectsMalformedValues() {
+    assertRejected(
+        create("fields {name: 'f' data_type: Int64 default_value {int_data: 1}}"),
+        "type (Int64) of field (f) is not equal to the type(DataType_Int) of default_value");
+    assertRejected(
+        create("fields {name: 'f' data_type: Float default_value {double_data: 1}}"),
+        "type(DataType_Double)");
+    assertRejected(
+        create("fields {name: 'f' data_type: Double default_value {float_data: 1}}"),
+        "type(DataType_Float)");
+    createWithRows();
+    assertRejected(
+        grpc.query(request(QueryRequest.class, param("query_params", "ignore_growing", "string")))
+            .getStatus(),
+        "parse ignore growing field failed");
+    for (String flag : List.of("ignore_growing", "iterator", "search_iter_v2")) {
+      assertRejected(
+          grpc.search(
+                  request(SearchRequest.class, search() + param("search_params", flag, "string")))
+              .getStatus(),
+          "failed");
+    }
+    assertRejected(
+        "entities/search",
+        "'data':[[0,0]],'groupingField':'n','searchParams':{'json_type':'string'}",
+        "json_type");
+    assertRejected(
+        "collections/alter_properties",
+        "'properties':{'consistency_level':'Strongest'}",
+        "consistency_level");
+    assertRejected(
+        "common/run_analyzer",
+        "'collectionName':'','text':['a'],'analyzerParams':'{x'",
+        "json error");
+  }
+
+  @Test
+  void usesMilvusWordingForInvalidQueries() {
+    assertThat(create("fields {name: 's' data_type: SparseFloatVector}").getCode()).isZero();
+
+    assertRejected(
+        "entities/search",
+        "'ids':[1]",
+        "multiple vector fields exist, please specify anns_field in search_params");
+    PlaceholderGroup repeated =
+        proto(
+            PlaceholderGroup.class,
+            "placeholders {type: SparseFloatVector values: '" + "\\0".repeat(16) + "'}");
+    SearchRequest search =
+        request(SearchRequest.class, search() + param("search_params", "anns_field", "s"));
+    assertRejected(
+        grpc.search(search.toBuilder().setPlaceholderGroup(repeated.toByteString()).build())
+            .getStatus(),
+        "Invalid sparse row: id should be strict ascending");
+  }
+
+  @Test
+  void describesHighestFieldId() {
+    ok(
+        "collections/create",
+        "'dimension':2,'properties':{'max_field_id':'500','consistency_level':'Strong'}");
+    assertThat(ok("collections/describe", ""))
+        .contains("\"max_field_id\",\"value\":\"102\"", "\"consistencyLevel\":\"Strong\"");
+
+    ok("collections/fields/add", "'schema':{'fieldName':'f','dataType':'Bool','nullable':true}");
+    ok("collections/fields/drop", "'fieldName':'f'");
+    assertThat(
+            grpc.describeCollection(request(DescribeCollectionRequest.class, ""))
+                .getPropertiesList())
+        .anyMatch(pair -> pair.getKey().equals("max_field_id") && pair.getValue().equals("103"));
+    assertRejected(
+        "collections/alter_properties",
+        "'properties':{'max_field_id':'1'}",
+        "cannot alter reserved");
+    assertRejected(
+        "collections/drop_properties", "'propertyKeys':['max_field_id']", "cannot delete reserved");
+  }
+
+  private static String function(int model, String moreParams) {
+    return "'functionName':'f','function':{'name':'f','type':'TextEmbedding','inputFieldNames':['text'],'outputFieldNames':['v'],'params':{'provider':'tei','endpoint':'%s'%s}}"
+        .formatted(endpoint(model), moreParams);
+  }
+
+  @Test
+  void keepsEmbeddingModelOfCollectionWithRows() {
+    assertThat(
+            create(
+                    "fields {name: 'text' data_type: VarChar"
+                        + param("type_params", "max_length", "9")
+                        + "}")
+                .getCode())
+        .isZero();
+    ok("collections/add_function", function(2, ""));
+    ok("collections/alter_function", function(0, ""));
+    ok("entities/insert", "'data':[{'id':1,'text':'a'}]");
+
+    String reason = "would produce other vectors";
+    assertRejected("collections/alter_function", function(0, ",'model_name':'other'"), reason);
+    assertRejected(
+        "collections/alter_function", function(0, ",'ingestion_prompt':'passage: '"), reason);
+    assertRejected("collections/alter_function", function(2, ""), reason);
+    ok("collections/alter_function", function(1, ",'max_client_batch_size':4,'truncate':true"));
+
+    ok("collections/drop_function", "'functionName':'f'");
+    assertThat(ok("collections/describe", "")).doesNotContain("tei");
+    assertRejected("collections/add_function", function(2, ""), reason);
+    ok("collections/add_function", function(0, ""));
+
+    ok("collections/truncate", "");
+    ok("collections/alter_function", function(2, ""));
+  }
+
+  /// Returns the results of a query for the elements `n > 0` as `key:offset`.
+  private static List<String> queryElements(String rowFilter, String... params)
+      throws InvalidProtocolBufferException {
+    StringBuilder text = new StringBuilder("expr: '" + rowFilter + "element_filter(s, $[n] > 0)'");
+    for (int i = 0; i < params.length; i += 2) {
+      text.append(param("query_params", params[i], params[i + 1]));
+    }
+    QueryResults results = grpc.query(request(QueryRequest.class, text.toString()));
+    assertThat(results.getStatus().getReason()).isEmpty();
+    List<Long> keys = results.getFieldsData(0).getScalars().getLongData().getDataList();
+    List<ByteString> rows = results.getUnknownFields().getField(7).getLengthDelimitedList();
+    assertThat(rows).hasSameSizeAs(keys);
+    List<String> elements = new ArrayList<>();
+    for (int row = 0; row < rows.size(); row++) {
+      ByteString offsets =
+          UnknownFieldSet.parseFrom(rows.get(row)).getField(1).getLengthDelimitedList().getFirst();
+      for (long offset : LongArray.parseFrom(offsets).getDataList()) {
+        elements.add(keys.get(row) + ":" + offset);
+      }
+    }
+    return elements;
+  }
+
+  @Test
+  void pagesThroughElementsOfElementFilter() throws InvalidProtocolBufferException {
+    String member =
+        "fields {name: 'n' data_type: Array element_type: Int64"
+            + param("type_params", "max_capacity", "4")
+            + "}";
+    assertThat(create("struct_array_fields {name: 's' " + member + "}").getReason()).isEmpty();
+    ok("indexes/create", "'indexParams':[{'fieldName':'v','metricType':'L2'}]");
+    ok("collections/load", "");
+    ok(
+        "entities/insert",
+        "'data':[{'id':1,'v':[0,0],'s':[{'n':1},{'n':0},{'n':1}]},{'id':2,'v':[0,0],'s':[{'n':0}]},{'id':3,'v':[0,0],'s':[{'n':0},{'n':1},{'n':1}]}]");
+
+    assertThat(queryElements("")).containsExactly("1:0", "1:2", "3:1", "3:2");
+    assertThat(queryElements("id > 5 and ")).isEmpty();
+    assertThat(queryElements("", "offset", "1", "limit", "2")).containsExactly("1:2", "3:1");
+    assertThat(queryElements("", "limit", "3", "order_by_fields", "id:desc"))
+        .containsExactly("3:1", "3:2", "1:0");
+    assertThat(
+            queryElements(
+                "id >= 1 and ",
+                "iterator",
+                "true",
+                "limit",
+                "1",
+                "query_iter_last_pk",
+                "1",
+                "query_iter_last_element_offset",
+                "2"))
+        .containsExactly("3:1");
+  }
+}
