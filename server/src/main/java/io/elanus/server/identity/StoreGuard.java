@@ -65,6 +65,7 @@ public final class StoreGuard implements MetadataGuard {
   private final Object writeLock = new Object();
 
   private volatile boolean keepsOrphans = true;
+  private volatile boolean sawMismatch;
   private volatile boolean closed;
 
   /// The round that is due but has not begun, if any.
@@ -278,6 +279,7 @@ public final class StoreGuard implements MetadataGuard {
           if (failure != null && !closed) {
             onRoundFailed(failure);
           }
+          sawMismatch = failure != null && isMismatch(failure);
           if (failure != null && matched.isCompletedExceptionally()) {
             round.completeExceptionally(failure);
           } else {
@@ -291,8 +293,9 @@ public final class StoreGuard implements MetadataGuard {
         });
   }
 
+  /// Checks a mismatch a second time, because a Kafka broker may not know a new topic yet.
   private void onRoundFailed(Throwable failure) {
-    if (!reportIfMismatch(failure)) {
+    if (!sawMismatch || !reportIfMismatch(failure)) {
       log.atWarn()
           .log(
               "failed to update the store identity, retrying: {}",

@@ -18,6 +18,7 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.server.config.NodeSettings;
@@ -202,6 +203,20 @@ final class StoreGuardTest {
     assertThat(first).isCompletedExceptionally();
     assertThat(later).isNotCompleted();
     assertThat(faults).singleElement().asString().contains("the metadata is older");
+  }
+
+  @Test
+  void toleratesAMismatchThatIsGoneInTheNextRound() {
+    StoreGuard guard = start();
+    byte[] identity = objects.get(ObjectKeys.IDENTITY);
+    objects.delete(ObjectKeys.IDENTITY);
+    guard.onCatalogChanged();
+    threads.advance(Duration.ofSeconds(1));
+
+    objects.put(ObjectKeys.IDENTITY, identity);
+
+    threads.await(guard.beforeDelete(), Duration.ofSeconds(5));
+    assertThat(faults).isEmpty();
   }
 
   @Test
