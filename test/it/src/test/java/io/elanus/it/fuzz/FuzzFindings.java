@@ -30,7 +30,9 @@ final class FuzzFindings implements AutoCloseable {
                 event.getThrowableProxy() == null
                     ? ""
                     : ThrowableProxyUtil.asString(event.getThrowableProxy());
-            add("log: " + event.getMessage() + " " + firstLines(thrown, 2), firstLines(thrown, 25));
+            add(
+                "log: " + event.getMessage() + " " + firstLines(thrown, 2),
+                firstLines(rootCause(thrown), 25));
           }
         }
       };
@@ -57,6 +59,10 @@ final class FuzzFindings implements AutoCloseable {
     errors.start();
     logs.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(errors);
     Logger.getLogger("").addHandler(severe);
+  }
+
+  private static String rootCause(String stackTrace) {
+    return stackTrace.substring(Math.max(0, stackTrace.lastIndexOf("Caused by")));
   }
 
   private static String firstLines(String text, int count) {

@@ -46,7 +46,7 @@ class FuzzIT {
   private static final int TIMEOUT_S = 60;
   private static final long MAX_HEAP_BYTES = 256L << 20;
 
-  private static final String COLLECTION =
+  static final String COLLECTION =
       "{'collectionName': '%s', 'params': {'consistencyLevel': 'Strong'}, 'schema': {"
           + "'enableDynamicField': true, 'fields': ["
           + "{'fieldName': 'id', 'dataType': 'Int64', 'isPrimary': true},"
@@ -76,7 +76,7 @@ class FuzzIT {
               .usePlaintext()
               .maxInboundMessageSize(Integer.MAX_VALUE)
               .build();
-      RestFuzzer rest = new RestFuzzer(http, db.uri(), findings);
+      RestFuzzer rest = new RestFuzzer(http, db.uri(), /* token= */ "", findings);
       rest.postOk("/collections/create", COLLECTION.formatted("fuzz_a"));
       GrpcFuzzer grpc = new GrpcFuzzer(channel, findings);
       SocketFuzzer raw = new SocketFuzzer(address.getHost(), address.getPort());

@@ -158,6 +158,12 @@ final class FuzzValues {
     return rng.nextInt(bound);
   }
 
+  /// Returns a count or length from 1 to `max`: mostly tiny, and otherwise within a factor of 32 of
+  /// `max`.
+  int size(int max) {
+    return Math.max(1, oneIn(3) ? max >> nextInt(6) : Math.min(max, 1 + nextInt(4)));
+  }
+
   <T> T pick(List<T> list) {
     return list.get(rng.nextInt(list.size()));
   }

@@ -10,6 +10,7 @@ import com.google.protobuf.TextFormat;
 import com.google.protobuf.UnknownFieldSet;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.schema.CollectionSchema;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe.
 final class ProtoGenerator {
   private static final int MAX_DEPTH = 6;
+  private static final int MAX_PARSED_BYTES = 4096;
 
   private static final String KEYS =
       "fields_data {field_name: 'id' type: Int64 scalars {long_data {data: 1 data: 2}}}";
@@ -73,7 +75,8 @@ final class ProtoGenerator {
                   + " extra_params {key: 'index_type' value: 'HNSW'}"
                   + " extra_params {key: 'metric_type' value: 'L2'}"
                   + " extra_params {key: 'params' value: '{\"M\":8,\"efConstruction\":32}'}",
-          "RunAnalyzerRequest", "analyzer_params: '{}' placeholder: 'a fox'");
+          "HealthCheckRequest", "service: 'a'",
+"RunAnalyzerRequest", "analyzer_params: '{}' placeholder: 'a fox'");
 
   private static final String SCHEMA =
       "name: 'fuzz_c' fields {name: 'id' data_type: Int64 is_primary_key: true}"
@@ -83,6 +86,10 @@ final class ProtoGenerator {
 
   ProtoGenerator(FuzzValues values) {
     this.values = values;
+  }
+
+  static boolean hasExample(Message empty) {
+    return EXAMPLES.containsKey(empty.getDescriptorForType().getName());
   }
 
   /// Generates a request of the same type as `empty`.
@@ -200,9 +207,23 @@ final class ProtoGenerator {
     }
   }
 
+  /// Returns the length of a request and the printable characters at both of its ends.
+  static String summarize(byte[] bytes) {
+    int shown = Math.min(bytes.length / 2, 250);
+    return "%d bytes: %s ... %s"
+        .formatted(
+            bytes.length,
+            new String(bytes, 0, shown, StandardCharsets.ISO_8859_1),
+            new String(bytes, bytes.length - shown, shown, StandardCharsets.ISO_8859_1))
+        .replaceAll("[^ -~]", ".");
+  }
+
   /// Formats `bytes` as a message of the same type as `empty`, or reports their length if parsing
-  /// fails.
+  /// fails. A long message, which might not fit the heap when parsed, is summarized by its text.
   static String describe(Message empty, byte[] bytes) {
+    if (bytes.length > MAX_PARSED_BYTES) {
+      return summarize(bytes);
+    }
     try {
       String text =
           TextFormat.printer()

@@ -1,5 +1,7 @@
 package io.elanus.it.fuzz;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
@@ -19,13 +21,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Sends generated requests to the routes in the server's OpenAPI document, and reports transport
 /// failures and 5xx responses.
 ///
-/// Not thread-safe. Findings are reported from the HTTP client's threads.
+/// Thread-safe. Findings are reported from the HTTP client's threads.
 final class RestFuzzer {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String SUCCESS = "{\"code\":0";
+
+  /// A short string or number that is a member's value or an array element.
+  private static final Pattern SCALAR =
+      Pattern.compile("(?<=[:,\\[])(\"[^\"\\\\]{0,99}\"|[-0-9.]+)(?=[,}\\]])");
+
   private static final String ROW =
       "{'id': 1, 'text': 'a fox', 'doc': {'a': 1}, 'tags': [1, 2], 'real': 0.5, 'v': [1, 2, 3, 4],"
           + " 'sparse': {'1': 0.5}, 'bits': [1, 2], 'extra': 'more'}";
@@ -47,17 +58,24 @@ final class RestFuzzer {
           "/entities/get", "{'collectionName': 'fuzz_a', 'id': [1, 2]}",
           "/collections/create", "{'collectionName': 'fuzz_c', 'dimension': 4}");
 
-  private record Route(String path, List<String> members) {}
+  private record Route(String path, List<String> members) {
+    String name() {
+      return path.substring("/v2/vectordb".length());
+    }
+  }
 
   private final HttpClient http;
   private final String uri;
+  private final String token;
   private final FuzzFindings findings;
   private final List<Route> routes = new ArrayList<>();
 
-  RestFuzzer(HttpClient http, String uri, FuzzFindings findings)
+  /// Creates a fuzzer that sends `token`, unless it is empty, with valid requests.
+  RestFuzzer(HttpClient http, String uri, String token, FuzzFindings findings)
       throws IOException, InterruptedException {
     this.http = http;
     this.uri = uri;
+    this.token = token;
     this.findings = findings;
     HttpRequest request = HttpRequest.newBuilder(URI.create(uri + "/openapi.json")).build();
     JsonParser.parseString(http.send(request, BodyHandlers.ofString()).body())
@@ -76,25 +94,82 @@ final class RestFuzzer {
     return List.copyOf(node.getAsJsonObject().keySet());
   }
 
-  /// Posts a valid request and returns the response body. An error response is recorded as a
-  /// finding.
+  /// Posts JSON with single quotes in place of double quotes, and returns the response body.
+  String post(String route, String body) throws IOException, InterruptedException {
+    byte[] json = body.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    return http.send(request(route, json, token, TIMEOUT), BodyHandlers.ofString()).body();
+  }
+
+  /// Like [#post], but fails on an error response.
   String postOk(String route, String body) throws IOException, InterruptedException {
-    String response =
-        http.send(
-                request(route, body.replace('\'', '"').getBytes(StandardCharsets.UTF_8)),
-                BodyHandlers.ofString())
-            .body();
-    if (!response.startsWith("{\"code\":0")) {
-      findings.add("valid request failed: " + route, response);
-    }
+    String response = post(route, body);
+    assertThat(response).as("%s%s", route, findings.report()).startsWith(SUCCESS);
     return response;
   }
 
-  private HttpRequest request(String route, byte[] body) {
-    return HttpRequest.newBuilder(URI.create(uri + "/v2/vectordb" + route))
-        .POST(BodyPublishers.ofByteArray(body))
-        .timeout(Duration.ofMinutes(2))
-        .build();
+  private HttpRequest request(String route, byte[] body, String credentials, Duration timeout) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(uri + "/v2/vectordb" + route))
+            .POST(BodyPublishers.ofByteArray(body))
+            .timeout(timeout);
+    if (!credentials.isEmpty()) {
+      request.header("Authorization", "Bearer " + credentials);
+    }
+    return request.build();
+  }
+
+  /// Returns a request for any route, in which one value has about `sizeBytes`.
+  FuzzRequest amplified(FuzzValues values, int sizeBytes) {
+    Route route =
+        values.pick(
+            values.oneIn(2)
+                ? routes
+                : routes.stream().filter(any -> EXAMPLES.containsKey(any.name())).toList());
+    String text = body(values, route).toString();
+    List<MatchResult> scalars = SCALAR.matcher(text).results().toList();
+    if (!scalars.isEmpty()) {
+      MatchResult scalar = values.pick(scalars);
+      String element = values.pick(List.of(scalar.group(), "{}", "[]", "\"\""));
+      String list = (element + ",").repeat(sizeBytes / (element.length() + 1)) + element;
+      String large =
+          values.pick(
+              List.of(list, "[" + list + "]", "\"" + "\u20ac".repeat(sizeBytes / 3) + "\""));
+      text = text.substring(0, scalar.start()) + large + text.substring(scalar.end());
+    }
+    return new Post(route.name(), text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private final class Post implements FuzzRequest {
+    private final String route;
+    private final byte[] body;
+
+    Post(String route, byte[] body) {
+      this.route = route;
+      this.body = body;
+    }
+
+    /// A timeout or a closed connection is no finding, because the server may reject a large body
+    /// without reading it.
+    @Override
+    public CompletableFuture<Boolean> send(String credentials, Duration timeout) {
+      return http.sendAsync(request(route, body, credentials, timeout), BodyHandlers.ofString())
+          .handle((response, _) -> {
+            if (response != null && response.statusCode() >= 500) {
+              findings.add(route + ": " + response.body(), describe());
+            }
+            return response != null && response.body().startsWith(SUCCESS);
+          });
+    }
+
+    @Override
+    public String name() {
+      return route;
+    }
+
+    @Override
+    public String describe() {
+      return ProtoGenerator.summarize(body);
+    }
   }
 
   /// Sends one request and returns a future that completes once the response has been checked.
@@ -109,8 +184,7 @@ final class RestFuzzer {
               : values.nestedJson().getBytes(StandardCharsets.UTF_8);
     }
     String sent = new String(body, StandardCharsets.UTF_8);
-    return http.sendAsync(
-            request(route.path().substring("/v2/vectordb".length()), body), BodyHandlers.ofString())
+    return http.sendAsync(request(route.name(), body, token, TIMEOUT), BodyHandlers.ofString())
         .handle((response, fault) -> {
           checkResponse(
               route.path() + " " + sent.substring(0, Math.min(1500, sent.length())),
@@ -134,7 +208,7 @@ final class RestFuzzer {
 
   private static JsonElement body(FuzzValues values, Route route) {
     JsonObject body = new JsonObject();
-    String example = EXAMPLES.get(route.path().substring("/v2/vectordb".length()));
+    String example = EXAMPLES.get(route.name());
     if (example != null && !values.oneIn(5)) {
       body = JsonParser.parseString(example.replace('\'', '"')).getAsJsonObject();
       for (int i = values.nextInt(4); i > 0; i--) {

@@ -8,16 +8,19 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// A standalone server started by the launcher, with default settings except for its memory budget.
-final class SoakServer implements AutoCloseable {
+public final class SoakServer implements AutoCloseable {
   private static final Pattern RESERVED =
       Pattern.compile("elanus_memory_reserved_bytes\\{pool=\"(\\w+)\"} (\\S+)");
+  private static final Pattern ERROR = Pattern.compile(" ERROR .*(\n.*){0,12}");
 
   private final Path output;
   private final int port;
@@ -25,6 +28,12 @@ final class SoakServer implements AutoCloseable {
   private final Process process;
 
   SoakServer(Path directory, int budgetMb) throws IOException, InterruptedException {
+    this(directory, budgetMb, Map.of());
+  }
+
+  /// Starts a server with further settings.
+  public SoakServer(Path directory, int budgetMb, Map<String, String> settings)
+      throws IOException, InterruptedException {
     try (ServerSocket first = new ServerSocket(0);
         ServerSocket second = new ServerSocket(0)) {
       port = first.getLocalPort();
@@ -45,6 +54,8 @@ final class SoakServer implements AutoCloseable {
             "elanus.memory.budgetMb=" + budgetMb,
             "--set",
             "elanus.import.folder=" + directory.resolve("import"));
+    settings.forEach(
+        (key, value) -> launcher.command().addAll(List.of("--set", key + "=" + value)));
     launcher.environment().put("ELANUS_JAVA_HOME", System.getProperty("java.home"));
     process = launcher.redirectErrorStream(true).redirectOutput(output.toFile()).start();
     while (!Files.readString(output).contains("elanus ready")) {
@@ -53,11 +64,16 @@ final class SoakServer implements AutoCloseable {
     }
   }
 
-  int port() {
+  public int port() {
     return port;
   }
 
-  void assertAlive() throws IOException {
+  /// Returns the start of each error in the log.
+  public List<String> errors() throws IOException {
+    return ERROR.matcher(Files.readString(output)).results().map(MatchResult::group).toList();
+  }
+
+  public void assertAlive() throws IOException {
     if (!process.isAlive()) {
       throw new AssertionError("the server exited:\n" + Files.readString(output));
     }

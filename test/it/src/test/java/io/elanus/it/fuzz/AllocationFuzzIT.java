@@ -1,0 +1,220 @@
+package io.elanus.it.fuzz;
+
+import static io.elanus.it.fuzz.ReadGenerator.pair;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
+import io.elanus.server.node.StandaloneNode;
+import io.elanus.wire.proto.common.PlaceholderGroup;
+import io.elanus.wire.proto.common.PlaceholderType;
+import io.elanus.wire.proto.common.PlaceholderValue;
+import io.elanus.wire.proto.milvus.QueryRequest;
+import io.elanus.wire.proto.milvus.SearchRequest;
+import io.elanus.wire.proto.newer.MetricAggSpec;
+import io.elanus.wire.proto.newer.SearchAggregationSpec;
+import io.elanus.wire.proto.newer.SearchRequestPart;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Sends amplified requests, one at a time, to a server in this JVM, and fails if one occupies much
+/// more heap than the server has reserved for it. The properties of [FuzzIT] apply, and
+/// `-Delanus.fuzz.timeoutMs=N` gives each generated request more time.
+@Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@SuppressWarnings("NullAway.Init") // Set before all tests.
+class AllocationFuzzIT {
+  private static final int REQUESTS = Integer.getInteger("elanus.fuzz.requests", 60);
+  private static final int FIRST = Integer.getInteger("elanus.fuzz.first", 0);
+  private static final long SEED = Long.getLong("elanus.seed", 1);
+
+  /// Ends generated requests that are merely slow.
+  private static final Duration TIMEOUT =
+      Duration.ofMillis(Integer.getInteger("elanus.fuzz.timeoutMs", 300));
+
+  private static final int MAX_REQUEST_BYTES = 4 << 20;
+
+  /// A reservation can come and go while the heap is measured, so an excess must repeat.
+  private static final int CONFIRMATIONS = 3;
+
+  /// Covers the classes and bounded caches that the server fills on first use.
+  private static final long MAX_RETAINED_BYTES = 40 << 20;
+
+  private static FuzzFindings findings;
+  private static StandaloneNode node;
+  private static FuzzClient client;
+  private static HeapMonitor heap;
+  private static long idleBytes;
+
+  @BeforeAll
+  @Timeout(300)
+  static void start() throws Exception {
+    findings = new FuzzFindings();
+    node =
+        StandaloneNode.startInMemory(
+            Settings.of(IndexedCollections.SETTINGS)
+                .with(Map.of("proxy.port", "0", "common.http.managementPort", "-1"))
+                .with(Map.of(MemoryBudget.SETTING, "512")));
+    client = new FuzzClient(node.port(), /* token= */ "", findings);
+    IndexedCollections.create(client.rest());
+    heap = new HeapMonitor(node.memory());
+    idleBytes = heap.sample().unreservedBytes();
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    node.close();
+    findings.close();
+  }
+
+  @AfterEach
+  void foundAndRetainsNothing() {
+    assertThat(findings.report()).as("seed %s", SEED).isEmpty();
+    HeapMonitor.Sample idle = heap.sample();
+    assertThat(idle.unreservedBytes() - idleBytes)
+        .as("bytes retained with seed %s:%n%s", SEED, idle.evidence())
+        .isLessThan(MAX_RETAINED_BYTES);
+  }
+
+  /// Records a finding if the request exceeds its reservation, and returns whether it succeeded.
+  private static boolean check(String label, FuzzRequest request, Duration timeout) {
+    for (int run = 1; ; run++) {
+      CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
+      HeapMonitor.Sample excess =
+          heap.measure(() -> request.send("", timeout).thenAccept(succeeded::complete));
+      if (excess.unreservedBytes() <= HeapMonitor.TOLERANCE_BYTES) {
+        return succeeded.join();
+      }
+      if (run == CONFIRMATIONS) {
+        findings.add(
+            request.name()
+                + " exceeds its reservation "
+                + excess.evidence().lines().skip(4).limit(1).toList(),
+            "%s, by %d MB: %s%n%s"
+                .formatted(
+                    label, excess.unreservedBytes() >> 20, request.describe(), excess.evidence()));
+        return succeeded.join();
+      }
+    }
+  }
+
+  private static boolean succeeds(Message read) {
+    return check(
+        "a read", client.grpc().call(read, /* isCompressed= */ false), Duration.ofMinutes(1));
+  }
+
+  private static QueryRequest query(String collection, String filter) {
+    return QueryRequest.newBuilder()
+        .setCollectionName(collection)
+        .setExpr(filter)
+        .addOutputFields("count(*)")
+        .build();
+  }
+
+  private static SearchRequest.Builder search(String collection, String field, int dim) {
+    PlaceholderValue.Builder vector =
+        PlaceholderValue.newBuilder()
+            .setType(PlaceholderType.FloatVector)
+            .addValues(ByteString.copyFrom(new byte[dim * Float.BYTES]));
+    return SearchRequest.newBuilder()
+        .setCollectionName(collection)
+        .setPlaceholderGroup(
+            PlaceholderGroup.newBuilder().addPlaceholders(vector).build().toByteString())
+        .addSearchParams(pair("anns_field", field))
+        .addSearchParams(pair("topk", 300));
+  }
+
+  @Test
+  void generatedRequestsOccupyNoMoreHeapThanTheyReserve() throws Exception {
+    System.out.println("AllocationFuzzIT: -Delanus.seed=" + SEED);
+    int successes = 0;
+    for (int i = FIRST; i < FIRST + REQUESTS; i++) {
+      client.restoreCollection();
+      FuzzValues values = new FuzzValues(new Rng(SEED).split(String.valueOf(i)));
+      successes +=
+          check("request " + i, client.amplified(values, MAX_REQUEST_BYTES), TIMEOUT) ? 1 : 0;
+    }
+    System.out.println("AllocationFuzzIT: " + successes + " of " + REQUESTS + " succeeded");
+  }
+
+  @Test
+  void boundsIndexPlansOfLongFilters() {
+    String literal = "grams like '%" + "a".repeat(100_000) + "%'";
+    String complements =
+        IntStream.range(0, 20_000).mapToObj(i -> "n != " + i).collect(joining(" or "));
+
+    assertThat(succeeds(query("graphs", literal))).as("long grams").isTrue();
+    assertThat(succeeds(query("lists", literal))).as("many grams").isTrue();
+    assertThat(succeeds(query(IndexedCollections.TALL, complements))).as("complements").isTrue();
+  }
+
+  @Test
+  void reservesThePositionsOfAPhrase() {
+    assertThat(succeeds(query("lists", "phrase_match(text, 'a a')"))).isTrue();
+    assertThat(succeeds(query("lists", "phrase_match(text, '" + "a ".repeat(20_000) + "')")))
+        .isFalse();
+  }
+
+  @Test
+  void stopsMatchingTermsAtTheDeadline() {
+    // Takes minutes. The monitor fails if the work outlasts the call.
+    QueryRequest slow = query("lists", "text_match(text, '" + "a ".repeat(200_000) + "')");
+
+    assertThat(check("a slow read", client.grpc().call(slow, /* isCompressed= */ false), Duration.ofSeconds(1))).isFalse();
+  }
+
+  @Test
+  void reservesTheNamesThatBucketsRepeat() throws Exception {
+    for (int length : new int[] {1, 1 << 20}) {
+      SearchAggregationSpec.Builder buckets =
+          SearchAggregationSpec.newBuilder()
+              .addFields("n")
+              .setSize(1000)
+              .putMetrics(
+                  "m".repeat(length),
+                  MetricAggSpec.newBuilder().setOp("max").setFieldName("id").build());
+      ByteString part =
+          SearchRequestPart.newBuilder().setSearchAggregation(buckets).build().toByteString();
+
+      assertThat(succeeds(search(IndexedCollections.TALL, "FLAT", 2).mergeFrom(part).build()))
+          .isEqualTo(length == 1);
+    }
+  }
+
+  @Test
+  void boundsListsOfFields() {
+    SearchRequest.Builder search =
+        search("graphs", "HNSW", 8)
+            .addSearchParams(pair("group_by_fields", "text,".repeat(20_000) + "n"));
+
+    assertThat(succeeds(search.build())).isTrue();
+    String keys = IntStream.range(0, 1025).mapToObj(i -> "key" + i).collect(joining(","));
+    assertThat(succeeds(search("graphs", "HNSW", 8).addSearchParams(pair("order_by_fields", keys)).build())).isFalse();
+    assertThat(
+            succeeds(
+                query("graphs", "").toBuilder()
+                    .addQueryParams(search.getSearchParams(2))
+                    .addQueryParams(pair("limit", 10))
+                    .build()))
+        .isTrue();
+  }
+
+  @Test
+  void segmentsDoNotRetainFilters() {
+    for (int i = 0; i < 16; i++) {
+      assertThat(succeeds(query("lists", "text like '%" + "b".repeat(600_000) + i + "'"))).isTrue();
+    }
+  }
+}
