@@ -23,6 +23,9 @@ public final class ColumnBuilder {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
+  /// The heap size of an empty column, which matters if a request asks for thousands.
+  private static final int OBJECT_BYTES = 192;
+
   private static final int MAX_INITIAL_VECTOR_BYTES = 1 << 20;
 
   /// The factor by which the buffer grows until it reaches the expected size; it then doubles.
@@ -58,7 +61,7 @@ public final class ColumnBuilder {
     this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
     int hint = Math.max(1, expectedRows);
     // The values, plus an int32 offset per row of a variable-width type.
-    WorkScope.reserve(dataBytes + (width == 0 ? 4L * hint : 0));
+    WorkScope.reserve(OBJECT_BYTES + dataBytes + (width == 0 ? 4L * hint : 0));
     this.data = new byte[Math.toIntExact(dataBytes)];
     this.offsets = width == 0 ? new byte[4 * (hint + 1)] : new byte[0];
     this.validity = new byte[(hint + 7) / 8];

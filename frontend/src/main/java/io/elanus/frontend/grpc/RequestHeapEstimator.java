@@ -54,6 +54,9 @@ final class RequestHeapEstimator {
   /// content.
   private static final int UNKNOWN_BYTES = 480;
 
+  /// The view of extracted floats, and the pieces that the rest of their field is split into.
+  private static final int EXTRACTION_BYTES = 512;
+
   /// The recursion limit of the protobuf parser.
   private static final int MAX_DEPTH = 100;
 
@@ -166,6 +169,7 @@ final class RequestHeapEstimator {
         int length = in.readRawVarint32();
         in.skipRawBytes(length);
         floatVectorBytes += length;
+        bytes += EXTRACTION_BYTES;
       } else {
         addDelimited(in, offset, field, depth);
       }

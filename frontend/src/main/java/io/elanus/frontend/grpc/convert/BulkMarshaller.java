@@ -85,7 +85,7 @@ public final class BulkMarshaller<T extends Message>
       int start = in.getTotalBytesRead();
       int tag = in.readTag();
       if (tag == 0) {
-        return remainder.out;
+        return remainder.build();
       }
       if (tag != delimitedTag(FIELDS_DATA)) {
         in.skipField(tag);
@@ -100,7 +100,11 @@ public final class BulkMarshaller<T extends Message>
       if (field == null) {
         return null;
       }
-      remainder.appendMessage(FIELDS_DATA, field);
+      if (extracted.floats == null) {
+        remainder.copy(start, from + length);
+      } else {
+        remainder.appendMessage(FIELDS_DATA, field);
+      }
       floats.add(extracted.floats);
     }
   }
@@ -120,7 +124,7 @@ public final class BulkMarshaller<T extends Message>
       int start = from + in.getTotalBytesRead();
       int tag = in.readTag();
       if (tag == 0) {
-        return remainder.out;
+        return remainder.build();
       }
       if (tag != delimitedTag(number)) {
         if (number == DATA && WireFormat.getTagFieldNumber(tag) == DATA) {
@@ -141,13 +145,18 @@ public final class BulkMarshaller<T extends Message>
         extracted.floats = MemorySegment.ofArray(bytes).asSlice(inner, length).asReadOnly();
         continue;
       }
+      boolean hadFloats = extracted.floats != null;
       ByteString message =
           extractFloats(
               bytes, inner, inner + length, number == VECTORS ? FLOAT_VECTOR : DATA, extracted);
       if (message == null) {
         return null;
       }
-      remainder.appendMessage(number, message);
+      if (hadFloats || extracted.floats == null) {
+        remainder.copy(start, inner + length);
+      } else {
+        remainder.appendMessage(number, message);
+      }
     }
   }
 
@@ -156,17 +165,32 @@ public final class BulkMarshaller<T extends Message>
     return number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   }
 
-  /// Accumulates the bytes of a message that are not extracted.
+  /// Accumulates the bytes of a message that are not extracted. Adjacent fields form one piece,
+  /// because a piece is far larger than a small field.
   private static final class Remainder {
     private final byte[] bytes;
     private ByteString out = ByteString.EMPTY;
+
+    /// The range that follows `out`.
+    private int pendingFrom;
+
+    private int pendingTo;
 
     Remainder(byte[] bytes) {
       this.bytes = bytes;
     }
 
     void copy(int from, int to) {
-      out = out.concat(UnsafeByteOperations.unsafeWrap(bytes, from, to - from));
+      if (from != pendingTo) {
+        out = build();
+        pendingFrom = from;
+      }
+      pendingTo = to;
+    }
+
+    ByteString build() {
+      return out.concat(
+          UnsafeByteOperations.unsafeWrap(bytes, pendingFrom, pendingTo - pendingFrom));
     }
 
     void appendMessage(int number, ByteString message) throws IOException {
@@ -176,7 +200,10 @@ public final class BulkMarshaller<T extends Message>
       coded.writeUInt32NoTag(delimitedTag(number));
       coded.writeUInt32NoTag(message.size());
       out =
-          out.concat(ByteString.copyFrom(header, 0, coded.getTotalBytesWritten())).concat(message);
+          build()
+              .concat(ByteString.copyFrom(header, 0, coded.getTotalBytesWritten()))
+              .concat(message);
+      pendingFrom = pendingTo;
     }
   }
 }

@@ -2,6 +2,8 @@ package io.elanus.frontend.grpc.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.elanus.base.random.Rng;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.testkit.Seeds;
@@ -14,7 +16,9 @@ import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
 import io.elanus.wire.proto.schema.VectorField;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -154,5 +158,17 @@ class BulkMarshallerTest {
 
     assertThat(marshaller.parse(bytes).errorIndexCount(Integer.MAX_VALUE)).isEqualTo(bytes.length);
     assertThat(marshaller.parse(bytes).errorIndexCount(1)).isEqualTo(1);
+  }
+
+  @Test
+  void allocatesNothingPerFieldThatItPassesOver() throws IOException {
+    ByteString field = InsertRequest.newBuilder().setNumRows(1).build().toByteString();
+    byte[] request = ByteString.copyFrom(Collections.nCopies(500_000, field)).toByteArray();
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    marshaller.parse(request); // Loads the classes.
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    assertThat(marshaller.parse(request).message().getNumRows()).isEqualTo(1);
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(request.length);
   }
 }

@@ -10,6 +10,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.server.node.StandaloneNode;
+import io.elanus.testkit.Scale;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
@@ -35,13 +36,14 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 60, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
 class AllocationFuzzIT {
-  private static final int REQUESTS = Integer.getInteger("elanus.fuzz.requests", 60);
+  private static final int REQUESTS =
+      Integer.getInteger("elanus.fuzz.requests", Scale.of(60, 2_000));
   private static final int FIRST = Integer.getInteger("elanus.fuzz.first", 0);
   private static final long SEED = Long.getLong("elanus.seed", 1);
 
   /// Ends generated requests that are merely slow.
   private static final Duration TIMEOUT =
-      Duration.ofMillis(Integer.getInteger("elanus.fuzz.timeoutMs", 300));
+      Duration.ofMillis(Integer.getInteger("elanus.fuzz.timeoutMs", Scale.of(300, 1_000)));
 
   private static final int MAX_REQUEST_BYTES = 4 << 20;
 
@@ -172,7 +174,12 @@ class AllocationFuzzIT {
     // Takes minutes. The monitor fails if the work outlasts the call.
     QueryRequest slow = query("lists", "text_match(text, '" + "a ".repeat(200_000) + "')");
 
-    assertThat(check("a slow read", client.grpc().call(slow, /* isCompressed= */ false), Duration.ofSeconds(1))).isFalse();
+    assertThat(
+            check(
+                "a slow read",
+                client.grpc().call(slow, /* isCompressed= */ false),
+                Duration.ofSeconds(1)))
+        .isFalse();
   }
 
   @Test
@@ -201,7 +208,10 @@ class AllocationFuzzIT {
 
     assertThat(succeeds(search.build())).isTrue();
     String keys = IntStream.range(0, 1025).mapToObj(i -> "key" + i).collect(joining(","));
-    assertThat(succeeds(search("graphs", "HNSW", 8).addSearchParams(pair("order_by_fields", keys)).build())).isFalse();
+    assertThat(
+            succeeds(
+                search("graphs", "HNSW", 8).addSearchParams(pair("order_by_fields", keys)).build()))
+        .isFalse();
     assertThat(
             succeeds(
                 query("graphs", "").toBuilder()

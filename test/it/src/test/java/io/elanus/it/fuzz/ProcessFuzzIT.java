@@ -7,6 +7,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.it.soak.SoakServer;
+import io.elanus.testkit.Scale;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(value = 12, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProcessFuzzIT {
-  private static final int SECONDS = Integer.getInteger("elanus.fuzz.seconds", 10);
+  private static final int SECONDS = Integer.getInteger("elanus.fuzz.seconds", Scale.of(5, 600));
   private static final long SEED = Long.getLong("elanus.seed", 1);
 
   private static final int IN_FLIGHT = 6;

@@ -55,28 +55,34 @@ final class ProtoGenerator {
   /// Valid requests in protobuf text format, by message name.
   private static final Map<String, String> EXAMPLES =
       Map.of(
-          "InsertRequest", "collection_name: 'fuzz_a' num_rows: 2 " + COLUMNS,
-          "UpsertRequest", "collection_name: 'fuzz_a' num_rows: 2 " + COLUMNS,
-          "DeleteRequest", "collection_name: 'fuzz_a' expr: 'id in [1]'",
-          "SearchRequest", SEARCH,
+          "InsertRequest",
+          "collection_name: 'fuzz_a' num_rows: 2 " + COLUMNS,
+          "UpsertRequest",
+          "collection_name: 'fuzz_a' num_rows: 2 " + COLUMNS,
+          "DeleteRequest",
+          "collection_name: 'fuzz_a' expr: 'id in [1]'",
+          "SearchRequest",
+          SEARCH,
           "HybridSearchRequest",
-              "collection_name: 'fuzz_a' requests {"
-                  + SEARCH
-                  + "} requests {"
-                  + SEARCH
-                  + "}"
-                  + " rank_params {key: 'strategy' value: 'rrf'} rank_params {key: 'limit' value: '3'}"
-                  + " rank_params {key: 'params' value: '{}'}",
+          "collection_name: 'fuzz_a' requests {"
+              + SEARCH
+              + "} requests {"
+              + SEARCH
+              + "}"
+              + " rank_params {key: 'strategy' value: 'rrf'} rank_params {key: 'limit' value: '3'}"
+              + " rank_params {key: 'params' value: '{}'}",
           "QueryRequest",
-              "collection_name: 'fuzz_a' expr: 'id > 0' output_fields: '*'"
-                  + " query_params {key: 'limit' value: '3'}",
+          "collection_name: 'fuzz_a' expr: 'id > 0' output_fields: '*'"
+              + " query_params {key: 'limit' value: '3'}",
           "CreateIndexRequest",
-              "collection_name: 'fuzz_a' field_name: 'v'"
-                  + " extra_params {key: 'index_type' value: 'HNSW'}"
-                  + " extra_params {key: 'metric_type' value: 'L2'}"
-                  + " extra_params {key: 'params' value: '{\"M\":8,\"efConstruction\":32}'}",
-          "HealthCheckRequest", "service: 'a'",
-"RunAnalyzerRequest", "analyzer_params: '{}' placeholder: 'a fox'");
+          "collection_name: 'fuzz_a' field_name: 'v'"
+              + " extra_params {key: 'index_type' value: 'HNSW'}"
+              + " extra_params {key: 'metric_type' value: 'L2'}"
+              + " extra_params {key: 'params' value: '{\"M\":8,\"efConstruction\":32}'}",
+          "HealthCheckRequest",
+          "service: 'a'",
+          "RunAnalyzerRequest",
+          "analyzer_params: '{}' placeholder: 'a fox'");
 
   private static final String SCHEMA =
       "name: 'fuzz_c' fields {name: 'id' data_type: Int64 is_primary_key: true}"

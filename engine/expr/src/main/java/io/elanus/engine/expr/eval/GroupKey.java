@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.json.JsonScalarExtractor;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,10 +77,17 @@ public record GroupKey(
     StringBuilder text = new StringBuilder();
     for (int row = 0; row < first.rows(); row++) {
       text.setLength(0);
+      long rowBytes = 0;
+      for (Column part : parts) {
+        rowBytes += part.dataBytesAt(row);
+      }
+      // The builder, the string and its encoding, at up to two bytes per character.
+      WorkScope.reserve(6 * rowBytes);
       for (Column part : parts) {
         append(text, valueAt(part, row));
       }
       values.addString(text.toString());
+      WorkScope.release(6 * rowBytes);
     }
     return values.build();
   }

@@ -44,19 +44,22 @@ public final class NGrams {
     return next;
   }
 
-  /// Returns consecutive grams that cover a non-empty literal. The last one may overlap its
-  /// predecessor.
-  public static List<byte[]> covering(byte[] literal, int gramLength) {
+  /// Returns up to `limit` consecutive grams from the start of a non-empty literal. The one that
+  /// ends the literal may overlap its predecessor.
+  public static List<byte[]> covering(byte[] literal, int gramLength, int limit) {
     List<byte[]> grams = new ArrayList<>();
-    KeySink sink = (_, bytes, from, to) -> grams.add(Arrays.copyOfRange(bytes, from, to));
+    int[] covered = {0};
+    KeySink sink =
+        (_, bytes, from, to) -> {
+          // The first gram that reaches the end is the last one of full length.
+          if (covered[0] < to
+              && (from == covered[0] || to == bytes.length)
+              && grams.size() < limit) {
+            grams.add(Arrays.copyOfRange(bytes, from, to));
+            covered[0] = to;
+          }
+        };
     add(0, literal, 0, literal.length, gramLength, sink);
-    // The index of the last gram of full length, or 0 if the literal is shorter than a gram.
-    int last = Math.max(0, grams.size() - gramLength);
-    List<byte[]> covering = new ArrayList<>();
-    for (int i = 0; i < last; i += gramLength) {
-      covering.add(grams.get(i));
-    }
-    covering.add(grams.get(last));
-    return covering;
+    return grams;
   }
 }

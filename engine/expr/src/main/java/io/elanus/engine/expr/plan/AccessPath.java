@@ -187,6 +187,7 @@ public abstract sealed class AccessPath {
     private static List<AccessPath> intersectRanges(List<AccessPath> children) {
       List<AccessPath> joined = new ArrayList<>();
       for (AccessPath child : children) {
+        WorkScope.checkCancelled();
         int slot = 0;
         while (slot < joined.size()
             && !(child instanceof KeyRanges ranges
@@ -205,6 +206,9 @@ public abstract sealed class AccessPath {
 
     @Override
     void addTo(long[] bits) {
+      // Each level of a nested filter holds two bit sets.
+      long scratchBytes = 2L * Long.BYTES * bits.length;
+      WorkScope.reserve(scratchBytes);
       long[] all = new long[bits.length];
       children.getFirst().addTo(all);
       for (AccessPath child : children.subList(1, children.size())) {
@@ -217,6 +221,7 @@ public abstract sealed class AccessPath {
       for (int w = 0; w < all.length; w++) {
         bits[w] |= all[w];
       }
+      WorkScope.release(scratchBytes);
     }
 
     @Override

@@ -17,7 +17,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Creates access paths over the scalar indexes of one column source. Fields are addressed by slot,
@@ -31,8 +33,17 @@ public final class IndexPlanner {
   /// The number of rows a scan tests in the time it takes to match a pattern against one index key.
   private static final int ROWS_PER_KEY_MATCH = 4;
 
+  /// The most grams of one pattern that are looked up. Further ones hardly reduce the candidates.
+  private static final int MAX_GRAMS = 64;
+
+  /// The heap size of a path and its share of the enclosing ones, excluding its ranges.
+  private static final int PATH_BYTES = 128;
+
   private final ColumnSource source;
   private final List<FieldSchema> fields;
+
+  /// By slot, shared by all complements.
+  private final Map<Integer, long[]> nonNullRows = new HashMap<>();
 
   public IndexPlanner(ColumnSource source, List<FieldSchema> fields) {
     this.source = source;
@@ -116,8 +127,11 @@ public final class IndexPlanner {
     List<AccessPath> gramPaths = new ArrayList<>();
     if (index != null) {
       for (byte[] literal : pattern.literals()) {
+        if (gramPaths.size() == MAX_GRAMS) {
+          break;
+        }
         // The detail of an n-gram index is its gram length.
-        for (byte[] gram : NGrams.covering(literal, index.detail())) {
+        for (byte[] gram : NGrams.covering(literal, index.detail(), MAX_GRAMS - gramPaths.size())) {
           gramPaths.add(planRanges(slot, index, List.of(IndexKeyRange.startingWith(gram))));
         }
       }
@@ -150,16 +164,21 @@ public final class IndexPlanner {
 
   /// Creates a path from pairs of inclusive start and exclusive end key ordinals.
   AccessPath.KeyRanges pathOf(int slot, ScalarIndex index, int[] ordinalRanges, boolean isExact) {
+    WorkScope.reserve(PATH_BYTES + (long) Integer.BYTES * ordinalRanges.length);
     return new AccessPath.KeyRanges(fields.get(slot).name(), index, ordinalRanges, isExact);
   }
 
   /// Plans the non-null rows that are not in `excluded`. Returns null if `excluded` is inexact.
   public @Nullable AccessPath complement(int slot, AccessPath excluded) {
-    return excluded.isExact ? new AccessPath.Complement(excluded, nonNullRows(slot), rows()) : null;
+    return excluded.isExact
+        ? new AccessPath.Complement(
+            excluded, nonNullRows.computeIfAbsent(slot, this::readNonNullRows), rows())
+        : null;
   }
 
   /// Returns the field's validity bitmap as 64-bit words.
-  private long[] nonNullRows(int slot) {
+  private long[] readNonNullRows(int slot) {
+    WorkScope.reserve(rows() / Byte.SIZE);
     long[] bits = new long[Math.ceilDiv(rows(), Long.SIZE)];
     Column column = source.column(fields.get(slot).id());
     MemorySegment validity = column == null ? null : column.validity();

@@ -21,6 +21,9 @@ public final class LikePattern implements TextPattern {
   /// Searching for a longer piece can be slow enough to require cancellation checks.
   private static final int SHORT_PIECE = 256;
 
+  /// The heap size of a small array and its slot in a list.
+  private static final int ARRAY_BYTES = 32;
+
   private final String text;
 
   /// The parts between `%` signs. Each element is an unsigned UTF-8 byte or [#ANY_CODE_POINT].
@@ -56,6 +59,8 @@ public final class LikePattern implements TextPattern {
   /// Compiles a pattern. Every string is valid.
   public static LikePattern of(String text) {
     byte[] raw = text.getBytes(StandardCharsets.UTF_8);
+    // The buffer and the pieces.
+    WorkScope.reserve(2L * Integer.BYTES * raw.length);
     List<int[]> pieces = new ArrayList<>();
     int[] piece = new int[raw.length];
     int size = 0;
@@ -118,6 +123,7 @@ public final class LikePattern implements TextPattern {
       for (int offset = 0; offset < piece.length; ) {
         byte[] literal = literal(piece, offset);
         if (literal.length > 0) {
+          WorkScope.reserve(ARRAY_BYTES + literal.length);
           literals.add(literal);
         }
         offset += literal.length + 1;

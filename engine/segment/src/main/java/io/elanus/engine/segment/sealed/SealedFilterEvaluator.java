@@ -13,6 +13,7 @@ import io.elanus.engine.segment.format.SegmentFormat;
 import io.elanus.engine.segment.format.ZoneMap;
 import io.elanus.engine.segment.format.ZonePredicate;
 import io.elanus.engine.text.terms.TermIndex;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -36,7 +37,8 @@ final class SealedFilterEvaluator {
       new AtomicReferenceArray<>(CACHED_FILTERS);
   private final AtomicInteger nextCacheSlot = new AtomicInteger();
 
-  private record CacheEntry(SegmentFilter filter, RowSet rows) {}
+  /// The filter is only a key. It can be large, and must not outlive its request's reservation.
+  private record CacheEntry(WeakReference<SegmentFilter> filter, RowSet rows) {}
 
   SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes) {
     this.columns = columns;
@@ -61,7 +63,7 @@ final class SealedFilterEvaluator {
   RowSet evaluate(SegmentFilter filter, Segment segment) {
     for (int i = 0; i < CACHED_FILTERS; i++) {
       CacheEntry cached = cache.get(i);
-      if (cached != null && cached.filter == filter) {
+      if (cached != null && cached.filter.refersTo(filter)) {
         return cached.rows;
       }
     }
@@ -73,7 +75,7 @@ final class SealedFilterEvaluator {
     filter.predicate().sample(words);
     RowSet rows = RowSet.of(words, columns.rows());
     int slot = Math.floorMod(nextCacheSlot.getAndIncrement(), CACHED_FILTERS);
-    cache.set(slot, new CacheEntry(filter, rows));
+    cache.set(slot, new CacheEntry(new WeakReference<>(filter), rows));
     return rows;
   }
 

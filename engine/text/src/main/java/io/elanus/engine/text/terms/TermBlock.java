@@ -1,6 +1,8 @@
 package io.elanus.engine.text.terms;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Columns;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
@@ -25,6 +27,9 @@ final class TermBlock {
   private static final int TERM_BYTES = 110;
 
   private static final int POSITION_BYTES = 4;
+
+  /// The heap size of a [PhrasePositions] with its reader, before it grows.
+  private static final int PHRASE_TERM_BYTES = 128;
 
   private final SegmentAllocator allocator;
 
@@ -123,13 +128,19 @@ final class TermBlock {
   private static void match(TermDictionary dictionary, TermQuery query, long[] out) {
     switch (query) {
       case TermQuery.AtLeast atLeast -> matchAtLeast(dictionary, atLeast, out);
-      case TermQuery.Phrase phrase -> matchPhrase(dictionary, phrase, out);
+      case TermQuery.Phrase phrase -> {
+        try (var _ = WorkScope.temporary()) {
+          matchPhrase(dictionary, phrase, out);
+        }
+      }
     }
   }
 
   private static void matchAtLeast(TermDictionary dictionary, TermQuery.AtLeast query, long[] out) {
     short[] matchCounts = query.minimum() > 1 ? new short[ROWS] : null;
+    Cancellation cancellation = WorkScope.cancellation();
     for (long term : query.terms()) {
+      cancellation.check();
       PositionPostings.Reader postings = dictionary.find(term);
       int last = -1;
       while (postings != null && postings.next()) {
@@ -148,6 +159,7 @@ final class TermBlock {
     if (n == 0) {
       return;
     }
+    WorkScope.reserve((long) PHRASE_TERM_BYTES * n);
     PhrasePositions[] phraseTerms = new PhrasePositions[n];
     for (int i = 0; i < n; i++) {
       PositionPostings.Reader postings = dictionary.find(query.terms()[i]);
@@ -156,10 +168,12 @@ final class TermBlock {
       }
       phraseTerms[i] = new PhrasePositions(postings, query.offsets()[i]);
     }
+    Cancellation cancellation = WorkScope.cancellation();
     int row = 0;
     while (row < ROWS) {
       int target = row;
       for (PhrasePositions positions : phraseTerms) {
+        cancellation.check();
         row = Math.max(row, positions.advance(target));
       }
       if (row == target) {
@@ -174,8 +188,10 @@ final class TermBlock {
   /// Returns whether one phrase start per term can be chosen so that all are within `slop`.
   /// Repeatedly advances the term with the smallest start.
   private static boolean isWithinSlop(PhrasePositions[] phraseTerms, long slop) {
+    Cancellation cancellation = WorkScope.cancellation();
     int[] cursors = new int[phraseTerms.length];
     while (true) {
+      cancellation.check();
       int first = 0;
       int max = Integer.MIN_VALUE;
       for (int i = 0; i < phraseTerms.length; i++) {
@@ -221,6 +237,8 @@ final class TermBlock {
         count = 0;
         while (hasNext && postings.row() == row) {
           if (count == starts.length) {
+            // A phrase can repeat a term that a row has thousands of times.
+            WorkScope.reserve((long) POSITION_BYTES * count);
             starts = Arrays.copyOf(starts, 2 * count);
           }
           starts[count++] = postings.position() - offset;

@@ -44,6 +44,9 @@ final class HighlightPlan {
               new Highlighter.FragmentOptions(/* size= */ 0, /* offset= */ 0, /* count= */ 0)),
           List.of());
 
+  /// The heap size of one hit's list of fragments, which reserve their own.
+  private static final long LIST_BYTES = 32;
+
   private final Highlighter highlighter;
   private final List<HighlightedField> fields;
 
@@ -243,6 +246,7 @@ final class HighlightPlan {
           highlighted.analyzerNameField == null
               ? null
               : column(hits, highlighted.analyzerNameField);
+      WorkScope.reserve(LIST_BYTES * hits.keys().size());
       List<List<String>> fragments = new ArrayList<>();
       for (int query = 0; query < hits.counts().length; query++) {
         Set<String> terms = highlighted.terms(query);

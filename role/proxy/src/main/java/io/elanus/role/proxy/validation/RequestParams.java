@@ -2,9 +2,9 @@ package io.elanus.role.proxy.validation;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Reads typed values from string parameters such as `search_params` and `query_params`.
@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class RequestParams {
   /// Whether a read skips growing segments.
   public static final String IGNORE_GROWING = "ignore_growing";
+
+  private static final Pattern COMMA = Pattern.compile(",");
+  private static final int MAX_LIST_ELEMENTS = 1024;
 
   private RequestParams() {}
 
@@ -86,13 +89,25 @@ public final class RequestParams {
     return params.getOrDefault(key, "");
   }
 
-  /// Returns the non-blank elements of a comma-separated value, stripped of whitespace.
+  /// Returns the distinct, non-blank elements of a comma-separated list, without surrounding
+  /// whitespace. Reads do work for each element and row, so the list is bounded.
+  ///
+  /// @throws DbException PARAMETER_INVALID if there are more than 1,024
   public static List<String> getList(Map<String, String> params, String key) {
-    List<String> elements = new ArrayList<>();
-    for (String element : getString(params, key).split(",", -1)) {
-      if (!element.isBlank()) {
-        elements.add(element.strip());
-      }
+    String text = getString(params, key);
+    if (text.isEmpty()) {
+      return List.of();
+    }
+    List<String> elements =
+        COMMA
+            .splitAsStream(text)
+            .map(String::strip)
+            .filter(element -> !element.isEmpty())
+            .distinct()
+            .limit(MAX_LIST_ELEMENTS + 1)
+            .toList();
+    if (elements.size() > MAX_LIST_ELEMENTS) {
+      throw DbException.invalid(key + " can have at most " + MAX_LIST_ELEMENTS + " elements");
     }
     return elements;
   }

@@ -81,17 +81,18 @@ public final class MaxSimSearcher {
       TopK[] outs) {
     boolean isExact = index.type() == IndexType.FLAT;
     RowSet accepted = isExact || filter == null ? null : offsets.vectorsOf(filter, firstRow);
+    QueryBatch batch = new QueryBatch();
     for (int q = from; q < to; q++) {
       Column queryVectors = queries.elements(vectors.column().type(), q, q + 1);
       if (queryVectors.rows() == 0) {
         continue;
       }
-      Query query = new Query(queryVectors, firstRow, outs[q]);
+      Query query = new Query(queryVectors, batch, firstRow, outs[q]);
       try {
         if (isExact || !query.searchNearest(params, accepted)) {
           query.scan(filter);
         }
-        query.batch.clear();
+        batch.clear();
       } finally {
         vectors.keepAlive();
       }
@@ -105,11 +106,12 @@ public final class MaxSimSearcher {
     private final Column queryVectors;
     private final int firstRow;
     private final TopK out;
-    private final QueryBatch batch = new QueryBatch();
+    private final QueryBatch batch;
     private final Cancellation cancellation = WorkScope.cancellation();
     private float[] scores = new float[16];
 
-    Query(Column queryVectors, int firstRow, TopK out) {
+    Query(Column queryVectors, QueryBatch batch, int firstRow, TopK out) {
+      this.batch = batch;
       this.queryVectors = queryVectors;
       this.firstRow = firstRow;
       this.out = out;
@@ -169,6 +171,8 @@ public final class MaxSimSearcher {
           // The index reads refineK as refine_k, so the retrieval ratio must not reach it.
           SearchParams inner = params.withRefineK(1);
           index.searchAll(queryVectors, 0, found.length, (int) nearest, inner, accepted, found);
+          // The rows of each query vector, and the two buffers that sort their union.
+          WorkScope.reserve(3L * Integer.BYTES * found.length * nearest);
           int[][] rows = new int[found.length][];
           Arrays.setAll(rows, i -> rowsOf(found[i]));
           for (int row : distinct(rows)) {

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector.dense;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -47,6 +48,8 @@ public final class QueryBatch {
     count = n;
     long requiredBytes = (long) queryBytes * n;
     if (memory.byteSize() < requiredBytes) {
+      // An embedding list is one batch, however long. Each query also has a factor and a collector.
+      WorkScope.reserve(requiredBytes + 8L * n);
       memory = NativeMemory.allocate(requiredBytes);
     }
     if (staging.byteSize() < rows.matrix().strideBytes()) {

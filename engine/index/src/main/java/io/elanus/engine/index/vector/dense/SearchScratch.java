@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.dense;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.quantize.QuantizedQuery;
 import io.elanus.engine.index.vector.util.CandidatePool;
@@ -41,6 +42,7 @@ public final class SearchScratch {
   /// Ensures that `ids`, `auxIds` and `similarities` can hold `n` entries.
   public void ensureBatch(int n) {
     if (ids.length < n) {
+      WorkScope.reserve(3L * Integer.BYTES * (n - ids.length));
       ids = new int[n];
       auxIds = new int[n];
       similarities = new float[n];

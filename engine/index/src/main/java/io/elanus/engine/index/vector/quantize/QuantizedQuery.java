@@ -52,6 +52,7 @@ public final class QuantizedQuery {
   /// Returns a reusable buffer for `count` 32-bit words of codes.
   int[] codeBuffer(int count) {
     if (codeBuffer.length < count) {
+      WorkScope.reserve((long) Integer.BYTES * (count - codeBuffer.length));
       codeBuffer = new int[count];
     }
     return codeBuffer;

@@ -30,6 +30,9 @@ final class MaxScoreSearcher {
   /// A safety factor for thresholds that covers summation order and rounding to float32.
   private static final double ROUNDING_SLACK = 1 + 1e-6;
 
+  /// The heap size of a [PostingsCursor] and its slot in `terms`.
+  private static final int CURSOR_BYTES = 88;
+
   private final SparseRows rows;
   private final SearchParams params;
   private final SparseQuery query;
@@ -62,6 +65,7 @@ final class MaxScoreSearcher {
     sums = scratch.sums;
     candidates = scratch.candidates;
     candidateSums = scratch.candidateSums;
+    WorkScope.reserve((long) CURSOR_BYTES * query.count);
     terms = new PostingsCursor[query.count];
     for (int i = 0; i < query.count; i++) {
       int ordinal = postings.ordinalOf(query.terms[i]);
@@ -72,7 +76,7 @@ final class MaxScoreSearcher {
     }
   }
 
-  /// Offers every competitive row that `filter` accepts. A null filter accepts all.
+  /// Offers every competitive row that `filter` accepts. A null filter accepts all. Called once.
   void search(@Nullable RowSet filter, TopK out) {
     initialThreshold = estimateThreshold(filter, out);
     for (int base = 0; base < rows.count(); base += WINDOW) {
@@ -93,6 +97,7 @@ final class MaxScoreSearcher {
         }
       }
     }
+    WorkScope.release((long) CURSOR_BYTES * query.count);
   }
 
   /// Returns the score that a scan would compute, given a sum that was accumulated in another
