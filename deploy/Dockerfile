@@ -20,8 +20,7 @@ RUN elanus train \
 USER 10001:10001
 WORKDIR /var/lib/elanus
 VOLUME /var/lib/elanus
-ENV ELANUS_PROXY_BIND=0.0.0.0
-ENV ELANUS_MANAGEMENT_BIND=0.0.0.0
+# The ports listen on loopback. Set ELANUS_PROXY_BIND together with authorization; see docs/guides/containers.md.
 EXPOSE 19530 9091
 HEALTHCHECK --interval=5s --timeout=3s --start-period=120s CMD ["healthcheck"]
 ENTRYPOINT ["elanus"]

@@ -128,6 +128,22 @@ def test_probes_and_grace_period_fit_the_settings(chart):
         assert pod["spec"]["terminationGracePeriodSeconds"] > int(environment["ELANUS_COMMON_GRACEFULSTOPTIMEOUT"].rstrip("s"))
 
 
+def test_network_policy_opens_only_the_client_port_to_everyone(chart):
+    policy = chart["NetworkPolicy"][0]["spec"]
+    release = policy["podSelector"]["matchLabels"]
+    peers = {rule["ports"][0]["port"]: rule["from"] for rule in policy["ingress"]}
+    ports = {port["name"]: port["containerPort"] for port in pods(chart)["proxy"]["spec"]["containers"][0]["ports"]}
+
+    assert all(release.items() <= pod["metadata"]["labels"].items() for pod in pods(chart).values())
+    assert peers == {ports["client"]: [], ports["management"]: [{"podSelector": {}}],
+                     ports["internal"]: [{"podSelector": {"matchLabels": release}}]}
+    assert "NetworkPolicy" not in render(STORES | SECRETS | {"networkPolicy.enabled": "false"})
+
+
+def test_image_alone_listens_on_loopback():
+    assert not [name for name in IMAGE_ENVIRONMENT if name.endswith("_BIND")]
+
+
 def compose(environment):
     command = ["docker-compose", "--env-file", os.devnull, "-f", ROOT / "deploy/compose.yaml", "config", "--format", "json"]
     return json.loads(run(*command, environment=environment))["services"]
@@ -140,6 +156,7 @@ def test_server_accepts_the_settings_of_every_compose_service(tmp_path):
     services = compose(COMPOSE_SECRETS)
 
     assert set(services) == ROLES | {"etcd", "kafka", "s3"}
+    assert services["proxy"]["environment"]["ELANUS_PROXY_BIND"] == "0.0.0.0"
     for role in ROLES:
         command = [word.replace("$$", "$") for word in services[role]["entrypoint"] + services[role]["command"]]
         path = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}

@@ -74,6 +74,16 @@ service:
   port: 19530
   annotations: {}
 
+# The internal port accepts only the pods of this release. The lists below hold NetworkPolicy peers.
+networkPolicy:
+  enabled: true
+  # Who may reach the client port. An empty list allows everyone.
+  clientsFrom: []
+  # Who may reach the management port, by default the pods of this namespace. Add the namespace of Prometheus.
+  # An empty list allows only the kubelet's probes.
+  managementFrom:
+    - podSelector: {}
+
 serviceAccount:
   # For example the IAM role of a web identity.
   annotations: {}

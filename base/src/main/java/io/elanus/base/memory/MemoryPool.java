@@ -3,8 +3,12 @@ package io.elanus.base.memory;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -14,11 +18,21 @@ import java.util.concurrent.atomic.AtomicLong;
 /// starts. Small reservations bypass the queue and have headroom that large ones cannot take, which
 /// keeps ordinary requests fast while large ones wait.
 ///
+/// A reservation can have an [owner][Reservation#assignTo]. An owner may hold eight times as much
+/// as it leaves free, so a lone owner gets eight ninths of the pool and the next still finds
+/// memory. The waiters of owners that hold little are served first.
+///
 /// A pool has a *guaranteed share* and can borrow from the *common part* of its [MemoryRegion].
 ///
 /// Thread-safe.
 public final class MemoryPool {
   private static final int MAX_WAITERS = 1024;
+
+  /// The waiters that an owner may have although others have filled the queue.
+  private static final int MIN_WAITERS_PER_OWNER = 16;
+
+  /// An owner may hold this multiple of the memory that remains available.
+  private static final int SHARE_FACTOR = 8;
 
   /// The headroom is the guaranteed share divided by this value.
   private static final int HEADROOM_DIVISOR = 6;
@@ -39,6 +53,11 @@ public final class MemoryPool {
   /// Ordered by the age of the reservations; guarded by `region`.
   private final List<Waiter> queue = new ArrayList<>();
 
+  /// The shares of the owners with open reservations; guarded by `region`.
+  private final Map<Object, MemoryShare> shares = new HashMap<>();
+
+  private final MemoryShare unowned = new MemoryShare(null);
+
   /// The total of the small reservations; guarded by `region`.
   private long smallBytes;
 
@@ -55,7 +74,7 @@ public final class MemoryPool {
   ///
   /// @param purpose the subject of error messages, for example `the index build`
   public Reservation open(String purpose) {
-    return new Reservation(this, region, purpose, opened.getAndIncrement());
+    return new Reservation(this, region, unowned, purpose, opened.getAndIncrement());
   }
 
   /// Returns the bytes that no other pool can take from this one.
@@ -105,26 +124,59 @@ public final class MemoryPool {
 
   // The methods below are called under the region's monitor.
 
-  void resized(long fromBytes, long toBytes) {
+  MemoryShare join(Object owner) {
+    MemoryShare share = shares.computeIfAbsent(owner, MemoryShare::new);
+    share.reservations++;
+    return share;
+  }
+
+  void leave(MemoryShare share) {
+    if (share.owner != null && --share.reservations == 0) {
+      shares.remove(share.owner);
+    }
+  }
+
+  void resized(MemoryShare share, long fromBytes, long toBytes) {
+    long smallChange = (isSmall(toBytes) ? toBytes : 0) - (isSmall(fromBytes) ? fromBytes : 0);
     reservedBytes.addAndGet(toBytes - fromBytes);
-    smallBytes += (isSmall(toBytes) ? toBytes : 0) - (isSmall(fromBytes) ? fromBytes : 0);
+    smallBytes += smallChange;
+    share.bytes += toBytes - fromBytes;
+    share.smallBytes += smallChange;
+  }
+
+  boolean isDelayingOthers(MemoryShare share) {
+    return share.bytes > headroomBytes && queue.size() > share.waiters;
   }
 
   /// Returns whether `reservation` can grow by `bytes` now. It may use the headroom only if it
   /// stays small.
   boolean fits(Reservation reservation, long bytes) {
+    MemoryShare share = reservation.share();
+    long freeBytes = freeBytes();
+    long availableBytes = Math.max(0, freeBytes - headroomBytes);
+    boolean isWithinShare =
+        share.owner == null || (share.bytes + bytes) / SHARE_FACTOR < availableBytes - bytes;
     if (bytes > limitBytes() || !isSmall(reservation.bytes() + bytes)) {
-      return bytes <= availableBytes();
+      // A request that runs alone may exceed the share. Otherwise the largest ones would never fit,
+      // and the requests of one owner could wait for each other.
+      return bytes <= availableBytes
+          && (isWithinShare || reservation.siblingBytes() <= headroomBytes);
     }
     // Another pool's overdraft must not take the headroom away.
-    return bytes <= freeBytes()
-        || (smallBytes + bytes <= headroomBytes
-            && reservedBytes() + bytes <= limitBytes() + headroomBytes);
+    long room =
+        Math.max(
+            freeBytes,
+            Math.min(headroomBytes - smallBytes, limitBytes() + headroomBytes - reservedBytes()));
+    // An owner beyond its share can still make small requests, in up to 3/4 of the headroom.
+    return bytes <= room
+        && (isWithinShare
+            || share.smallBytes + bytes <= 3 * Math.min(room - bytes, headroomBytes / 4));
   }
 
   /// Queues `waiter` by the age of its reservation. Returns false if the queue is full.
   boolean enqueue(Waiter waiter) {
-    if (queue.size() >= MAX_WAITERS) {
+    boolean hasFew = waiter.reservation().share().waiters < MIN_WAITERS_PER_OWNER;
+    if (queue.size() >= (hasFew ? 2 * MAX_WAITERS : MAX_WAITERS)) {
       return false;
     }
     int index = queue.size();
@@ -132,6 +184,7 @@ public final class MemoryPool {
       index--;
     }
     queue.add(index, waiter);
+    waiter.reservation().countWait(1);
     waiters = queue.size();
     return true;
   }
@@ -139,6 +192,9 @@ public final class MemoryPool {
   /// Removes `waiter` from the queue. Returns false if it has already been served.
   boolean dequeue(Waiter waiter) {
     boolean removed = queue.remove(waiter);
+    if (removed) {
+      waiter.reservation().countWait(-1);
+    }
     waiters = queue.size();
     return removed;
   }
@@ -168,24 +224,62 @@ public final class MemoryPool {
   /// Grants the waiting requests that fit now. Adds the completions of their futures to
   /// `completions`, to be run outside the monitor.
   void serveWaiters(Queue<Runnable> completions) {
-    // Set once an older waiter needs only this pool's own reservations to drain. One that waits for
-    // another pool to return borrowed memory may wait long, and must not stop this pool meanwhile.
-    boolean draining = false;
-    long reachableBytes = guaranteedBytes + region.commonBytesFor(this) - headroomBytes;
+    if (queue.isEmpty()) {
+      return;
+    }
+    Round round = new Round(completions);
+    List<Waiter> deferred = new ArrayList<>();
     for (Waiter waiter : List.copyOf(queue)) {
+      if (isLight(waiter.reservation().share())) {
+        round.offer(waiter);
+      } else {
+        deferred.add(waiter);
+      }
+    }
+    deferred.forEach(round::offer);
+    breakDeadlock(round.reachableBytes, completions);
+  }
+
+  private boolean isLight(MemoryShare share) {
+    return share.owner == null || share.runningBytes() <= headroomBytes;
+  }
+
+  /// One pass over the waiters. A waiter that does not fit holds back later ones, so that the pool
+  /// drains until it does.
+  private final class Round {
+    private final Queue<Runnable> completions;
+    private final long reachableBytes =
+        guaranteedBytes + region.commonBytesFor(MemoryPool.this) - headroomBytes;
+
+    /// The owners whose later waiters are held back.
+    private final Set<MemoryShare> draining = new HashSet<>();
+
+    /// Whether the waiters of all other owners are held back too.
+    private boolean drainingAll;
+
+    Round(Queue<Runnable> completions) {
+      this.completions = completions;
+    }
+
+    void offer(Waiter waiter) {
       Reservation reservation = waiter.reservation();
+      MemoryShare share = reservation.share();
       long total = reservation.bytes() + waiter.bytes();
+      long ownerTotal = share.owner == null ? total : share.bytes + waiter.bytes();
+      boolean heldBack = draining.contains(share) || (drainingAll && ownerTotal > headroomBytes);
       // A large holder may overtake, because it can release its memory only by finishing.
       boolean mayOvertake = isSmall(total) || !isSmall(reservation.bytes());
-      if ((!draining || mayOvertake) && fits(reservation, waiter.bytes())) {
+      if ((!heldBack || mayOvertake) && fits(reservation, waiter.bytes())) {
         dequeue(waiter);
         reservation.add(waiter.bytes());
         completions.add(() -> waiter.granted().complete(null));
-      } else {
-        draining |= total <= reachableBytes;
+      } else if (total <= reachableBytes) {
+        // A waiter may wait long for another pool to return borrowed memory, or for its owner's
+        // other requests. It must not stop those who are not in its way.
+        draining.add(share);
+        drainingAll |= isLight(share) && ownerTotal <= reachableBytes;
       }
     }
-    breakDeadlock(reachableBytes, completions);
   }
 
   /// Fails the youngest waiters that hold memory until the oldest one can be served eventually.

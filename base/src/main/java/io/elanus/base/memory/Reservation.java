@@ -26,8 +26,14 @@ public final class Reservation implements AutoCloseable {
   private final long sequence;
   private long heldBytes;
   private boolean closed;
+  private MemoryShare share;
 
-  Reservation(MemoryPool pool, MemoryRegion region, String purpose, long sequence) {
+  /// The number of pending calls of [#growWhenFree].
+  private int waits;
+
+  Reservation(
+      MemoryPool pool, MemoryRegion region, MemoryShare share, String purpose, long sequence) {
+    this.share = share;
     this.pool = pool;
     this.region = region;
     this.purpose = purpose;
@@ -42,6 +48,37 @@ public final class Reservation implements AutoCloseable {
   public long bytes() {
     synchronized (region) {
       return heldBytes;
+    }
+  }
+
+  /// Counts this reservation toward the share of `owner`, which limits its further growth. It must
+  /// not be waiting. Does nothing once closed.
+  ///
+  /// @param owner identifies a user or a client address by `equals`
+  public void assignTo(Object owner) {
+    synchronized (region) {
+      Invariant.check(waits == 0, "a waiting reservation cannot change its owner");
+      if (!closed) {
+        long bytes = heldBytes;
+        add(-bytes);
+        pool.leave(share);
+        share = pool.join(owner);
+        add(bytes);
+      }
+    }
+  }
+
+  /// Returns the bytes that all reservations of this one's owner hold in the pool.
+  public long ownerBytes() {
+    synchronized (region) {
+      return share.bytes;
+    }
+  }
+
+  /// Returns whether this reservation's owner holds much of the pool while another owner waits.
+  public boolean isDelayingOthers() {
+    synchronized (region) {
+      return pool.isDelayingOthers(share);
     }
   }
 
@@ -138,6 +175,9 @@ public final class Reservation implements AutoCloseable {
   @Override
   public void close() {
     synchronized (region) {
+      if (!closed) {
+        pool.leave(share);
+      }
       // The shared UNTRACKED instance must stay usable.
       closed = !equals(UNTRACKED);
       add(-heldBytes);
@@ -157,8 +197,27 @@ public final class Reservation implements AutoCloseable {
   void add(long bytes) {
     if (!equals(UNTRACKED)) {
       heldBytes += bytes;
-      pool.resized(heldBytes - bytes, heldBytes);
+      share.blockedBytes += waits > 0 ? bytes : 0;
+      pool.resized(share, heldBytes - bytes, heldBytes);
     }
+  }
+
+  /// Counts a wait that starts (1) or ends (-1). Called under the region's monitor.
+  void countWait(int change) {
+    share.blockedBytes -= waits > 0 ? heldBytes : 0;
+    waits += change;
+    share.waiters += change;
+    share.blockedBytes += waits > 0 ? heldBytes : 0;
+  }
+
+  /// Returns the bytes of the owner's other reservations that are not waiting. Called under the
+  /// region's monitor.
+  long siblingBytes() {
+    return share.runningBytes() - (waits > 0 ? 0 : heldBytes);
+  }
+
+  MemoryShare share() {
+    return share;
   }
 
   String purpose() {

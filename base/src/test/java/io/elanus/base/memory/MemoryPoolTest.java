@@ -33,6 +33,63 @@ class MemoryPoolTest {
     return (DbException) failed.exceptionNow();
   }
 
+  private Reservation ownedBy(String owner, long bytes) {
+    Reservation reservation = requests.open("the request");
+    reservation.assignTo(owner);
+    reservation.grow(bytes);
+    return reservation;
+  }
+
+  /// Reserves pieces of `bytes` for `owner` until the pool rejects one.
+  private void fill(String owner, long bytes) {
+    boolean granted = true;
+    while (granted) {
+      granted = ownedBy(owner, 0).tryGrow(bytes);
+    }
+  }
+
+  @Test
+  void loneOwnerGetsAllButAReserve() {
+    fill("ann", MB);
+    assertThat(requests.reservedBytes()).isEqualTo(62 * MB);
+    assertThat(ownedBy("ann", 0).tryGrow(4096)).isTrue();
+
+    fill("ann", 4096);
+    assertThat(ownedBy("bob", 0).tryGrow(4 * MB)).isTrue();
+    assertThat(ownedBy("bob", 0).tryGrow(4096)).isTrue();
+  }
+
+  @Test
+  void requestsOfOneOwnerReachTheLimitWithoutDeadlock() {
+    Reservation first = ownedBy("ann", 30 * MB);
+    CompletableFuture<Void> second = await(ownedBy("ann", 30 * MB), 8);
+    assertThat(second).isNotDone();
+
+    assertThat(await(first, 8)).isCompleted();
+    first.close();
+    assertThat(second).isCompleted();
+  }
+
+  @Test
+  void servesOtherOwnersAheadOfOneThatFillsTheQueue() {
+    Reservation first = ownedBy("ann", 30 * MB);
+    Reservation second = ownedBy("ann", 30 * MB);
+    CompletableFuture<Void> oldest = await(ownedBy("ann", 0), 30);
+    for (int i = 0; i < 1023; i++) {
+      await(ownedBy("ann", 0), 30);
+    }
+    assertThat(await(ownedBy("ann", 0), 30)).isCompletedExceptionally();
+    assertThat(second.isDelayingOthers()).isFalse();
+
+    assertThat(await(ownedBy("bob", 0), 8)).isCompleted();
+    CompletableFuture<Void> large = await(ownedBy("eve", 0), 20);
+    assertThat(second.isDelayingOthers()).isTrue();
+    first.close();
+
+    assertThat(large).isCompleted();
+    assertThat(oldest).isNotDone();
+  }
+
   @Test
   void rejectsReservationAboveLimit() {
     DbException error = errorOf(await(holding(1), 70));

@@ -23,7 +23,19 @@ public final class MethodMessages {
   /// Clients accept 8 KB of trailers, in which a character takes up to nine bytes.
   private static final int MAX_DESCRIPTION_CHARS = 800;
 
+  /// The marshaller of a method whose messages are not protobuf messages. Its service reserves the
+  /// memory for a request and decodes it.
+  public interface OpaqueMarshaller<T> extends MethodDescriptor.Marshaller<T> {
+    /// Returns the response that reports `error`.
+    T errorResponse(DbException error);
+  }
+
   private MethodMessages() {}
+
+  /// Returns whether the method uses an [OpaqueMarshaller].
+  public static boolean isOpaque(MethodDescriptor<?, ?> method) {
+    return method.getRequestMarshaller() instanceof OpaqueMarshaller;
+  }
 
   /// Estimates the heap, in bytes, that parsing `request` allocates in addition to the array
   /// itself.
@@ -59,6 +71,9 @@ public final class MethodMessages {
   /// Returns a response that carries `error`, or null if the method's response has no Milvus
   /// status.
   public static <R> @Nullable R errorResponse(MethodDescriptor<?, R> method, DbException error) {
+    if (method.getResponseMarshaller() instanceof OpaqueMarshaller<R> opaque) {
+      return opaque.errorResponse(error);
+    }
     Message status = WireStatus.of(error, "");
     Descriptors.Descriptor type = schemaOf(method).getOutputType();
     if (type.equals(status.getDescriptorForType())) {

@@ -21,17 +21,20 @@ import io.elanus.frontend.rest.route.RouteHandler;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.status.WireStatus;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,13 +43,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Serves REST v2 under `/v2/vectordb`, REST v1 under `/v1/vector`, and `/openapi.json`. For each
-/// request it finds the route, authenticates the caller, parses the body and renders the result or
-/// error. Bodies larger than [#INLINE_BYTES] are parsed off the event loop.
+/// request it finds the route, authenticates the caller and checks that a grant could permit the
+/// operation. Only then it parses the body and renders the result or error. Bodies larger than
+/// [#INLINE_BYTES] are parsed off the event loop.
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///
 /// Thread-safe.
-public final class RestHandler implements HttpHandler {
+public final class RestHandler implements HttpHandler.Admitting {
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
   private static final String PREFIX = "/v2/vectordb";
   private static final String OPEN_API_PATH = "/openapi.json";
@@ -66,6 +70,7 @@ public final class RestHandler implements HttpHandler {
 
   private final List<RestRoute> routes;
   private final Map<String, RouteHandler> v2Handlers = new TreeMap<>();
+  private final Map<String, Operation> v2Operations = new HashMap<>();
   private final MemberNameNormalizer memberNames;
   private final RestV1Routes v1Routes;
   private final byte[] openApiDocument;
@@ -103,6 +108,7 @@ public final class RestHandler implements HttpHandler {
     this.routes = RestV2Routes.create(proxy, clock);
     for (RestRoute route : routes) {
       v2Handlers.put(route.path(), withCaller(route.operation(), route.handler()));
+      v2Operations.put(route.path(), route.operation());
     }
     this.v1Routes =
         new RestV1Routes(
@@ -117,28 +123,78 @@ public final class RestHandler implements HttpHandler {
   }
 
   @Override
-  public CompletableFuture<HttpReply> handle(HttpCall call) {
-    if (call.method().equals("OPTIONS")) {
-      return CompletableFuture.completedFuture(
-          new HttpReply(204, "text/plain", FIXED_HEADERS, new byte[0]));
+  public CompletableFuture<HttpAdmission> admit(HttpCall head) {
+    if (head.method().equals("OPTIONS")) {
+      return reply(new HttpReply(204, "text/plain", FIXED_HEADERS, new byte[0]));
     }
-    if (call.path().equals(OPEN_API_PATH) && call.method().equals("GET")) {
-      return CompletableFuture.completedFuture(json(200, openApiDocument));
+    if (head.path().equals(OPEN_API_PATH) && head.method().equals("GET")) {
+      return reply(json(200, openApiDocument));
     }
-    if (call.path().equals("/") && call.method().equals("GET")) {
-      return CompletableFuture.completedFuture(HttpReply.text(200, INDEX));
+    if (head.path().equals("/") && head.method().equals("GET")) {
+      return reply(HttpReply.text(200, INDEX));
     }
-    RouteHandler handler = findHandler(call.method(), call.path());
+    RouteHandler handler = findHandler(head.method(), head.path());
     if (handler == null) {
-      return CompletableFuture.completedFuture(HttpReply.text(404, "404 page not found"));
+      return reply(HttpReply.text(404, "404 page not found"));
     }
+    return authenticator
+        .authenticate(head)
+        .thenCompose(user -> admit(head, handler, user))
+        .exceptionally(failure ->
+            new HttpAdmission(
+                /* user= */ null,
+                /* readsBody= */ false,
+                call -> serve(call, (_, _) -> CompletableFuture.failedFuture(failure))));
+  }
+
+  /// Admits the request of an authenticated user, unless no grant could permit its operation.
+  private CompletableFuture<HttpAdmission> admit(HttpCall head, RouteHandler handler, String user) {
+    HttpAdmission admitted =
+        HttpAdmission.of(
+            user, call -> serve(call, (traced, entry) -> run(handler, traced, user, entry)));
+    if (user.isEmpty()) {
+      return CompletableFuture.completedFuture(admitted);
+    }
+    Operation operation = findOperation(head.method(), head.path());
+    return precheck(toRestCall(head, NODES.objectNode(), user).withOperation(operation))
+        .handle((_, failure) ->
+            failure == null
+                ? admitted
+                : HttpAdmission.anonymous(call ->
+                    serve(call, (traced, entry) -> deny(traced, user, operation, entry, failure))));
+  }
+
+  private CompletableFuture<?> precheck(RestCall call) {
+    return proxy.precheck(call.context(), call.database());
+  }
+
+  /// Fails with `denial`, repeated for the database that the body names if it was small enough to
+  /// be read.
+  private CompletableFuture<ObjectNode> deny(
+      HttpCall call,
+      String user,
+      Operation operation,
+      RestAccessLogEntry logEntry,
+      Throwable denial) {
+    RouteHandler recheck =
+        parsed -> precheck(parsed.withOperation(operation)).thenApply(_ -> NODES.objectNode());
+    return run(recheck, call, user, logEntry)
+        .handle((_, failure) -> PermissionDenied.isCauseOf(failure) ? failure : denial)
+        .thenCompose(CompletableFuture::failedFuture);
+  }
+
+  private static CompletableFuture<HttpAdmission> reply(HttpReply reply) {
+    return CompletableFuture.completedFuture(HttpAdmission.reply(reply));
+  }
+
+  /// Traces and logs `work`, and renders its result or error.
+  private CompletableFuture<HttpReply> serve(
+      HttpCall call, BiFunction<HttpCall, RestAccessLogEntry, CompletableFuture<ObjectNode>> work) {
     Span span = tracer.begin(call.path(), call.header("traceparent"));
     HttpCall traced = call.withSpan(span);
     RestAccessLogEntry logEntry = new RestAccessLogEntry(accessLog, clock, traced);
     return span.endAfter(
-        authenticator
-            .authenticate(traced)
-            .thenCompose(user -> run(handler, traced, user, logEntry))
+        work.apply(traced, logEntry)
             .handle((members, failure) -> {
               ObjectNode body = failure == null ? successBody(members) : errorBody(traced, failure);
               HttpReply reply =
@@ -159,9 +215,7 @@ public final class RestHandler implements HttpHandler {
 
     return call -> {
       RestCall identified = call.withOperation(operation);
-      return proxy
-          .precheck(identified.context(), call.database())
-          .thenCompose(_ -> handler.handle(identified));
+      return precheck(identified).thenCompose(_ -> handler.handle(identified));
     };
   }
 
@@ -171,13 +225,21 @@ public final class RestHandler implements HttpHandler {
         : v1Routes.findHandler(method, path);
   }
 
+  private Operation findOperation(String method, String path) {
+    String v2Path =
+        path.startsWith(PREFIX)
+            ? path.substring(PREFIX.length())
+            : v1Routes.findV2Path(method, path);
+    return v2Operations.getOrDefault(v2Path, Operation.UNKNOWN);
+  }
+
   /// Reserves memory for the body, parses it and calls `handler`. A request that is large or had to
   /// wait for memory continues on `offloadExecutor`.
   private CompletableFuture<ObjectNode> run(
       RouteHandler handler, HttpCall call, String user, RestAccessLogEntry logEntry) {
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : offloadExecutor;
-    return CompletableFuture.supplyAsync(
-            () -> call.context().reserve(parsedBytes(call.body())), executor)
+    return CompletableFuture.completedFuture(call.body())
+        .thenApplyAsync(body -> call.context().reserve(parsedBytes(body)), executor)
         .thenCompose(granted ->
             granted.thenComposeAsync(
                 _ -> handler.handle(logEntry.captureFields(parse(call, user))),
@@ -248,6 +310,10 @@ public final class RestHandler implements HttpHandler {
     memberNames.normalize(body);
     BodyStrings.check(body);
     UnsupportedMembers.check(body);
+    return toRestCall(call, body, user);
+  }
+
+  private RestCall toRestCall(HttpCall call, JsonNode body, String user) {
     String database = JsonMembers.getString(body, "dbName", "");
     if (database.isEmpty()) {
       @Nullable String header = call.header("db-name");

@@ -6,6 +6,7 @@ import io.elanus.frontend.rest.RestAuthenticator;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ManagementAccess;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// browser show its own login dialog.
 ///
 /// Thread-safe.
-public final class Console implements HttpHandler {
+public final class Console implements HttpHandler.Admitting {
   private static final String FILES = "/webui/";
   private static final String API = "/api/v1/_console/";
   private static final String REST = API + "rest/";
@@ -112,23 +113,33 @@ public final class Console implements HttpHandler {
   }
 
   @Override
-  public CompletableFuture<HttpReply> handle(HttpCall call) {
-    String path = call.path();
+  public CompletableFuture<HttpAdmission> admit(HttpCall head) {
+    String path = head.path();
     if (path.startsWith(REST) && ROUTES.contains(path.substring(REST.length()))) {
-      return forward(call, "/v2/vectordb/" + path.substring(REST.length()));
+      return forward(head, "/v2/vectordb/" + path.substring(REST.length()));
     }
-    if (!call.method().equals("GET") && !call.method().equals("HEAD")) {
-      return next.handle(call);
+    if (!head.method().equals("GET") && !head.method().equals("HEAD")) {
+      return next.admit(head);
     }
     return switch (path) {
-      case "/", "/webui", FILES -> file("index.html");
+      case "/", "/webui", FILES -> anonymous(_ -> file("index.html"));
       case "/explain" ->
-          CompletableFuture.completedFuture(
-              HttpReply.text(302, "moved").withHeaders(Map.of("Location", "/#/search")));
-      case API + "session" -> session(call);
-      case API + "openapi.json" -> forward(call, "/openapi.json");
-      default -> path.startsWith(FILES) ? file(path.substring(FILES.length())) : next.handle(call);
+          reply(HttpReply.text(302, "moved").withHeaders(Map.of("Location", "/#/search")));
+      case API + "session" -> anonymous(this::session);
+      case API + "openapi.json" -> forward(head, "/openapi.json");
+      default ->
+          path.startsWith(FILES)
+              ? anonymous(_ -> file(path.substring(FILES.length())))
+              : next.admit(head);
     };
+  }
+
+  private static CompletableFuture<HttpAdmission> anonymous(HttpHandler handler) {
+    return CompletableFuture.completedFuture(HttpAdmission.anonymous(handler));
+  }
+
+  private static CompletableFuture<HttpAdmission> reply(HttpReply reply) {
+    return CompletableFuture.completedFuture(HttpAdmission.reply(reply));
   }
 
   private CompletableFuture<HttpReply> file(String name) {
@@ -176,25 +187,31 @@ public final class Console implements HttpHandler {
         });
   }
 
-  private CompletableFuture<HttpReply> forward(HttpCall call, String path) {
+  private CompletableFuture<HttpAdmission> forward(HttpCall head, String path) {
+    HttpCall target =
+        new HttpCall(head.method(), path, Map.of(), head.headers(), head.body(), head.context());
     return switch (data) {
       case Data.Unavailable(String reason) ->
-          CompletableFuture.completedFuture(
-              error(DbException.withExactMessage(ErrorCode.SERVICE_UNAVAILABLE, reason)));
+          reply(error(DbException.withExactMessage(ErrorCode.SERVICE_UNAVAILABLE, reason)));
       case Data.Available(HttpHandler rest) ->
-          rest.handle(
-                  new HttpCall(
-                      call.method(), path, Map.of(), call.headers(), call.body(), call.context()))
-              .thenApply(reply ->
-                  reply.status() == 404
-                      ? reply
-                      : new HttpReply(
-                          200,
-                          reply.contentType(),
-                          reply.headers(),
-                          reply.body(),
-                          reply.remainingChunks()));
+          rest.admit(target)
+              .thenApply(admitted ->
+                  new HttpAdmission(
+                      admitted.user(),
+                      admitted.readsBody(),
+                      call ->
+                          admitted
+                              .handler()
+                              .handle(target.withBodyOf(call))
+                              .thenApply(Console::withStatusOk)));
     };
+  }
+
+  private static HttpReply withStatusOk(HttpReply reply) {
+    return reply.status() == 404
+        ? reply
+        : new HttpReply(
+            200, reply.contentType(), reply.headers(), reply.body(), reply.remainingChunks());
   }
 
   /// Returns an error in the form of the REST API.

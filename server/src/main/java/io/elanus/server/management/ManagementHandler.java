@@ -105,6 +105,8 @@ public final class ManagementHandler implements HttpHandler {
   private final Sources sources;
   private final MetricsExporter metrics;
   private final Executor blocking;
+  private final SharedReply metricsPage;
+  private final SharedReply infoPage;
 
   /// Creates the handler.
   ///
@@ -113,6 +115,10 @@ public final class ManagementHandler implements HttpHandler {
     this.sources = sources;
     this.metrics = metrics;
     this.blocking = blocking;
+    this.metricsPage = new SharedReply(() -> CompletableFuture.supplyAsync(this::scrape, blocking));
+    this.infoPage =
+        new SharedReply(
+            () -> status().thenApply(state -> HttpReply.json(200, WireJson.write(state))));
   }
 
   @Override
@@ -136,11 +142,10 @@ public final class ManagementHandler implements HttpHandler {
       case "/readyz", "/management/check/ready" -> completed(this::readiness);
       case "/api/v1/health" -> completed(this::apiHealth);
       case "/livez" -> completed(() -> HttpReply.text(200, "OK"));
-      case "/metrics", "/metrics_default" -> CompletableFuture.supplyAsync(this::scrape, blocking);
+      case "/metrics", "/metrics_default" -> metricsPage.get();
       case "/api/v1/_cluster/slow_query" ->
           completed(() -> HttpReply.json(200, WireJson.write(sources.slowQueries())));
-      case "/api/v1/_cluster/info" ->
-          status().thenApply(state -> HttpReply.json(200, WireJson.write(state)));
+      case "/api/v1/_cluster/info" -> infoPage.get();
       case "/api/v1/_cluster/nodes" ->
           sources.nodes().thenApply(nodes -> HttpReply.json(200, WireJson.write(nodes)));
       case "/api/v1/_cluster/broadcasts" -> cluster(Cluster::broadcasts);

@@ -1,8 +1,9 @@
 package io.elanus.server.rpc;
 
+import io.elanus.base.error.DbException;
+import io.elanus.frontend.grpc.MethodMessages;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
-import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,7 +15,12 @@ import java.nio.ByteBuffer;
 /// buffer that starts at index 0 of its array and ends at its limit.
 ///
 /// Thread-safe: stateless.
-final class FrameMarshaller implements MethodDescriptor.Marshaller<ByteBuffer> {
+final class FrameMarshaller implements MethodMessages.OpaqueMarshaller<ByteBuffer> {
+  @Override
+  public ByteBuffer errorResponse(DbException error) {
+    return InternalFrames.writeFailure(error);
+  }
+
   @Override
   public InputStream stream(ByteBuffer frame) {
     return new FrameStream(frame);
@@ -23,8 +29,9 @@ final class FrameMarshaller implements MethodDescriptor.Marshaller<ByteBuffer> {
   @Override
   public ByteBuffer parse(InputStream stream) {
     try {
-      if (!(stream instanceof KnownLength)) {
-        return ByteBuffer.wrap(stream.readAllBytes()); // Compressed; gRPC bounds the size.
+      // A request is in an array already. The size of a compressed response is bounded by gRPC.
+      if (stream instanceof ByteArrayInputStream || !(stream instanceof KnownLength)) {
+        return ByteBuffer.wrap(stream.readAllBytes());
       }
       byte[] frame = new byte[stream.available()];
       return ByteBuffer.wrap(frame, 0, stream.readNBytes(frame, 0, frame.length));

@@ -1,5 +1,6 @@
 package io.elanus.server.rpc;
 
+import io.elanus.frontend.grpc.CallGate;
 import io.elanus.server.transport.TlsConfig;
 import io.elanus.server.transport.TlsIdentity;
 import io.grpc.Metadata;
@@ -62,6 +63,7 @@ public final class InternalAuth implements ServerInterceptor {
   }
 
   /// Wraps `services` so that they reject calls without the shared secret, if one is configured.
+  /// The port treats the calls of a service that is not wrapped as anonymous.
   public List<ServerServiceDefinition> protect(List<ServerServiceDefinition> services) {
     return services.stream().map(service -> ServerInterceptors.intercept(service, this)).toList();
   }
@@ -70,6 +72,7 @@ public final class InternalAuth implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     if (secret.length == 0 || MessageDigest.isEqual(headers.get(SECRET), secret)) {
+      CallGate.current().admit("");
       return next.startCall(call, headers);
     }
     call.close(

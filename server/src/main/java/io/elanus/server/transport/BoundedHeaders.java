@@ -10,7 +10,7 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 ///
 /// Thread-safe: stateless.
 final class BoundedHeaders implements HttpHeadersFactory {
-  private static final int MAX_HEADERS = 128;
+  static final int MAX_HEADERS = 128;
 
   @Override
   public HttpHeaders newHeaders() {

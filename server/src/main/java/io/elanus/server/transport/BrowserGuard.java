@@ -2,6 +2,7 @@ package io.elanus.server.transport;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
@@ -20,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 /// browsers send neither of the first two headers.
 ///
 /// Thread-safe.
-public final class BrowserGuard implements HttpHandler {
+public final class BrowserGuard implements HttpHandler.Admitting {
   private final OriginList origins;
   private final Set<String> hosts = new HashSet<>();
   private final boolean checksHost;
@@ -49,7 +50,7 @@ public final class BrowserGuard implements HttpHandler {
   }
 
   @Override
-  public CompletableFuture<HttpReply> handle(HttpCall call) {
+  public CompletableFuture<HttpAdmission> admit(HttpCall call) {
     String host = call.header("host");
     if (checksHost && host != null && !isAllowed(hostName(host))) {
       return reject("the Host header is not listed in the setting elanus.http.allowedHosts");
@@ -58,25 +59,25 @@ public final class BrowserGuard implements HttpHandler {
     if (origin == null) {
       return isCrossSite(call)
           ? reject("cross-site requests need an Origin listed in elanus.http.allowedOrigins")
-          : next.handle(call);
+          : next.admit(call);
     }
     // An origin equal to Host is also what a DNS rebinding attack looks like.
     if (acceptsOwnOrigin
         && host != null
         && (origin.equals("http://" + host) || origin.equals("https://" + host))) {
       return isAllowed(hostName(host))
-          ? next.handle(call)
+          ? next.admit(call)
           : reject("the Host header is not listed in the setting elanus.http.allowedHosts");
     }
     if (!origins.contains(origin)) {
       return reject("the Origin header is not listed in the setting elanus.http.allowedOrigins");
     }
-    CompletableFuture<HttpReply> response =
+    CompletableFuture<HttpAdmission> admission =
         call.method().equals("OPTIONS")
-            ? CompletableFuture.completedFuture(preflight(call))
-            : next.handle(call);
-    return response.thenApply(reply ->
-        reply.withHeaders(Map.of("Access-Control-Allow-Origin", origin, "Vary", "Origin")));
+            ? CompletableFuture.completedFuture(HttpAdmission.reply(preflight(call)))
+            : next.admit(call);
+    Map<String, String> cors = Map.of("Access-Control-Allow-Origin", origin, "Vary", "Origin");
+    return admission.thenApply(admitted -> admitted.mapReply(reply -> reply.withHeaders(cors)));
   }
 
   private static HttpReply preflight(HttpCall call) {
@@ -116,10 +117,11 @@ public final class BrowserGuard implements HttpHandler {
     return name.toLowerCase(Locale.ROOT);
   }
 
-  private static CompletableFuture<HttpReply> reject(String message) {
+  private static CompletableFuture<HttpAdmission> reject(String message) {
     Map<String, Object> body =
         new TreeMap<>(
             Map.of("code", ErrorCode.PRIVILEGE_NOT_PERMITTED.number(), "message", message));
-    return CompletableFuture.completedFuture(HttpReply.json(403, WireJson.write(body)));
+    return CompletableFuture.completedFuture(
+        HttpAdmission.reply(HttpReply.json(403, WireJson.write(body))));
   }
 }

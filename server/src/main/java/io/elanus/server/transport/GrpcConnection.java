@@ -2,6 +2,8 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.elanus.base.memory.Reservation;
+import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -12,20 +14,24 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Diverts the request messages of one gRPC connection to [GrpcExchange]s.
 ///
 /// grpc-java buffers a whole message before any interceptor learns its size, for any number of
 /// streams at once. This listener sits in front of it and uses HTTP/2 flow control to hold a
-/// message back at the client until its memory is reserved.
+/// message back at the client until its memory is reserved. It also bounds the state that a client
+/// can create in the HTTP/2 codec and in streams that never reach a service.
 ///
 /// Confined to its channel's event loop.
 final class GrpcConnection extends Http2FrameListenerDecorator {
@@ -40,23 +46,58 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
   /// has been consumed.
   private static final int CONNECTION_WINDOW_BYTES = 4 * MAX_STREAMS * STREAM_WINDOW_BYTES;
 
+  /// The size of an HPACK table before any setting. The encoder's table must not grow at the
+  /// client's request, because responses repeat what the client has sent.
+  private static final int HEADER_TABLE_BYTES = 4096;
+
+  /// The encoder buffers every change of the table's size until it writes headers.
+  private static final int MAX_HEADER_TABLE_CHANGES = 16;
+
+  /// The memory of a stream that grpc-java rejects itself, such as a call of an unknown method. Its
+  /// response can repeat 8 KB of headers in percent-encoding.
+  private static final int REJECTED_STREAM_BYTES = 40 * 1024;
+
+  /// The estimated size of a call's context and futures.
+  private static final int CALL_BYTES = 4096;
+
+  /// The object overhead of a header name or value.
+  private static final int HEADER_PART_BYTES = 32;
+
   /// Passes a new stream to the interceptor. With a direct executor, interceptors run on the same
   /// thread while the stream's headers are being read.
   private static final ThreadLocal<@Nullable GrpcStream> OPENING_STREAM = new ThreadLocal<>();
 
+  /// grpc-java logs a warning with a stack trace for each invalid frame, on the event loop, so any
+  /// client could fill the disk. The field keeps the logger and its level from being collected.
+  private static final Logger GRPC_LOG = Logger.getLogger("io.grpc.netty.NettyServerHandler");
+
+  static {
+    if (GRPC_LOG.getLevel() == null) {
+      GRPC_LOG.setLevel(Level.SEVERE);
+    }
+  }
+
   private final GrpcHttp2ConnectionHandler handler;
+  private final ClientConnection client;
+  private final PortContext port;
   private final Http2Connection connection;
   private final Map<Integer, GrpcStream> streams = new HashMap<>();
   private boolean windowEnlarged;
+  private int headerTableChanges;
+  private int pauses;
 
-  private GrpcConnection(GrpcHttp2ConnectionHandler handler) {
+  private GrpcConnection(
+      GrpcHttp2ConnectionHandler handler, ClientConnection client, PortContext port) {
     super(handler.decoder().frameListener());
     this.handler = handler;
+    this.client = client;
+    this.port = port;
     this.connection = handler.connection();
   }
 
-  static void install(GrpcHttp2ConnectionHandler handler) {
-    GrpcConnection listener = new GrpcConnection(handler);
+  static void install(
+      GrpcHttp2ConnectionHandler handler, ClientConnection client, PortContext port) {
+    GrpcConnection listener = new GrpcConnection(handler, client, port);
     handler.decoder().frameListener(listener);
     // By default the read buffer is compacted every 16 reads, and grows to a megabyte in between.
     handler.setDiscardAfterReads(1);
@@ -64,6 +105,16 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
         .connection()
         .addListener(
             new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamHalfClosed(Http2Stream halfClosed) {
+                if (halfClosed.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+                  GrpcStream stream = listener.streams.get(halfClosed.id());
+                  if (stream != null) {
+                    stream.onResponseSent();
+                  }
+                }
+              }
+
               @Override
               public void onStreamClosed(Http2Stream closed) {
                 GrpcStream stream = listener.streams.remove(closed.id());
@@ -75,24 +126,85 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
   }
 
   /// Returns the interceptor that must precede all others on a server with such connections.
-  ///
-  /// @param defaultTimeout bounds calls whose client set no deadline
-  static ServerInterceptor interceptor(
-      Admission admission, Duration defaultTimeout, int maxMessageBytes) {
+  static ServerInterceptor interceptor() {
     return new ServerInterceptor() {
       @Override
       public <Q, R> ServerCall.Listener<Q> interceptCall(
           ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-
         GrpcStream stream =
             requireNonNull(OPENING_STREAM.get(), "the server needs a direct executor");
-        if (!call.getMethodDescriptor().getType().clientSendsOneMessage()) {
-          return new GrpcStreamingExchange<>(call, stream, admission).start(headers, next);
-        }
-        return new GrpcExchange<>(call, stream, admission, defaultTimeout, maxMessageBytes)
-            .start(headers, next);
+        return call.getMethodDescriptor().getType().clientSendsOneMessage()
+            ? new GrpcExchange<>(call, stream).start(headers, next)
+            : new GrpcStreamingExchange<>(call, stream).start(headers, next);
       }
     };
+  }
+
+  /// Estimates the heap of a call with these headers, without its messages.
+  static long callBytes(Metadata headers) {
+    long bytes = CALL_BYTES;
+    for (byte[] part : InternalMetadata.serialize(headers)) {
+      bytes += HEADER_PART_BYTES + part.length;
+    }
+    return bytes;
+  }
+
+  GrpcHttp2ConnectionHandler handler() {
+    return handler;
+  }
+
+  ClientConnection client() {
+    return client;
+  }
+
+  PortContext port() {
+    return port;
+  }
+
+  /// Stops reading from the socket until each call has been matched by [#resumeReading].
+  void pauseReading() {
+    client.channel().config().setAutoRead(++pauses == 0);
+  }
+
+  void resumeReading() {
+    client.channel().config().setAutoRead(--pauses == 0);
+  }
+
+  /// Resets a stream for which there is no memory. Clients may retry such a call.
+  ///
+  /// @param bytes what the stream holds until grpc-java has worked off its write queue. A client
+  ///   that opens streams faster than that is disconnected.
+  void refuse(GrpcStream stream, long bytes) {
+    Reservation queued = client.limiter().allowance().open("the refused call");
+    queued.force(bytes);
+    stream.reset(Http2Error.REFUSED_STREAM);
+    client.channel().eventLoop().execute(queued::close);
+    if (queued.pool().reservedBytes() > 2 * queued.pool().limitBytes()) {
+      client.abort();
+    }
+  }
+
+  @Override
+  public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
+      throws Http2Exception {
+    Long tableBytes = settings.headerTableSize();
+    if (tableBytes != null && ++headerTableChanges > MAX_HEADER_TABLE_CHANGES) {
+      throw disconnect("too many changes of the header table size");
+    }
+    if (tableBytes != null && tableBytes > HEADER_TABLE_BYTES) {
+      handler
+          .encoder()
+          .configuration()
+          .headersConfiguration()
+          .maxHeaderTableSize(HEADER_TABLE_BYTES);
+    }
+    super.onSettingsRead(context, settings);
+  }
+
+  /// Closes the socket, and returns the error that makes the decoder drop the rest of its input.
+  private Http2Exception disconnect(String reason) {
+    client.abort();
+    return Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "%s", reason);
   }
 
   @Override
@@ -106,6 +218,11 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
+    // One header can become thousands, because grpc-java splits binary values at commas.
+    boolean tooManyHeaders = headers.size() > BoundedHeaders.MAX_HEADERS;
+    if (!client.channel().isActive() || (tooManyHeaders && !client.isIdentified())) {
+      throw disconnect("the connection is closed");
+    }
     if (!windowEnlarged) {
       windowEnlarged = true;
       connection
@@ -113,9 +230,14 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
           .flowController()
           .incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES);
     }
-    GrpcStream stream = new GrpcStream(context, handler, connection.stream(id));
-    if (streams.putIfAbsent(id, stream) != null) {
-      stream.reset(); // gRPC requests have no trailers.
+    GrpcStream stream = new GrpcStream(context, this, connection.stream(id));
+    GrpcStream existing = streams.putIfAbsent(id, stream);
+    if (existing != null) {
+      existing.reset(Http2Error.CANCEL); // gRPC requests have no trailers.
+      return;
+    }
+    if (tooManyHeaders) {
+      stream.reset(Http2Error.ENHANCE_YOUR_CALM);
       return;
     }
     OPENING_STREAM.set(stream);
@@ -124,7 +246,20 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
           context, id, headers, dependency, weight, exclusive, padding, endOfStream);
     } finally {
       OPENING_STREAM.set(null);
+      if (streams.containsKey(id)) {
+        stream.reserveOverhead(REJECTED_STREAM_BYTES);
+      }
     }
+  }
+
+  @Override
+  public void onRstStreamRead(ChannelHandlerContext context, int id, long errorCode)
+      throws Http2Exception {
+    GrpcStream stream = streams.get(id);
+    if (stream != null) {
+      stream.onCancelled();
+    }
+    super.onRstStreamRead(context, id, errorCode);
   }
 
   @Override
@@ -132,10 +267,8 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
       ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     GrpcStream stream = streams.get(id);
-    if (stream == null || !stream.isDiverted()) {
-      return super.onDataRead(context, id, data, padding, endOfStream);
-    }
-    int consumed = stream.onData(data);
+    // The data of a stream that grpc-java has rejected is dropped.
+    int consumed = stream != null && stream.isDiverted() ? stream.onData(data) : 0;
     // grpc-java still needs the frame, to track liveness and the end of the stream.
     return consumed + super.onDataRead(context, id, Unpooled.EMPTY_BUFFER, padding, endOfStream);
   }

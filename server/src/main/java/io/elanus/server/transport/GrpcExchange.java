@@ -1,29 +1,31 @@
 package io.elanus.server.transport;
 
+import com.google.protobuf.MessageLite;
 import io.elanus.base.error.DbException;
-import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.MethodMessages;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Error;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One gRPC call with a single request message. It receives the message, reserves memory for its
-/// parsed form and passes it to the service. The memory is released when the service has finished
-/// and the stream is closed, whichever comes last.
+/// One gRPC call with a single request message. Once the caller is known, it receives the message,
+/// reserves memory for its parsed form and passes it to the service. The memory is released when
+/// the service has finished and the stream is closed, whichever comes last.
 ///
 /// Confined to the event loop, except for the methods of [ServerCall].
 final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
@@ -35,18 +37,16 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// A message starts with a compression flag and a 32-bit length.
   private static final int PREFIX_BYTES = 5;
 
-  /// The estimated size of a call's context and futures.
-  private static final int CALL_BYTES = 4096;
+  /// The maximum size of a message to a method that needs no authentication.
+  private static final int ANONYMOUS_BYTES = 4096;
 
-  /// The object overhead of a header name or value.
-  private static final int HEADER_PART_BYTES = 32;
+  private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
   /// Larger messages are parsed and started off the event loop.
   private static final int INLINE_BYTES = 64 * 1024;
 
   private final GrpcStream stream;
   private final Admission admission;
-  private final int maxMessageBytes;
   private final RequestScope scope;
   private final AtomicBoolean closed = new AtomicBoolean();
   private Listener<Q> service = new Listener<>() {};
@@ -62,47 +62,39 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   private boolean halfClosed;
   private boolean streamClosed;
 
+  /// The reserved size of the streamed responses that the client has not read.
+  private final AtomicLong unreadBytes = new AtomicLong();
+
+  /// Whether a streamed response was dropped for lack of memory, so that none may follow.
+  private volatile boolean truncated;
+
   /// Completes when the service has been handed the request; null until the request is complete.
   private @Nullable CompletableFuture<?> dispatched;
 
-  GrpcExchange(
-      ServerCall<Q, R> call,
-      GrpcStream stream,
-      Admission admission,
-      Duration defaultTimeout,
-      int maxMessageBytes) {
+  GrpcExchange(ServerCall<Q, R> call, GrpcStream stream) {
     super(call);
     this.stream = stream;
-    this.admission = admission;
-    this.maxMessageBytes = maxMessageBytes;
+    this.admission = stream.port().admission();
+    // Internal calls and streams of responses may run until they are cancelled.
+    boolean endless = stream.port().internal() || streamsResponses();
     this.scope =
-        new RequestScope(
-            stream.channel().eventLoop(),
-            admission,
-            CallContextInterceptor.timeout(defaultTimeout),
-            stream::reset);
+        stream.open(CallContextInterceptor.timeout(endless ? NO_TIMEOUT : stream.port().timeout()));
+  }
+
+  private boolean streamsResponses() {
+    return !getMethodDescriptor().getType().serverSendsOneMessage();
   }
 
   /// Takes over the stream's data and starts the service's call. The returned listener gets no
   /// message from grpc-java; the bytes arrive through [#onData].
   Listener<Q> start(Metadata headers, ServerCallHandler<Q, R> next) {
-    stream.divertTo(this);
-    scope.monitorTransfer(() -> 0);
     encoding = headers.get(ENCODING);
+    Context context = stream.divertTo(this, GrpcConnection.callBytes(headers));
     try {
-      scope.heap().grow(CALL_BYTES + heapBytes(headers));
-    } catch (DbException e) {
-      reject(e);
-      return service;
+      service = Contexts.interceptCall(context, this, headers, next);
+    } catch (RuntimeException e) {
+      fail(e);
     }
-    Context context =
-        new CallResources(
-                scope.cancellation(),
-                scope.heap(),
-                scope.network(),
-                admission.largeRequestExecutor())
-            .bind();
-    service = Contexts.interceptCall(context, this, headers, next);
     return new Listener<>() {
       @Override
       public void onHalfClose() {
@@ -112,7 +104,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
 
       @Override
       public void onCancel() {
-        scope.disconnected();
+        stream.onCancelled();
         afterDispatch(service::onCancel);
       }
 
@@ -123,19 +115,12 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
 
       @Override
       public void onReady() {
-        if (!getMethodDescriptor().getType().serverSendsOneMessage()) {
+        if (streamsResponses()) {
+          onResponsesRead();
           afterDispatch(service::onReady);
         }
       }
     };
-  }
-
-  private static long heapBytes(Metadata headers) {
-    long bytes = 0;
-    for (byte[] part : InternalMetadata.serialize(headers)) {
-      bytes += HEADER_PART_BYTES + part.length;
-    }
-    return bytes;
   }
 
   /// Defers an event until dispatch has finished, because listeners expect serialized calls.
@@ -162,22 +147,18 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     for (; prefixBytes < PREFIX_BYTES && data.isReadable(); prefixBytes++) {
       prefix = prefix << Byte.SIZE | data.readUnsignedByte();
     }
-    if (prefixBytes < PREFIX_BYTES) {
+    if (prefixBytes < PREFIX_BYTES || closed.get()) {
       return;
     }
-    if (closed.get()) {
-      stream.openWindow();
-      return;
-    }
-    if (messageBytes() > maxMessageBytes) {
-      close(tooLarge(), new Metadata());
+    if (messageBytes() > maxMessageBytes()) {
+      fail(tooLarge());
       return;
     }
     if (body == null) {
       body = new InboundBody(scope, stream.channel().alloc(), (int) messageBytes(), this::resume);
     }
     if (data.readableBytes() > messageBytes() - body.received()) {
-      close(Status.INTERNAL.withDescription("Too many requests"), new Metadata());
+      fail(Status.INTERNAL.withDescription("Too many requests").asRuntimeException());
       return;
     }
     body.append(data);
@@ -186,11 +167,27 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     }
   }
 
-  private Status tooLarge() {
-    return Status.RESOURCE_EXHAUSTED.withDescription(
-        "grpc: received message larger than max ("
-            + maxMessageBytes
-            + " bytes, proxy.grpc.serverMaxRecvSize)");
+  private int maxMessageBytes() {
+    if (scope.isIdentified()) {
+      return stream.port().maxBodyBytes();
+    }
+    return stream.denial() == null ? ANONYMOUS_BYTES : InboundBody.SMALL_BYTES;
+  }
+
+  private RuntimeException tooLarge() {
+    String setting =
+        stream.port().internal() ? "elanus.cluster.maxMessageSize" : "proxy.grpc.serverMaxRecvSize";
+    return Status.RESOURCE_EXHAUSTED
+        .withDescription(
+            "grpc: received message larger than max (%d bytes, %s)"
+                .formatted(
+                    maxMessageBytes(), scope.isIdentified() ? setting : "without authentication"))
+        .asRuntimeException();
+  }
+
+  @Override
+  public void onResumed() {
+    dispatchIfAdmitted();
   }
 
   private void resume() {
@@ -201,16 +198,16 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// Passes the request to the service once the client has half-closed and the body's memory is
   /// reserved. Called after each of the two events.
   private void dispatchIfAdmitted() {
-    if (!halfClosed || streamClosed || closed.get()) {
+    if (!halfClosed || stream.isHeld() || streamClosed || closed.get() || dispatched != null) {
       return;
     }
     if (body == null || body.received() < messageBytes()) {
-      close(Status.INTERNAL.withDescription("Half-closed without a request"), new Metadata());
+      fail(Status.INTERNAL.withDescription("Half-closed without a request").asRuntimeException());
       return;
     }
     DbException rejection = body.failure();
     if (rejection != null) {
-      reject(rejection);
+      fail(rejection);
     } else if (!body.isWaiting()) {
       byte[] message = body.take();
       boolean inline = !isCompressed() && message.length <= INLINE_BYTES;
@@ -218,7 +215,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
           CompletableFuture.completedFuture(message)
               .thenComposeAsync(
                   isCompressed() ? this::inflate : this::admit,
-                  inline ? Runnable::run : admission.largeRequestExecutor())
+                  inline ? Runnable::run : offloadExecutor())
               .whenComplete((_, error) -> {
                 if (error != null) {
                   fail(error);
@@ -227,37 +224,47 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     }
   }
 
+  /// Anonymous messages are small, and must not fill the queue that admitted requests need.
+  private Executor offloadExecutor() {
+    return scope.isIdentified() ? admission.largeRequestExecutor() : Runnable::run;
+  }
+
   /// Inflates twice, because the size must be known to reserve it.
   private CompletableFuture<Void> inflate(byte[] compressed) {
-    int size = Gzip.inflatedSize(encoding, compressed, maxMessageBytes);
+    int size = Gzip.inflatedSize(encoding, compressed, maxMessageBytes());
     if (size < 0) {
-      throw tooLarge().asRuntimeException();
+      throw tooLarge();
     }
     return scope
-        .heap()
-        .growWhenFree(size, scope.cancellation())
-        .thenComposeAsync(
-            _ -> admit(Gzip.inflate(compressed, size)), admission.largeRequestExecutor());
+        .reserve(size)
+        .thenComposeAsync(_ -> admit(Gzip.inflate(compressed, size)), offloadExecutor());
   }
 
   /// Reserves memory for the parsed message, then parses it and invokes the service.
   private CompletableFuture<Void> admit(byte[] message) {
-    CompletableFuture<Void> granted =
-        scope
-            .heap()
-            .growWhenFree(
-                MethodMessages.estimateHeapBytes(getMethodDescriptor(), message),
-                scope.cancellation());
+    CompletableFuture<Void> granted;
+    if (MethodMessages.isOpaque(getMethodDescriptor())) {
+      scope.heap().shrink(message.length); // The service reserves it from here on.
+      granted = CompletableFuture.completedFuture(null);
+    } else {
+      granted = scope.reserve(MethodMessages.estimateHeapBytes(getMethodDescriptor(), message));
+    }
     return granted.thenRunAsync(
         () -> {
           scope.cancellation().check();
           service.onMessage(MethodMessages.parse(getMethodDescriptor(), message));
           service.onHalfClose();
         },
-        granted.isDone() ? Runnable::run : admission.largeRequestExecutor());
+        granted.isDone() ? Runnable::run : offloadExecutor());
   }
 
+  /// A caller who lacks the privilege learns only that, whatever else is wrong with the request.
   private void fail(Throwable error) {
+    Runnable denial = stream.denial();
+    if (denial != null) {
+      denial.run();
+      return;
+    }
     Status status = Status.fromThrowable(error);
     if (status.getCode() != Status.Code.UNKNOWN) {
       close(status, new Metadata());
@@ -272,6 +279,61 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
       close(status.withDescription("the call failed"), new Metadata());
     } else {
       reject(classified);
+    }
+  }
+
+  @Override
+  public void onOverload(DbException error) {
+    reject(error);
+  }
+
+  @Override
+  public void onDeadline() {
+    if (closed.get()) {
+      return;
+    }
+    if (dispatched == null) {
+      DbException rejection = body == null ? null : body.failure();
+      fail(
+          rejection != null
+              ? rejection
+              : Status.DEADLINE_EXCEEDED
+                  .withDescription("the request did not arrive in time")
+                  .asRuntimeException());
+    } else if (streamsResponses()) {
+      stream.reset(Http2Error.CANCEL);
+    }
+  }
+
+  /// Reserves each message of a stream of responses until the client has read it. A unary service
+  /// reserves its own response.
+  @Override
+  public void sendMessage(R response) {
+    if (!streamsResponses()) {
+      super.sendMessage(response);
+    } else if (!truncated
+        && scope.network().tryGrow(((MessageLite) response).getSerializedSize())) {
+      unreadBytes.addAndGet(((MessageLite) response).getSerializedSize());
+      super.sendMessage(response);
+      scope.execute(this::onResponseQueued);
+    } else {
+      truncated = true;
+      scope.execute(() -> stream.reset(Http2Error.ENHANCE_YOUR_CALM));
+    }
+  }
+
+  private void onResponseQueued() {
+    if (isReady()) {
+      onResponsesRead();
+    } else if (!closed.get() && !streamClosed) {
+      scope.monitorTransfer(stream::sendPosition);
+    }
+  }
+
+  private void onResponsesRead() {
+    if (dispatched != null && !closed.get() && !streamClosed) {
+      scope.network().shrink(unreadBytes.getAndSet(0));
+      scope.monitorTransfer(null);
     }
   }
 
@@ -296,31 +358,32 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
       return;
     }
     try {
-      super.close(MethodMessages.abbreviate(status), trailers);
+      super.close(
+          truncated ? Status.RESOURCE_EXHAUSTED : MethodMessages.abbreviate(status), trailers);
     } finally {
-      scope.execute(() -> {
-        if (streamClosed) {
-          scope.close();
-        } else {
-          scope.monitorTransfer(stream::sendPosition);
-        }
-      });
+      scope.execute(this::release);
     }
+  }
+
+  private void release() {
+    if (body != null) {
+      body.close();
+    }
+    stream.release();
   }
 
   @Override
   public void onClosed() {
     streamClosed = true;
-    if (body != null) {
-      body.close();
-    }
     if (!closed.get()) {
       scope.disconnected();
     }
+    // The service of an opaque method has its own reservation, and does not close a cancelled call.
     if (closed.get()
         || dispatched == null
-        || !getMethodDescriptor().getType().serverSendsOneMessage()) {
-      scope.close();
+        || streamsResponses()
+        || MethodMessages.isOpaque(getMethodDescriptor())) {
+      release();
     }
   }
 }

@@ -2,6 +2,11 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.memory.Reservation;
+import io.elanus.frontend.grpc.CallGate;
+import io.elanus.frontend.grpc.CallResources;
+import io.grpc.Context;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -9,13 +14,17 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// The HTTP/2 stream of one gRPC call, with manual inbound flow control.
+/// The HTTP/2 stream of one gRPC call, with manual inbound flow control. It keeps the request from
+/// its [Receiver] while the caller is being identified, and keeps the call's memory reserved until
+/// both the call and the stream's output have ended.
 ///
-/// Confined to its channel's event loop.
-final class GrpcStream {
+/// Confined to its channel's event loop, except for the methods of [CallGate].
+final class GrpcStream implements CallGate, RequestScope.Carrier {
   /// The window of an admitted stream, large enough for links with a high latency.
   private static final int OPEN_WINDOW_BYTES = 8 << 20;
 
@@ -24,14 +33,39 @@ final class GrpcStream {
     /// Takes the payload of a DATA frame without retaining it.
     void onData(ByteBuf data);
 
+    /// Called when the stream is no longer [held][#isHeld], after the data that has arrived so far.
+    void onResumed();
+
+    /// Rejects the call of an identified client for lack of memory.
+    void onOverload(DbException error);
+
+    /// Ends the call if it is waiting for its client.
+    void onDeadline();
+
+    /// Called when the stream has closed. The receiver calls [#release] when its work has ended.
     void onClosed();
   }
 
   private final ChannelHandlerContext context;
+  private final GrpcConnection connection;
   private final GrpcHttp2ConnectionHandler handler;
   private final Http2Stream stream;
+  private @Nullable RequestScope scope;
   private @Nullable Receiver receiver;
+  private @Nullable Runnable denial;
+  private boolean held;
+
+  /// The data that arrived while the stream was held. The client sends it unasked.
+  private @Nullable ByteBuf early;
+
+  private boolean pausesConnection;
+  private long overheadBytes;
   private boolean windowOpen;
+  private boolean resetSent;
+  private boolean cancelled;
+  private boolean closed;
+  private boolean drained;
+  private boolean released;
 
   /// Request bytes received before [#openWindow], which have not been credited back to the client.
   private int unconsumedBytes;
@@ -39,10 +73,10 @@ final class GrpcStream {
   /// The sum of the client's WINDOW_UPDATE increments for the response.
   private long grantedBytes;
 
-  GrpcStream(
-      ChannelHandlerContext context, GrpcHttp2ConnectionHandler handler, Http2Stream stream) {
+  GrpcStream(ChannelHandlerContext context, GrpcConnection connection, Http2Stream stream) {
     this.context = context;
-    this.handler = handler;
+    this.connection = connection;
+    this.handler = connection.handler();
     this.stream = stream;
   }
 
@@ -50,24 +84,182 @@ final class GrpcStream {
     return context.channel();
   }
 
-  void divertTo(Receiver target) {
-    receiver = target;
+  PortContext port() {
+    return connection.port();
+  }
+
+  /// Starts the call's scope.
+  RequestScope open(Duration timeout) {
+    scope = new RequestScope(connection.client(), port(), timeout, this);
+    return scope;
+  }
+
+  private RequestScope scope() {
+    return requireNonNull(scope);
+  }
+
+  /// Takes over the stream's data and returns the gRPC context for its service.
+  ///
+  /// @param overheadBytes the heap that the call and its headers take
+  Context divertTo(Receiver target, long overheadBytes) {
+    this.receiver = target;
+    this.overheadBytes = overheadBytes;
+    scope().monitorTransfer(() -> 0);
+    return new CallResources(
+            scope().cancellation(),
+            scope().identifiedHeap(),
+            scope().identifiedNetwork(),
+            port().admission().largeRequestExecutor())
+        .bind()
+        .withValue(KEY, this);
   }
 
   boolean isDiverted() {
     return receiver != null;
   }
 
+  /// Returns whether the caller is being identified, or was rejected.
+  boolean isHeld() {
+    return held;
+  }
+
+  /// Returns what closes the call if its caller lacks the privilege, or null.
+  @Nullable Runnable denial() {
+    return denial;
+  }
+
+  @Override
+  public void hold() {
+    held = true;
+    scope().monitorTransfer(null);
+  }
+
+  @Override
+  public void admit(String user) {
+    scope()
+        .executeNow(() -> {
+          if (closed || resetSent) {
+            return;
+          }
+          scope().identify(user);
+          if (scope().allowance().bytes() > 0 && scope().tryReserve(overheadBytes)) {
+            scope().allowance().shrink(overheadBytes);
+          }
+          resume();
+        });
+  }
+
+  @Override
+  public void deny(Runnable rejection) {
+    scope()
+        .executeNow(() -> {
+          denial = rejection;
+          // The rejection must not run before the call has started.
+          scope().execute(this::resume);
+        });
+  }
+
+  private void resume() {
+    if (!held || closed || resetSent) {
+      return;
+    }
+    held = false;
+    scope().monitorTransfer(() -> 0);
+    if (early != null) {
+      ByteBuf data = early.retain();
+      discardEarlyData();
+      try {
+        requireNonNull(receiver).onData(data);
+      } finally {
+        data.release();
+      }
+    }
+    discardEarlyData();
+    requireNonNull(receiver).onResumed();
+  }
+
+  /// Reserves the stream's own memory. This follows the start of the call, so that a caller who is
+  /// identified at once does not depend on the allowance.
+  ///
+  /// @param rejectedBytes the memory of a stream that grpc-java has rejected itself
+  void reserveOverhead(long rejectedBytes) {
+    if (scope == null) {
+      open(RequestScope.STALL_CHECK_INTERVAL).monitorTransfer(this::sendPosition);
+      overheadBytes = rejectedBytes;
+      released = true;
+    }
+    if (scope().isIdentified() && scope().tryReserve(overheadBytes)) {
+      return;
+    }
+    scope().remainAnonymous(/* login= */ held);
+    if (!scope().allowance().tryGrow(overheadBytes)) {
+      connection.refuse(this, overheadBytes);
+    } else if (scope().isIdentified()) {
+      try {
+        scope().heap().grow(overheadBytes);
+      } catch (DbException e) {
+        requireNonNull(receiver).onOverload(e);
+      }
+    } else {
+      pauseIfCrowded();
+    }
+  }
+
   /// Passes `data` to the receiver and returns the number of bytes to credit to the client's window
   /// now.
   int onData(ByteBuf data) {
     int count = data.readableBytes();
-    requireNonNull(receiver).onData(data);
+    if (!held) {
+      requireNonNull(receiver).onData(data);
+    } else if (count > 0 && !released && !resetSent) {
+      stage(data);
+    }
     if (windowOpen) {
       return count;
     }
     unconsumedBytes += count;
     return 0;
+  }
+
+  private void stage(ByteBuf data) {
+    ByteBuf buffer = early == null ? context.alloc().directBuffer(0) : early;
+    early = buffer;
+    int needed = buffer.readableBytes() + data.readableBytes();
+    if (needed > buffer.capacity()) {
+      int capacity = context.alloc().calculateNewCapacity(needed, Integer.MAX_VALUE);
+      if (!scope().allowance().tryGrow(capacity - buffer.capacity())) {
+        connection.refuse(this, 0);
+        return;
+      }
+      buffer.capacity(capacity);
+    }
+    buffer.writeBytes(data, data.readerIndex(), data.readableBytes());
+    pauseIfCrowded();
+  }
+
+  /// A client that starts many calls before its password is verified is slowed down before the
+  /// allowance would reject it.
+  private void pauseIfCrowded() {
+    Reservation allowance = scope().allowance();
+    if (held
+        && !released
+        && !pausesConnection
+        && allowance.ownerBytes() > allowance.pool().availableBytes()) {
+      pausesConnection = true;
+      connection.pauseReading();
+    }
+  }
+
+  private void discardEarlyData() {
+    if (early != null) {
+      scope().allowance().shrink(early.capacity());
+      early.release();
+      early = null;
+    }
+    if (pausesConnection) {
+      pausesConnection = false;
+      connection.resumeReading();
+    }
   }
 
   /// Lets the client send more than the initial window. Idempotent.
@@ -92,33 +284,101 @@ final class GrpcStream {
 
   /// Returns a counter that advances by the response bytes handed to the socket.
   long sendPosition() {
-    return grantedBytes - handler.encoder().flowController().windowSize(stream);
+    Http2RemoteFlowController flow = handler.encoder().flowController();
+    return flow.initialWindowSize() + grantedBytes - flow.windowSize(stream);
+  }
+
+  @Override
+  public void onDeadline() {
+    if (receiver != null) {
+      receiver.onDeadline();
+    }
+  }
+
+  @Override
+  public void abort() {
+    if (!closed && !resetSent && !stream.isResetSent()) {
+      reset(Http2Error.CANCEL);
+    } else if (!drained) {
+      connection.client().abort(); // The client does not even read the reset.
+    }
   }
 
   /// Cancels the call and drops its pending frames.
-  void reset() {
-    if (!channel().isWritable()) {
-      // The client does not read the socket, so a reset would only queue up behind the data.
-      channel().pipeline().firstContext().close();
+  void reset(Http2Error error) {
+    if (closed || resetSent) {
       return;
     }
+    resetSent = true;
     try {
       // Makes grpc-java release its state as if the client had cancelled.
-      handler
-          .decoder()
-          .frameListener()
-          .onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
-      handler.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
+      handler.decoder().frameListener().onRstStreamRead(context, stream.id(), error.code());
+      handler.resetStream(context, stream.id(), error.code(), context.newPromise());
       context.flush();
     } catch (Http2Exception e) {
       handler.onError(context, /* outbound= */ false, e);
     }
   }
 
+  /// Called when the client or the server has cancelled the call. Its output may still be queued.
+  void onCancelled() {
+    cancelled = true;
+    if (scope != null) {
+      discardEarlyData();
+      scope.disconnected();
+      scope.monitorTransfer(drained ? null : () -> 0);
+    }
+  }
+
+  /// Called when the response is complete. Tells a client that is still sending to stop, so that it
+  /// cannot keep the stream open.
+  void onResponseSent() {
+    context
+        .executor()
+        .execute(() -> {
+          if (!closed && !resetSent) {
+            resetSent = true;
+            long noError = Http2Error.NO_ERROR.code();
+            handler.resetStream(context, stream.id(), noError, context.newPromise());
+            context.flush();
+          }
+        });
+  }
+
   /// Called when the stream has closed, normally or by a reset.
   void onClosed() {
+    closed = true;
+    if (scope == null) {
+      return;
+    }
+    discardEarlyData();
     if (receiver != null) {
       receiver.onClosed();
+    }
+    if (cancelled) {
+      // grpc-java's write queue and the channel may still hold frames of the stream.
+      scope.execute(() -> connection.client().afterDrain(this::onDrained));
+    } else {
+      onDrained();
+    }
+  }
+
+  private void onDrained() {
+    drained = true;
+    scope().monitorTransfer(null);
+    if (released) {
+      scope().close();
+    }
+  }
+
+  /// Called when the work of the call has ended. Its memory is released once the response is sent.
+  void release() {
+    released = true;
+    discardEarlyData();
+    if (drained) {
+      scope().close();
+    } else {
+      scope().monitorTransfer(this::sendPosition);
     }
   }
 }

@@ -1,13 +1,12 @@
 package io.elanus.server.transport;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.memory.Reservation;
-import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.MethodMessages;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -37,12 +36,10 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// A message starts with a compression flag and a 32-bit length.
   private static final int PREFIX_BYTES = 5;
 
-  /// The estimated size of a call's objects, and of those of a parsed message.
+  /// The estimated size of the objects of a parsed message.
   private static final int OVERHEAD_BYTES = 4096;
 
   private final GrpcStream stream;
-  private final Admission admission;
-  private final Reservation heap;
   private final RequestScope scope;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
@@ -53,37 +50,53 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   private Listener<Q> service = new Listener<>() {};
   private @Nullable ByteBuffer message;
   private boolean requested;
+  private boolean halfClosed;
   private long receivedBytes;
 
-  GrpcStreamingExchange(ServerCall<Q, R> call, GrpcStream stream, Admission admission) {
+  GrpcStreamingExchange(ServerCall<Q, R> call, GrpcStream stream) {
     super(call);
     this.stream = stream;
-    this.admission = admission;
-    this.scope =
-        new RequestScope(
-            stream.channel().eventLoop(),
-            admission,
-            CallContextInterceptor.timeout(MAX_LIFETIME),
-            stream::reset);
-    this.heap = scope.heap();
+    this.scope = stream.open(CallContextInterceptor.timeout(MAX_LIFETIME));
   }
 
   /// Takes over the stream's data and starts the service's call.
   Listener<Q> start(Metadata headers, ServerCallHandler<Q, R> next) {
-    stream.divertTo(this);
+    Context context = stream.divertTo(this, GrpcConnection.callBytes(headers));
     scope.monitorTransfer(() -> receivedBytes);
-    if (!heap.tryGrow(OVERHEAD_BYTES)) {
-      close(
-          Status.RESOURCE_EXHAUSTED.withDescription("the server is out of request memory"),
-          new Metadata());
-      return service;
-    }
-    Context context =
-        new CallResources(
-                scope.cancellation(), heap, scope.network(), admission.largeRequestExecutor())
-            .bind();
     service = Contexts.interceptCall(context, this, headers, next);
-    return service;
+    return new SimpleForwardingServerCallListener<>(service) {
+      @Override
+      public void onHalfClose() {
+        halfClosed = true;
+        if (!stream.isHeld()) {
+          super.onHalfClose();
+        }
+      }
+
+      @Override
+      public void onCancel() {
+        stream.onCancelled();
+        super.onCancel();
+      }
+    };
+  }
+
+  @Override
+  public void onResumed() {
+    scope.monitorTransfer(() -> receivedBytes);
+    if (halfClosed) {
+      service.onHalfClose();
+    }
+  }
+
+  @Override
+  public void onOverload(DbException error) {
+    close(Status.RESOURCE_EXHAUSTED.withDescription(error.getMessage()), new Metadata());
+  }
+
+  @Override
+  public void onDeadline() {
+    close(Status.DEADLINE_EXCEEDED, new Metadata());
   }
 
   /// A service requests one message when it starts, and another after each one that it has taken.
@@ -92,7 +105,7 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     super.request(count);
     scope.execute(() -> {
       if (requested && !untaken.isEmpty()) {
-        heap.shrink(untaken.removeFirst());
+        scope.heap().shrink(untaken.removeFirst());
       }
       requested = true;
       stream.openWindow();
@@ -119,7 +132,7 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
         }
       }
     } catch (DbException e) {
-      close(Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage()), new Metadata());
+      onOverload(e);
     } catch (StatusRuntimeException e) {
       close(e.getStatus(), new Metadata());
     }
@@ -138,13 +151,13 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
           .asRuntimeException();
     }
     prefix.clear();
-    heap.grow(length);
+    scope.heap().grow(length);
     return ByteBuffer.allocate(length);
   }
 
   private void deliver(byte[] bytes) {
     long parsed = OVERHEAD_BYTES + MethodMessages.estimateHeapBytes(getMethodDescriptor(), bytes);
-    heap.grow(parsed);
+    scope.heap().grow(parsed);
     untaken.add(bytes.length + parsed);
     service.onMessage(MethodMessages.parse(getMethodDescriptor(), bytes));
   }
@@ -154,6 +167,7 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   public synchronized void close(Status status, Metadata trailers) {
     if (closed.compareAndSet(false, true)) {
       super.close(MethodMessages.abbreviate(status), trailers);
+      scope.execute(stream::release);
     }
   }
 
@@ -166,7 +180,9 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
 
   @Override
   public synchronized void sendMessage(R response) {
-    if (!closed.get()) {
+    if (!isReady()) {
+      close(Status.RESOURCE_EXHAUSTED.withDescription("responses are not read"), new Metadata());
+    } else if (!closed.get()) {
       super.sendMessage(response);
     }
   }
@@ -175,6 +191,6 @@ final class GrpcStreamingExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   public void onClosed() {
     scope.disconnected();
     untaken.clear();
-    scope.close();
+    stream.release();
   }
 }

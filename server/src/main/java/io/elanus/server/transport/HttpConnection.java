@@ -1,6 +1,5 @@
 package io.elanus.server.transport;
 
-import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.wire.http.HttpHandler;
 import io.netty.channel.ChannelDuplexHandler;
@@ -9,15 +8,17 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
-import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,24 +35,30 @@ final class HttpConnection extends ChannelDuplexHandler {
   /// The estimated size of a decoded request head or body chunk, without its content.
   private static final long PART_BYTES = 1024;
 
-  /// The configuration that all connections of a port share.
-  record Shared(HttpHandler handler, Admission admission, Duration timeout, int maxBodyBytes) {}
+  /// The objects of one header or query parameter, in the decoder's form and the handler's.
+  private static final long ENTRY_BYTES = 256;
 
-  private final Shared shared;
+  private final ClientConnection client;
+  private final PortContext port;
+  private final HttpHandler handler;
 
-  /// Parts of later requests that were decoded before the current exchange finished.
+  /// Parts that were decoded before their exchange could take them.
   private final ArrayDeque<HttpObject> pipelined = new ArrayDeque<>();
 
-  private final Reservation pipelinedMemory;
+  /// Null while nothing is queued.
+  private @Nullable Reservation pipelinedMemory;
+
   private @Nullable HttpExchange current;
   private boolean closesAfterExchange;
 
-  private HttpConnection(Shared shared) {
-    this.shared = shared;
-    this.pipelinedMemory = shared.admission().budget().pool(MemoryUse.NETWORK).open("pipelining");
+  private HttpConnection(ClientConnection client, PortContext port, HttpHandler handler) {
+    this.client = client;
+    this.port = port;
+    this.handler = handler;
   }
 
-  static void install(ChannelPipeline pipeline, Shared shared) {
+  static void install(ClientConnection client, PortContext port, HttpHandler handler) {
+    ChannelPipeline pipeline = client.channel().pipeline();
     pipeline.addLast(new IdleStateHandler(0, 0, IDLE_TIMEOUT_SECONDS));
     pipeline.addLast(
         new HttpServerCodec(
@@ -59,7 +66,7 @@ final class HttpConnection extends ChannelDuplexHandler {
                 .setHeadersFactory(new BoundedHeaders())
                 .setTrailersFactory(new BoundedHeaders())));
     pipeline.addLast(new HttpServerKeepAliveHandler());
-    pipeline.addLast(new HttpConnection(shared));
+    pipeline.addLast(new HttpConnection(client, port, handler));
   }
 
   @Override
@@ -70,7 +77,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     }
     if (pipelined.isEmpty() && acceptsInput()) {
       consume(context, part);
-    } else if (pipelinedMemory.tryGrow(sizeOf(part))) {
+    } else if (pipelinedMemory().tryGrow(sizeOf(part))) {
       pipelined.add(part);
     } else {
       ReferenceCountUtil.release(part);
@@ -79,8 +86,43 @@ final class HttpConnection extends ChannelDuplexHandler {
     advance(context);
   }
 
-  private static long sizeOf(HttpObject part) {
-    return PART_BYTES + (part instanceof HttpContent chunk ? chunk.content().readableBytes() : 0);
+  private Reservation pipelinedMemory() {
+    if (pipelinedMemory == null) {
+      pipelinedMemory = client.openBuffers("pipelining");
+    }
+    return pipelinedMemory;
+  }
+
+  private void releasePipelinedMemory() {
+    if (pipelinedMemory != null) {
+      pipelinedMemory.close();
+      pipelinedMemory = null;
+    }
+  }
+
+  /// Estimates the memory of a decoded part, which for a head can be fifty times its size.
+  static long sizeOf(HttpObject part) {
+    long bytes = PART_BYTES;
+    if (part instanceof HttpRequest head) {
+      String uri = head.uri();
+      bytes += 3L * uri.length() + sizeOf(head.headers());
+      if (uri.indexOf('?') >= 0) {
+        bytes += ENTRY_BYTES * uri.chars().filter(c -> c == '&' || c == ';').count();
+      }
+    }
+    if (part instanceof HttpContent chunk) {
+      bytes += chunk.content().readableBytes();
+    }
+    return part instanceof LastHttpContent last ? bytes + sizeOf(last.trailingHeaders()) : bytes;
+  }
+
+  private static long sizeOf(HttpHeaders headers) {
+    long bytes = 0;
+    for (var entries = headers.iteratorCharSequence(); entries.hasNext(); ) {
+      Map.Entry<CharSequence, CharSequence> header = entries.next();
+      bytes += ENTRY_BYTES + 2L * header.getKey().length() + header.getValue().length();
+    }
+    return bytes;
   }
 
   private boolean acceptsInput() {
@@ -90,9 +132,9 @@ final class HttpConnection extends ChannelDuplexHandler {
   private void consume(ChannelHandlerContext context, HttpObject part) {
     try {
       if (part instanceof HttpRequest head && current == null) {
-        current = new HttpExchange(context, shared, head, () -> advance(context));
-      }
-      if (current != null) {
+        current = new HttpExchange(context, client, port, head, () -> advance(context));
+        current.start(handler);
+      } else if (current != null) {
         current.receive(part);
       }
     } finally {
@@ -111,8 +153,11 @@ final class HttpConnection extends ChannelDuplexHandler {
     }
     while (!pipelined.isEmpty() && acceptsInput() && context.channel().isActive()) {
       HttpObject part = pipelined.remove();
-      pipelinedMemory.shrink(sizeOf(part));
+      pipelinedMemory().shrink(sizeOf(part));
       consume(context, part);
+    }
+    if (pipelined.isEmpty()) {
+      releasePipelinedMemory();
     }
     context
         .channel()
@@ -136,7 +181,7 @@ final class HttpConnection extends ChannelDuplexHandler {
   public void channelInactive(ChannelHandlerContext context) {
     pipelined.forEach(ReferenceCountUtil::release);
     pipelined.clear();
-    pipelinedMemory.close();
+    releasePipelinedMemory();
     if (current != null) {
       current.disconnected();
     }

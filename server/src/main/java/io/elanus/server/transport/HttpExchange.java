@@ -1,10 +1,17 @@
 package io.elanus.server.transport;
 
+import static java.util.Objects.requireNonNull;
+
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.trace.Span;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.wire.access.Caller;
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.CallContext;
 import io.netty.buffer.ByteBuf;
@@ -24,113 +31,250 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One HTTP request and its response. The response is written slice by slice, each after the socket
-/// has accepted the previous one.
+/// One HTTP request and its response. The body is read only after the handler has admitted the
+/// request. The response is written slice by slice, each after the socket has accepted the previous
+/// one.
 ///
 /// Confined to its channel's event loop.
-final class HttpExchange {
+final class HttpExchange implements RequestScope.Carrier {
   private static final Logger log = LoggerFactory.getLogger(HttpExchange.class);
   private static final int SLICE_BYTES = 128 * 1024;
   private static final Map<String, String> CLOSE = Map.of("connection", "close");
+  private static final byte[] NO_BODY = {};
+
+  /// A head or an anonymous response up to this size counts as part of its connection, so health
+  /// checks need no free memory.
+  private static final int UNRESERVED_BYTES = 8 * 1024;
 
   private enum State {
+    ADMITTING,
     RECEIVING,
     /// The body is complete but still waits for memory.
     RECEIVED,
+    /// The body is being discarded before the response, which closes the connection.
+    SKIPPING,
     HANDLING,
     RESPONDING,
+    /// The rest of the body is being discarded after the response.
+    DRAINING,
     DONE
   }
 
   private final ChannelHandlerContext channel;
-  private final HttpConnection.Shared shared;
+  private final ClientConnection client;
+  private final PortContext port;
   private final HttpRequest head;
   private final Runnable stateChanged;
   private final RequestScope scope;
   private final long declaredLength;
-  private final InboundBody body;
-  private State state = State.RECEIVING;
+  private State state = State.ADMITTING;
+
+  /// Produces the response from the body.
+  private Function<byte[], CompletableFuture<HttpReply>> handler = _ -> new CompletableFuture<>();
+
+  private @Nullable InboundBody body;
+  private boolean requestEnded;
+  private long discardedBytes;
   private long sentBytes;
 
-  /// Starts an exchange for the request line and headers in `head`.
+  /// Creates an exchange for the request line and headers in `head`.
   ///
-  /// @param stateChanged runs when the exchange is no longer paused, or is done
+  /// @param stateChanged runs when the exchange accepts input again, or is done
   HttpExchange(
       ChannelHandlerContext channel,
-      HttpConnection.Shared shared,
+      ClientConnection client,
+      PortContext port,
       HttpRequest head,
       Runnable stateChanged) {
     this.channel = channel;
-    this.shared = shared;
+    this.client = client;
+    this.port = port;
     this.head = head;
     this.stateChanged = stateChanged;
     declaredLength =
         head.decoderResult().isFailure() || HttpUtil.isTransferEncodingChunked(head)
             ? InboundBody.UNKNOWN_LENGTH
-            : HttpUtil.getContentLength(head, (long) InboundBody.UNKNOWN_LENGTH);
-    scope =
-        new RequestScope(
-            channel.channel().eventLoop(),
-            shared.admission(),
-            timeoutOf(head, shared.timeout()),
-            channel::close);
-    body =
-        new InboundBody(
-            scope,
-            channel.alloc(),
-            (int) Math.min(declaredLength, shared.maxBodyBytes()),
-            this::resume);
+            : HttpUtil.getContentLength(head, 0L);
+    scope = new RequestScope(client, port, timeoutOf(head, port.timeout()), this);
   }
 
+  /// Returns whether the exchange takes parts of its request now.
   boolean isReceiving() {
-    return state == State.RECEIVING;
+    return !requestEnded && state != State.ADMITTING && state != State.DONE;
   }
 
   /// Returns whether the rest of the body should stay in the socket for now.
   boolean isPaused() {
-    return isReceiving() && body.isWaiting();
+    return state == State.ADMITTING
+        || (state == State.RECEIVING && requireNonNull(body).isWaiting());
   }
 
   boolean isDone() {
     return state == State.DONE;
   }
 
-  /// Takes the head, then each chunk of the body. Does not retain `part`.
-  void receive(HttpObject part) {
-    Throwable malformed = part.decoderResult().cause();
-    if (malformed != null) { // The start of the next request cannot be found.
-      respond(badRequest(malformed).withHeaders(CLOSE));
-    } else if (part instanceof HttpContent chunk) {
-      receiveChunk(chunk);
-    } else if (declaredLength > shared.maxBodyBytes()) {
-      respond(HttpUtil.is100ContinueExpected(head) ? tooLarge().withHeaders(CLOSE) : tooLarge());
-    } else if (HttpUtil.is100ContinueExpected(head)) {
-      channel.writeAndFlush(
-          new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+  /// Validates the head and asks `router` to admit the request.
+  void start(HttpHandler router) {
+    Throwable malformed = head.decoderResult().cause();
+    List<String> codings = head.headers().getAll(HttpHeaderNames.TRANSFER_ENCODING);
+    if (malformed != null) {
+      failFraming(malformed.getMessage());
+    } else if (!codings.isEmpty() && !String.join(",", codings).equalsIgnoreCase("chunked")) {
+      failFraming("the only supported Transfer-Encoding is chunked");
+    } else if (!reserveHead()) {
+      replyWithoutBody(overloaded());
+    } else {
+      admit(router);
     }
   }
 
-  private void receiveChunk(HttpContent chunk) {
-    if (chunk.content().readableBytes() > shared.maxBodyBytes() - body.received()) {
-      respond(tooLarge());
+  private boolean reserveHead() {
+    long bytes = HttpConnection.sizeOf(head);
+    if (bytes <= UNRESERVED_BYTES) {
+      return true;
+    }
+    scope.remainAnonymous(/* login= */ true);
+    return scope.allowance().tryGrow(bytes);
+  }
+
+  private void admit(HttpHandler router) {
+    HttpCall call;
+    try {
+      call = toCall();
+    } catch (IllegalArgumentException e) { // A URI with invalid escapes.
+      replyWithoutBody(badRequest(e.getMessage()));
       return;
     }
-    body.append(chunk.content());
-    if (chunk instanceof LastHttpContent) {
-      state = State.RECEIVED;
-      body.finish();
-      dispatchIfAdmitted();
+    CompletableFuture<HttpAdmission> decision =
+        CompletableFuture.completedFuture(call)
+            .thenCompose(router::admit)
+            .exceptionally(failure -> HttpAdmission.reply(internalError(failure)));
+    if (decision.isDone()) {
+      onAdmission(call, decision.join());
+    } else {
+      decision.thenAccept(admission ->
+          scope.execute(() -> {
+            onAdmission(call, admission);
+            stateChanged.run();
+          }));
+    }
+  }
+
+  private void onAdmission(HttpCall call, HttpAdmission admission) {
+    if (state != State.ADMITTING) {
+      return;
+    }
+    String user = admission.user();
+    if (user == null) {
+      scope.remainAnonymous(/* login= */ false);
+    } else {
+      scope.identify(user);
+    }
+    handler = content -> admission.handler().handle(withBody(call, content));
+    if (declaredLength > port.maxBodyBytes()) {
+      replyWithoutBody(tooLarge());
+    } else if (!admission.readsBody() || declaredLength > maxBodyBytes()) {
+      handleWithoutBody();
+    } else {
+      state = State.RECEIVING;
+      body = new InboundBody(scope, channel.alloc(), (int) declaredLength, this::resume);
+      if (HttpUtil.is100ContinueExpected(head)) {
+        channel.writeAndFlush(
+            new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+      }
+    }
+  }
+
+  private int maxBodyBytes() {
+    return scope.isIdentified() ? port.maxBodyBytes() : InboundBody.SMALL_BYTES;
+  }
+
+  /// Takes a chunk of the body. Does not retain `part`.
+  void receive(HttpObject part) {
+    Throwable malformed = part.decoderResult().cause();
+    if (malformed != null) {
+      failFraming(malformed.getMessage());
+    } else if (part instanceof HttpContent chunk) {
+      requestEnded = chunk instanceof LastHttpContent;
+      if (state == State.RECEIVING) {
+        append(requireNonNull(body), chunk.content());
+      } else {
+        discard(chunk.content());
+      }
+    }
+  }
+
+  private void append(InboundBody target, ByteBuf data) {
+    if (data.readableBytes() <= maxBodyBytes() - target.received()) {
+      target.append(data);
+      if (requestEnded) {
+        state = State.RECEIVED;
+        target.finish();
+        dispatchIfAdmitted();
+      }
+    } else if (scope.isIdentified()) {
+      replyWithoutBody(tooLarge());
+    } else {
+      handleWithoutBody();
+    }
+  }
+
+  private void discard(ByteBuf data) {
+    discardedBytes += data.readableBytes();
+    if (requestEnded && state == State.SKIPPING) {
+      handle(NO_BODY);
+    } else if (requestEnded && state == State.DRAINING) {
+      finish();
+    }
+  }
+
+  /// Responds and closes the connection, because the start of the next request cannot be found.
+  private void failFraming(@Nullable String reason) {
+    requestEnded = true;
+    if (isResponseStarted()) {
+      channel.close();
+    } else {
+      replyWithoutBody(badRequest(reason).withHeaders(CLOSE));
+    }
+  }
+
+  private boolean isResponseStarted() {
+    return state.compareTo(State.HANDLING) >= 0;
+  }
+
+  private void replyWithoutBody(HttpReply reply) {
+    handler = _ -> CompletableFuture.completedFuture(reply);
+    handleWithoutBody();
+  }
+
+  /// Handles the request and discards its body. Many clients read the response only once they have
+  /// sent everything, so a connection that will be closed is drained first.
+  private void handleWithoutBody() {
+    if (body != null) {
+      body.close();
+    }
+    if (!requestEnded && state == State.ADMITTING && HttpUtil.is100ContinueExpected(head)) {
+      requestEnded = true; // The client may or may not send the body.
+      handler = handler.andThen(reply -> reply.thenApply(sent -> sent.withHeaders(CLOSE)));
+    }
+    if (requestEnded || HttpUtil.isKeepAlive(head)) {
+      handle(NO_BODY);
+    } else {
+      state = State.SKIPPING;
+      scope.monitorTransfer(() -> discardedBytes);
     }
   }
 
@@ -142,6 +286,26 @@ final class HttpExchange {
     }
   }
 
+  @Override
+  public void onDeadline() {
+    if (!isResponseStarted()) {
+      DbException rejection = body == null ? null : body.failure();
+      requestEnded = true;
+      replyWithoutBody(
+          RestHandler.rejection(
+                  rejection != null
+                      ? rejection
+                      : DbException.withExactMessage(
+                          ErrorCode.DEADLINE_EXCEEDED, "request timeout"))
+              .withHeaders(CLOSE));
+    }
+  }
+
+  @Override
+  public void abort() {
+    client.abort();
+  }
+
   private void resume() {
     dispatchIfAdmitted();
     stateChanged.run();
@@ -150,40 +314,31 @@ final class HttpExchange {
   /// Runs the handler, or sends the rejection, once the body is complete and no longer waits for
   /// memory.
   private void dispatchIfAdmitted() {
-    if (state != State.RECEIVED || body.isWaiting()) {
+    InboundBody received = requireNonNull(body);
+    if (state != State.RECEIVED || received.isWaiting()) {
       return;
     }
+    DbException rejection = received.failure();
+    if (rejection == null) {
+      handle(received.take());
+    } else {
+      replyWithoutBody(RestHandler.rejection(rejection));
+    }
+  }
+
+  private void handle(byte[] content) {
     state = State.HANDLING;
-    DbException rejection = body.failure();
-    (rejection == null
-            ? handle()
-            : CompletableFuture.completedFuture(RestHandler.rejection(rejection)))
+    scope.monitorTransfer(null);
+    CompletableFuture.completedFuture(content)
+        .thenCompose(handler)
         .exceptionally(HttpExchange::internalError)
-        .thenAccept(reply -> scope.execute(() -> respond(reply)));
+        .thenAccept(reply -> scope.execute(() -> respond(reserve(reply))));
   }
 
-  private CompletableFuture<HttpReply> handle() {
-    HttpCall call;
-    try {
-      call = toCall(body.take());
-    } catch (IllegalArgumentException e) { // A URI with invalid escapes.
-      return CompletableFuture.completedFuture(badRequest(e));
-    }
-    try {
-      return shared.handler().handle(call);
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
-  }
-
-  private HttpCall toCall(byte[] content) {
+  private HttpCall toCall() {
     Map<String, String> headers = new TreeMap<>();
     head.headers().forEach(e -> headers.put(e.getKey().toLowerCase(Locale.ROOT), e.getValue()));
-    headers.put(
-        HttpCall.CLIENT,
-        channel.channel().remoteAddress() instanceof InetSocketAddress address
-            ? address.getAddress().getHostAddress()
-            : "");
+    headers.put(HttpCall.CLIENT, client.host());
     headers.put(HttpCall.CONNECTION, channel.channel().id().asShortText());
     QueryStringDecoder uri = new QueryStringDecoder(head.uri());
     Map<String, String> query = new TreeMap<>();
@@ -191,13 +346,37 @@ final class HttpExchange {
     CallContext context =
         new CallContext(
             scope.deadline(),
-            Long.toHexString(shared.admission().rng().nextLong()),
+            Long.toHexString(port.admission().rng().nextLong()),
             headers.getOrDefault("idempotency-key", "").strip(),
             Span.NONE,
             scope.cancellation(),
             scope.heap(),
             Caller.NONE);
-    return new HttpCall(head.method().name(), uri.path(), query, headers, content, context);
+    return new HttpCall(head.method().name(), uri.path(), query, headers, NO_BODY, context);
+  }
+
+  private HttpCall withBody(HttpCall call, byte[] content) {
+    CallContext context = call.context().withMemory(scope.heap());
+    return new HttpCall(call.method(), call.path(), call.query(), call.headers(), content, context);
+  }
+
+  /// Reserves the memory of `reply` and returns it, or an error if an anonymous client has none
+  /// left.
+  private HttpReply reserve(HttpReply reply) {
+    int bytes = reply.body().length;
+    Reservation memory = scope.network();
+    if (scope.isIdentified()) {
+      memory.force(bytes); // The request may have taken effect, so it cannot be rejected.
+    } else if (bytes > UNRESERVED_BYTES && !memory.tryGrow(bytes)) {
+      // The metrics of a large catalog can exceed the allowance. One such response is sent at a
+      // time.
+      MemoryPool pool = memory.pool();
+      if (bytes < pool.limitBytes() / 2 || pool.reservedBytes() > pool.limitBytes() / 2) {
+        return overloaded();
+      }
+      memory.force(bytes);
+    }
+    return reply;
   }
 
   private static Duration timeoutOf(HttpRequest head, Duration defaultTimeout) {
@@ -220,7 +399,6 @@ final class HttpExchange {
     } else if (!head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
       HttpUtil.setTransferEncodingChunked(response, true);
     }
-    scope.network().force(reply.body().length);
     scope.monitorTransfer(() -> sentBytes);
     channel.write(response);
     write(Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
@@ -251,6 +429,11 @@ final class HttpExchange {
           if (!written.isSuccess()) {
             channel.close();
             finish();
+          } else if (last && !requestEnded && state == State.RESPONDING) {
+            state = State.DRAINING;
+            scope.heap().shrink(Long.MAX_VALUE);
+            scope.network().shrink(Long.MAX_VALUE);
+            scope.monitorTransfer(() -> discardedBytes);
           } else if (last) {
             finish();
           } else {
@@ -265,18 +448,25 @@ final class HttpExchange {
   private void finish() {
     if (state != State.DONE) {
       state = State.DONE;
-      body.close();
+      if (body != null) {
+        body.close();
+      }
       scope.close();
       stateChanged.run();
     }
   }
 
   private HttpReply tooLarge() {
-    return HttpReply.text(413, "the request body exceeds " + shared.maxBodyBytes() + " bytes");
+    return HttpReply.text(413, "the request body exceeds " + port.maxBodyBytes() + " bytes");
   }
 
-  private static HttpReply badRequest(Throwable cause) {
-    return HttpReply.text(400, "bad request: " + cause.getMessage());
+  private static HttpReply overloaded() {
+    return HttpReply.text(503, "too many unauthenticated requests")
+        .withHeaders(Map.of("Retry-After", "1"));
+  }
+
+  private static HttpReply badRequest(@Nullable String reason) {
+    return HttpReply.text(400, "bad request: " + reason);
   }
 
   private static HttpReply internalError(Throwable cause) {

@@ -25,9 +25,9 @@ public final class HttpPort implements AutoCloseable {
   /// @throws IOException if the port cannot be bound
   public HttpPort(String bind, int port, EventLoops loops, HttpHandler handler, Admission admission)
       throws IOException {
-    HttpConnection.Shared shared =
-        new HttpConnection.Shared(handler, admission, Duration.ofSeconds(30), MAX_BODY_BYTES);
-    ConnectionLimiter connections = new ConnectionLimiter(admission.budget());
+    PortContext http =
+        new PortContext(admission, Duration.ofSeconds(30), MAX_BODY_BYTES, /* internal= */ false);
+    ConnectionLimiter connections = new ConnectionLimiter(admission.budget(), /* tls= */ false);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops.group())
@@ -36,8 +36,7 @@ public final class HttpPort implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel connection) {
-                    connections.admit(connection);
-                    HttpConnection.install(connection.pipeline(), shared);
+                    HttpConnection.install(connections.admit(connection), http, handler);
                   }
                 })
             .bind(new InetSocketAddress(bind, port))

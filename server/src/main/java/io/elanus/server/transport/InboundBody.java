@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class InboundBody {
   static final int UNKNOWN_LENGTH = -1;
 
+  /// The largest body that is read from a client who is not permitted to send a large one.
+  static final int SMALL_BYTES = 16 * 1024;
+
   /// A client must send this much before it can claim memory by declaring a length.
   private static final int STAGED_BYTES = 32 * 1024;
 
@@ -129,8 +132,7 @@ final class InboundBody {
     reservedBytes =
         Math.max(
             length, Math.min((long) EXPANSION * length, scope.heap().pool().guaranteedBytes()));
-    CompletableFuture<Void> granted =
-        scope.heap().growWhenFree(reservedBytes, scope.cancellation());
+    CompletableFuture<Void> granted = scope.reserve(reservedBytes);
     if (granted.state() == Future.State.SUCCESS) {
       allocate();
       return;
@@ -142,10 +144,13 @@ final class InboundBody {
 
   private void waitEnded(@Nullable Throwable error) {
     waiting = false;
+    if (closed) {
+      return;
+    }
     scope.monitorTransfer(this::received);
     if (error != null) {
       discard(WireStatus.classify(error));
-    } else if (!closed) {
+    } else {
       allocate();
     }
     resume.run();

@@ -4,16 +4,14 @@ import io.elanus.wire.http.HttpHandler;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -26,17 +24,20 @@ public final class PortServer implements AutoCloseable {
   /// Effectively disables gRPC's handshake timeout, which would close REST connections.
   private static final long NO_HANDSHAKE_LIMIT_DAYS = 3_650;
 
+  /// Bounds the calls to an internal port that lack the secret.
+  private static final Duration INTERNAL_ANONYMOUS_TIMEOUT = Duration.ofSeconds(10);
+
   private static final Map<String, String> CLOSE = Map.of("connection", "close");
 
   private final Server server;
-  private final Set<Channel> httpConnections = ConcurrentHashMap.newKeySet();
+  private final Set<ClientConnection> httpConnections = ConcurrentHashMap.newKeySet();
   private volatile boolean keepsAlive = true;
 
   /// Binds the port and starts serving.
   ///
   /// @param tls null for plaintext
   /// @param callTimeout bounds gRPC calls without a deadline; null for an internal port, whose
-  ///   calls were admitted by the sending process
+  ///   calls have no such bound and may overdraw the memory budget if they are small
   /// @throws IOException if the port cannot be bound
   public PortServer(
       PortConfig config,
@@ -47,12 +48,21 @@ public final class PortServer implements AutoCloseable {
       Admission admission,
       @Nullable Duration callTimeout)
       throws IOException {
-    HttpHandler handler =
-        call -> rest.handle(call).thenApply(reply -> keepsAlive ? reply : reply.withHeaders(CLOSE));
-    HttpConnection.Shared http =
-        new HttpConnection.Shared(
-            handler, admission, config.httpTimeout(), config.maxReceiveBytes());
-    ConnectionLimiter connections = new ConnectionLimiter(admission.budget());
+    HttpHandler.Admitting handler =
+        head ->
+            rest.admit(head)
+                .thenApply(admitted ->
+                    admitted.mapReply(reply -> keepsAlive ? reply : reply.withHeaders(CLOSE)));
+    boolean internal = callTimeout == null;
+    int maxBytes = config.maxReceiveBytes();
+    PortContext http = new PortContext(admission, config.httpTimeout(), maxBytes, internal);
+    PortContext grpc =
+        new PortContext(
+            admission,
+            Objects.requireNonNullElse(callTimeout, INTERNAL_ANONYMOUS_TIMEOUT),
+            maxBytes,
+            internal);
+    ConnectionLimiter connections = new ConnectionLimiter(admission.budget(), tls != null);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(config.bind(), config.port()))
             .bossEventLoopGroup(loops.group())
@@ -60,7 +70,8 @@ public final class PortServer implements AutoCloseable {
             .channelType(NioServerSocketChannel.class)
             .directExecutor()
             .maxInboundMessageSize(config.maxReceiveBytes())
-            .flowControlWindow(4 << 20)
+            .flowControlWindow(GrpcConnection.STREAM_WINDOW_BYTES)
+            .intercept(GrpcConnection.interceptor())
             // The official clients ping every 10 s, even when idle.
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
@@ -69,27 +80,20 @@ public final class PortServer implements AutoCloseable {
             .handshakeTimeout(NO_HANDSHAKE_LIMIT_DAYS, TimeUnit.DAYS)
             .protocolNegotiator(
                 new SniffingNegotiator(
-                    connections,
-                    callTimeout == null ? _ -> {} : GrpcConnection::install,
-                    pipeline -> installHttp(pipeline, http),
-                    tls));
-    if (callTimeout == null) {
+                    connections, grpc, client -> installHttp(client, http, handler), tls));
+    if (internal) {
       builder.withChildOption(ChannelOption.ALLOCATOR, InternalBuffers.ALLOCATOR);
     } else {
-      builder
-          .flowControlWindow(GrpcConnection.STREAM_WINDOW_BYTES)
-          .maxConcurrentCallsPerConnection(GrpcConnection.MAX_STREAMS)
-          .intercept(GrpcConnection.interceptor(admission, callTimeout, config.maxReceiveBytes()));
+      builder.maxConcurrentCallsPerConnection(GrpcConnection.MAX_STREAMS);
     }
     services.forEach(builder::addService);
     server = builder.build().start();
   }
 
-  private void installHttp(ChannelPipeline pipeline, HttpConnection.Shared http) {
-    Channel channel = pipeline.channel();
-    httpConnections.add(channel);
-    channel.closeFuture().addListener(_ -> httpConnections.remove(channel));
-    HttpConnection.install(pipeline, http);
+  private void installHttp(ClientConnection client, PortContext http, HttpHandler handler) {
+    httpConnections.add(client);
+    client.channel().closeFuture().addListener(_ -> httpConnections.remove(client));
+    HttpConnection.install(client, http, handler);
   }
 
   /// Closes each HTTP/1.1 connection after its next response, so that its client reconnects through
@@ -129,12 +133,7 @@ public final class PortServer implements AutoCloseable {
   }
 
   private void cancelCalls() {
-    for (Channel channel : httpConnections) {
-      ChannelHandlerContext first = channel.pipeline().firstContext();
-      if (first != null) {
-        first.close(); // Unlike Channel.close(), this does not wait for the running exchange.
-      }
-    }
+    httpConnections.forEach(ClientConnection::abort);
     server.shutdownNow();
   }
 }

@@ -10,6 +10,7 @@ import io.elanus.base.time.Deadline;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -18,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 /// The lifetime of one gRPC or HTTP request: its cancellation, its reservations and the timer that
 /// enforces its deadline and detects a stalled client.
 ///
-/// Confined to the connection's event loop, except for the accessors and [#execute].
+/// A request is anonymous until it is [identified][#identify]. Until then it has only the port's
+/// allowance, and afterwards its identity's share of the server's pools.
+///
+/// Confined to the connection's event loop, except for the accessors, [#reserve] and [#execute].
 final class RequestScope {
   static final Duration STALL_CHECK_INTERVAL = Duration.ofSeconds(5);
 
@@ -26,18 +30,44 @@ final class RequestScope {
   /// checks.
   private static final int MIN_PROGRESS_BYTES = 64 * 1024;
 
+  /// While its owner delays others, a transfer must also move this fraction of its memory.
+  private static final int MIN_PROGRESS_DIVISOR = 16;
+
   /// A transfer that moves nothing for this many checks is always aborted.
   private static final int MAX_IDLE_CHECKS = 12;
 
+  private static final int MAX_ANONYMOUS_IDLE_CHECKS = 2;
+
+  /// The largest reservation of an internal call that overdraws a full pool.
+  private static final int MAX_URGENT_BYTES = 1 << 20;
+
   private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /// The stream or connection that carries a request.
+  interface Carrier {
+    /// Ends the request if it is waiting for its client. Called once.
+    void onDeadline();
+
+    /// Closes the stream or connection of a client that is too slow.
+    void abort();
+  }
+
+  /// The owner of an address's requests whose credentials are being checked. It is separate, so
+  /// that the anonymous clients behind a load balancer cannot keep its users from logging in.
+  private record Login(ClientConnection.Address address) {}
+
+  private final ClientConnection connection;
   private final EventLoop loop;
+  private final PortContext port;
   private final Clock clock;
-  private final Runnable abort;
+  private final Carrier carrier;
   private final Deadline deadline;
+  private final Deadline anonymousDeadline;
   private final Cancellation cancellation = new Cancellation();
   private final Reservation heap;
   private final Reservation network;
+  private final Reservation allowance;
+  private volatile boolean identified;
 
   /// Waits for memory end this long before the deadline, so that the client still receives the
   /// retriable error: a fifth of the timeout, but at most a second.
@@ -51,20 +81,47 @@ final class RequestScope {
 
   private long sampledPosition;
   private int idleChecks;
+  private boolean expired;
+  private boolean closed;
 
   /// Opens the request's reservations and starts its timer.
-  ///
-  /// @param abort closes the stream or connection of a stalled client
-  RequestScope(EventLoop loop, Admission admission, Duration timeout, Runnable abort) {
-    this.loop = loop;
-    this.clock = admission.clock();
-    this.abort = abort;
+  RequestScope(ClientConnection connection, PortContext port, Duration timeout, Carrier carrier) {
+    this.connection = connection;
+    this.loop = connection.channel().eventLoop();
+    this.port = port;
+    this.clock = port.admission().clock();
+    this.carrier = carrier;
     this.deadline = Deadline.after(clock, timeout);
-    this.heap = admission.budget().pool(MemoryUse.REQUESTS).open("the request");
-    this.network = admission.budget().pool(MemoryUse.NETWORK).open("the transfer");
-    long remainingNanos = deadline.remaining(clock).toNanos();
+    this.anonymousDeadline =
+        timeout.compareTo(port.timeout()) <= 0 ? deadline : Deadline.after(clock, port.timeout());
+    this.heap = port.admission().budget().pool(MemoryUse.REQUESTS).open("the request");
+    this.network = port.admission().budget().pool(MemoryUse.NETWORK).open("the transfer");
+    this.allowance = connection.limiter().allowance().open("the anonymous request");
+    long remainingNanos = anonymousDeadline.remaining(clock).toNanos();
     this.marginNanos = Math.min(MAX_MARGIN_NANOS, remainingNanos / 5);
     this.timer = schedule(remainingNanos - marginNanos);
+    connection.onRequestOpened();
+  }
+
+  /// Charges the request's allowance to the client's address.
+  ///
+  /// @param login whether the request has credentials that are being checked
+  void remainAnonymous(boolean login) {
+    allowance.assignTo(login ? new Login(connection.address()) : connection.address());
+  }
+
+  /// Admits the request to the server's pools.
+  ///
+  /// @param user empty if the client's address is its identity
+  void identify(String user) {
+    Object identity = connection.identify(user);
+    heap.assignTo(identity);
+    network.assignTo(identity);
+    identified = true;
+  }
+
+  boolean isIdentified() {
+    return identified;
   }
 
   Deadline deadline() {
@@ -76,11 +133,50 @@ final class RequestScope {
   }
 
   Reservation heap() {
-    return heap;
+    return identified ? heap : allowance;
   }
 
   Reservation network() {
+    return identified ? network : allowance;
+  }
+
+  /// Returns what [#heap] returns once the request is identified.
+  Reservation identifiedHeap() {
+    return heap;
+  }
+
+  /// Returns what [#network] returns once the request is identified.
+  Reservation identifiedNetwork() {
     return network;
+  }
+
+  Reservation allowance() {
+    return allowance;
+  }
+
+  /// Reserves heap as soon as it is free.
+  CompletableFuture<Void> reserve(long bytes) {
+    return overdraw(bytes)
+        ? CompletableFuture.completedFuture(null)
+        : heap().growWhenFree(bytes, cancellation);
+  }
+
+  boolean tryReserve(long bytes) {
+    return overdraw(bytes) || heap().tryGrow(bytes);
+  }
+
+  /// Small internal calls keep the cluster running, so they do not depend on the memory that reads
+  /// leave, unless their sender holds very much itself.
+  private boolean overdraw(long bytes) {
+    boolean urgent =
+        port.internal()
+            && identified
+            && bytes <= MAX_URGENT_BYTES
+            && heap.ownerBytes() < heap.pool().guaranteedBytes() / 2;
+    if (urgent) {
+      heap.force(bytes);
+    }
+    return urgent;
   }
 
   /// Runs `task` on the event loop, unless the server has shut down.
@@ -88,8 +184,16 @@ final class RequestScope {
     try {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
-      heap.close();
-      network.close();
+      releaseMemory();
+    }
+  }
+
+  /// Like [#execute], but runs `task` at once if called on the event loop.
+  void executeNow(Runnable task) {
+    if (loop.inEventLoop()) {
+      task.run();
+    } else {
+      execute(task);
     }
   }
 
@@ -105,15 +209,23 @@ final class RequestScope {
   /// Cancels the request after its client has disconnected. Its memory stays reserved until
   /// [#close].
   void disconnected() {
-    monitorTransfer(null);
     cancellation.cancel(DbException.of(ErrorCode.CANCELED));
   }
 
   /// Releases the request's memory. Idempotent.
   void close() {
-    timer.cancel(false);
+    if (!closed) {
+      closed = true;
+      timer.cancel(false);
+      connection.onRequestClosed();
+      releaseMemory();
+    }
+  }
+
+  private void releaseMemory() {
     heap.close();
     network.close();
+    allowance.close();
   }
 
   private ScheduledFuture<?> schedule(long delayNanos) {
@@ -127,20 +239,36 @@ final class RequestScope {
   /// Runs at every stall check, at the start of the margin before the deadline, and at the
   /// deadline. Progress is judged only after a `fullPeriod`.
   private void onTimer(boolean fullPeriod) {
-    long remainingNanos = deadline.remaining(clock).toNanos();
+    if (expired) {
+      timer = schedule(Long.MAX_VALUE);
+      abortIfOverdue();
+      return;
+    }
+    long remainingNanos = (identified ? deadline : anonymousDeadline).remaining(clock).toNanos();
     if (remainingNanos > marginNanos) {
       timer = schedule(remainingNanos - marginNanos);
     } else {
-      timer = schedule(remainingNanos > 0 ? remainingNanos : Long.MAX_VALUE);
-      heap.stopWaiting();
-      network.stopWaiting();
+      timer = schedule(remainingNanos > 0 ? remainingNanos : MAX_MARGIN_NANOS);
+      heap().stopWaiting();
+      network().stopWaiting();
     }
     if (remainingNanos == 0) {
+      expired = true;
+      sampled = true;
       cancellation.cancel(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
+      carrier.onDeadline();
+    } else if (fullPeriod && isStalled()) {
+      carrier.abort();
     }
-    if (fullPeriod && isStalled()) {
-      abort.run();
+  }
+
+  /// After the deadline, a transfer is aborted unless it has only just started, as the response
+  /// that reports the timeout has.
+  private void abortIfOverdue() {
+    if (transfer != null && sampled) {
+      carrier.abort();
     }
+    sampled = true;
   }
 
   /// Samples the transfer's position and returns whether it has advanced too little since the
@@ -154,8 +282,17 @@ final class RequestScope {
     sampled = true;
     sampledPosition = position;
     idleChecks = progress == 0 ? idleChecks + 1 : 0;
-    return idleChecks >= MAX_IDLE_CHECKS
-        || (progress < MIN_PROGRESS_BYTES
-            && (heap.pool().isUnderPressure() || network.pool().isUnderPressure()));
+    if (idleChecks >= (identified ? MAX_IDLE_CHECKS : MAX_ANONYMOUS_IDLE_CHECKS)) {
+      return true;
+    }
+    // A process of the cluster that pauses is left to the failure detection.
+    return !(port.internal() && identified)
+        && (isTooSlow(progress, heap()) || isTooSlow(progress, network()));
+  }
+
+  private static boolean isTooSlow(long progress, Reservation held) {
+    return progress < MIN_PROGRESS_BYTES
+        ? held.pool().isUnderPressure()
+        : progress < held.bytes() / MIN_PROGRESS_DIVISOR && held.isDelayingOthers();
   }
 }

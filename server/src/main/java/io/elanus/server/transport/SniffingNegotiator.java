@@ -1,5 +1,7 @@
 package io.elanus.server.transport;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
@@ -11,8 +13,6 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.AsciiString;
 import java.util.List;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,26 +23,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: each connection has its own handler.
 final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
-  private static final long FIRST_BYTES_TIMEOUT_S = 30;
-
   private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
       InternalProtocolNegotiators.serverPlaintext();
   private final ConnectionLimiter connections;
-  private final Consumer<GrpcHttp2ConnectionHandler> prepareGrpc;
-  private final Consumer<ChannelPipeline> http;
+  private final PortContext grpcPort;
+  private final Consumer<ClientConnection> http;
   private final @Nullable TlsIdentity tls;
 
   /// Creates the negotiator.
   ///
-  /// @param http adds the HTTP handlers to a pipeline
+  /// @param http adds the HTTP handlers to a connection
   /// @param tls null for plaintext
   SniffingNegotiator(
       ConnectionLimiter connections,
-      Consumer<GrpcHttp2ConnectionHandler> prepareGrpc,
-      Consumer<ChannelPipeline> http,
+      PortContext grpcPort,
+      Consumer<ClientConnection> http,
       @Nullable TlsIdentity tls) {
     this.connections = connections;
-    this.prepareGrpc = prepareGrpc;
+    this.grpcPort = grpcPort;
     this.http = http;
     this.tls = tls;
   }
@@ -65,7 +63,7 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
   private final class Sniffer extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
     private @Nullable ProtocolNegotiationEvent pendingEvent;
-    private @Nullable ScheduledFuture<?> timeout;
+    private @Nullable ClientConnection client;
 
     Sniffer(GrpcHttp2ConnectionHandler grpc) {
       this.grpc = grpc;
@@ -73,10 +71,10 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-      connections.admit(context.channel());
       if (tls != null) {
         context.pipeline().addFirst(tls.context().newHandler(context.alloc()));
       }
+      client = connections.admit(context.channel());
     }
 
     @Override
@@ -84,10 +82,6 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
       if (event instanceof ProtocolNegotiationEvent negotiation) {
         // gRPC's own handler must see this event, but only once it is in the pipeline.
         pendingEvent = negotiation;
-        timeout =
-            context
-                .executor()
-                .schedule(() -> context.close(), FIRST_BYTES_TIMEOUT_S, TimeUnit.SECONDS);
       } else {
         super.userEventTriggered(context, event);
       }
@@ -101,9 +95,6 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
       if (in.readableBytes() < 3 || event == null) {
         return;
       }
-      if (timeout != null) {
-        timeout.cancel(false);
-      }
       int offset = in.readerIndex();
       boolean http2 =
           in.getByte(offset) == 'P'
@@ -111,23 +102,16 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
               && in.getByte(offset + 2) == 'I';
       ChannelPipeline pipeline = context.pipeline();
       if (http2) {
-        prepareGrpc.accept(grpc);
+        GrpcConnection.install(grpc, requireNonNull(client), grpcPort);
         pipeline.addAfter(context.name(), null, plaintext.newHandler(grpc));
         context.fireUserEventTriggered(event);
       } else {
         while (pipeline.last() != this) {
           pipeline.removeLast();
         }
-        http.accept(pipeline);
+        http.accept(requireNonNull(client));
       }
       pipeline.remove(this); // Hands the bytes read so far to the next handler.
-    }
-
-    @Override
-    protected void handlerRemoved0(ChannelHandlerContext context) {
-      if (timeout != null) {
-        timeout.cancel(false);
-      }
     }
   }
 }

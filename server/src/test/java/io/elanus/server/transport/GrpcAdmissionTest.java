@@ -14,6 +14,7 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
+import io.elanus.server.rpc.InternalAuth;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.HybridSearchRequest;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -80,7 +81,7 @@ class GrpcAdmissionTest {
                 Settings.of(Map.of("proxy.port", "0", "proxy.grpc.serverMaxRecvSize", "20000000"))),
             null,
             loops,
-            List.of(new Service().bindService()),
+            InternalAuth.NONE.protect(List.of(new Service().bindService())),
             _ -> new CompletableFuture<>(),
             new Admission(SystemClock.INSTANCE, new Rng(1), budget, Runnable::run),
             Duration.ofMinutes(1));

@@ -9,7 +9,9 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
 import io.elanus.server.rpc.LoopbackNetwork;
 import io.elanus.testkit.ManualClock;
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -63,23 +65,40 @@ class HttpConnectionTest {
 
     final MemoryBudget budget = new MemoryBudget(2 << 20, 8 << 20);
     final ManualClock clock = new ManualClock();
+    final List<EmbeddedChannel> channels = new ArrayList<>();
     final List<HttpCall> calls = new ArrayList<>();
     final List<CompletableFuture<HttpReply>> responses = new ArrayList<>();
-    private final HttpConnection.Shared shared =
-        new HttpConnection.Shared(
-            call -> {
-              calls.add(call);
-              responses.add(new CompletableFuture<>());
-              return responses.getLast();
-            },
+    final ConnectionLimiter connections = new ConnectionLimiter(budget, /* tls= */ false);
+
+    /// Decides on each request. By default it admits all.
+    HttpHandler.Admitting router =
+        _ -> CompletableFuture.completedFuture(HttpAdmission.of("ann", this::handle));
+
+    private final PortContext context =
+        new PortContext(
             new Admission(clock, new Rng(1), budget, Runnable::run),
             Duration.ofSeconds(30),
-            BODY_BYTES);
+            BODY_BYTES,
+            /* internal= */ false);
+
+    CompletableFuture<HttpReply> handle(HttpCall call) {
+      calls.add(call);
+      responses.add(new CompletableFuture<>());
+      return responses.getLast();
+    }
+
+    /// Returns the reserved bytes without those of the connections themselves.
+    long requestBytes() {
+      return budget.reservedBytes()
+          - ConnectionLimiter.CONNECTION_BYTES
+              * channels.stream().filter(EmbeddedChannel::isOpen).count();
+    }
 
     EmbeddedChannel connect() {
       EmbeddedChannel connection = new EmbeddedChannel();
       connection.freezeTime();
-      HttpConnection.install(connection.pipeline(), shared);
+      channels.add(connection);
+      HttpConnection.install(connections.admit(connection), context, router);
       return connection;
     }
 
@@ -144,7 +163,7 @@ class HttpConnectionTest {
     assertThat(port.calls.getLast().body()).hasSize(900_000);
     port.respondToLast();
     assertThat(readOutput(second)).contains("fine");
-    assertThat(port.budget.reservedBytes()).isZero();
+    assertThat(port.requestBytes()).isZero();
   }
 
   /// The wait ends one second before the 30-second deadline, with `RATE_LIMIT` (code 8).
@@ -190,7 +209,7 @@ class HttpConnectionTest {
     sendHeaders(closed, 900_000);
     sendBody(closed, 800_000);
     disconnect(closed);
-    assertThat(port.budget.reservedBytes()).isZero();
+    assertThat(port.requestBytes()).isZero();
 
     EmbeddedChannel endless = port.connect();
     endless.writeInbound(
@@ -198,10 +217,10 @@ class HttpConnectionTest {
             "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n200000\r\n",
             StandardCharsets.US_ASCII));
     sendBody(endless, 1_000_000);
-    assertThat(port.budget.reservedBytes()).isGreaterThanOrEqualTo(1_000_000);
+    assertThat(port.requestBytes()).isGreaterThanOrEqualTo(1_000_000);
     sendBody(endless, 1_000_000);
     assertThat(readOutput(endless)).contains(" 413 ");
-    assertThat(port.budget.reservedBytes()).isZero();
+    assertThat(port.requestBytes()).isZero();
   }
 
   @Test
@@ -212,11 +231,11 @@ class HttpConnectionTest {
     sendBody(connection, 900_000);
     disconnect(connection);
     assertThat(port.calls.getLast().context().cancellation().isCancelled()).isTrue();
-    assertThat(port.budget.reservedBytes()).isEqualTo(900_000);
+    assertThat(port.requestBytes()).isEqualTo(900_000);
 
     port.respondToLast();
     connection.runPendingTasks();
-    assertThat(port.budget.reservedBytes()).isZero();
+    assertThat(port.requestBytes()).isZero();
   }
 
   @Test
@@ -269,6 +288,89 @@ class HttpConnectionTest {
     assertThat(
             responseTo("GET / HTTP/1.1\r\nConnection: close\r\n" + "a:b\r\n".repeat(200) + "\r\n"))
         .contains(" 400 ", "headers");
+  }
+
+  @Test
+  void rejectsUnknownTransferEncoding() throws IOException {
+    for (String coding : List.of("gzip", "gzip, chunked", "chunked\r\nTransfer-Encoding: x")) {
+      assertThat(responseTo("POST / HTTP/1.1\r\nTransfer-Encoding: " + coding + "\r\n\r\n"))
+          .contains(" 400 ")
+          .doesNotContain("fine");
+    }
+  }
+
+  @Test
+  void readsNoBodyBeforeAdmission() {
+    FakePort port = new FakePort();
+    CompletableFuture<HttpAdmission> admission = new CompletableFuture<>();
+    port.router = _ -> admission;
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 900_000);
+    sendBody(connection, 64_000);
+    assertThat(connection.config().isAutoRead()).isFalse();
+    assertThat(port.requestBytes()).isZero();
+
+    admission.complete(HttpAdmission.of("ann", port::handle));
+    connection.runPendingTasks();
+    sendBody(connection, 836_000);
+    assertThat(port.calls.getLast().body()).hasSize(900_000);
+  }
+
+  @Test
+  void discardsLargeAnonymousBodyAndKeepsTheConnection() {
+    FakePort port = new FakePort();
+    port.router = _ -> CompletableFuture.completedFuture(HttpAdmission.anonymous(port::handle));
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 900_000);
+    sendBody(connection, 800_000);
+    assertThat(port.requestBytes()).isZero();
+    assertThat(port.calls.getLast().body()).isEmpty();
+    port.respondToLast();
+    assertThat(readOutput(connection)).contains("fine");
+
+    sendBody(connection, 100_000);
+    sendHeaders(connection, 10);
+    sendBody(connection, 10);
+    assertThat(port.calls.getLast().body()).hasSize(10);
+  }
+
+  @Test
+  void deadlineEndsUploadInProgress() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 900_000);
+    for (int second = 0; second < 30; second++) {
+      sendBody(connection, 20_000);
+      port.elapse(connection, 1);
+    }
+
+    assertThat(readOutput(connection)).contains(" 408 ");
+    assertThat(connection.isOpen()).isFalse();
+    assertThat(port.budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void deadlineEndsResponseThatIsNotRead() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    ClientConnectionTest.stopReading(connection);
+    sendHeaders(connection, 0);
+    port.respondToLast();
+
+    port.elapse(connection, 30);
+    assertThat(connection.isOpen()).isTrue();
+    port.elapse(connection, 1);
+    assertThat(connection.isOpen()).isFalse();
+  }
+
+  @Test
+  void reservesHeadersOfPipelinedRequests() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    String request = "GET / HTTP/1.1\r\n" + "a:\r\n".repeat(120) + "\r\n";
+    connection.writeInbound(Unpooled.copiedBuffer(request.repeat(120), StandardCharsets.US_ASCII));
+
+    assertThat(connection.isOpen()).isFalse();
   }
 
   /// Closes the socket as the peer would. `Channel.close()` is the port's request to shut down.

@@ -2,6 +2,7 @@ package io.elanus.frontend.grpc.interceptor;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.frontend.grpc.CallGate;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
@@ -21,13 +22,13 @@ import io.grpc.Status;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Authenticates calls by their `authorization` metadata, the Base64 encoding of `user:password`. A
 /// call that fails is closed before its request is read. Does nothing if authentication is
-/// disabled. Must run after [CallContextInterceptor].
+/// disabled. Must run after [CallContextInterceptor], and before [CallerInterceptor], which opens
+/// the [CallGate].
 ///
 /// Error messages that clients match on keep Milvus's wording, including its mistakes.
 ///
@@ -74,6 +75,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     if (!authenticator.isAuthenticationRequired()) {
       return next.startCall(call, headers);
     }
+    CallGate.current().hold();
     String token = headers.get(AUTHORIZATION);
     if (token == null) {
       return reject(call, Status.UNAUTHENTICATED, "missing authorization in header");
@@ -106,11 +108,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
                   ? Contexts.interceptCall(context, call, headers, next)
                   : rejectCredentials(call, callContext.requestId());
             });
-    // Defers the call's events until the password is verified. The guard itself rejects nothing.
-    return listener.isDone()
-        ? listener.join()
-        : new GuardedListener<>(
-            call, listener, _ -> CompletableFuture.completedFuture(Optional.empty()));
+    return GuardedListener.of(call, listener);
   }
 
   private static Peer peer(ServerCall<?, ?> call) {

@@ -1,6 +1,7 @@
 package io.elanus.frontend.grpc.interceptor;
 
 import com.google.protobuf.Message;
+import io.elanus.frontend.grpc.CallGate;
 import io.elanus.frontend.grpc.convert.BulkRequest;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -15,11 +16,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /// Adds the authenticated user and the method's [Operation] to the call context, which the proxy
-/// uses for authorization. Must run after [AuthenticationInterceptor].
+/// uses for authorization, and opens the [CallGate] unless the user holds the privilege on no
+/// object. Must run after [AuthenticationInterceptor].
 ///
 /// Thread-safe.
 public final class CallerInterceptor implements ServerInterceptor {
@@ -34,7 +34,9 @@ public final class CallerInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    CallGate gate = CallGate.current();
     if (!enabled) {
+      gate.admit("");
       return next.startCall(call, headers);
     }
     Operation operation =
@@ -44,15 +46,36 @@ public final class CallerInterceptor implements ServerInterceptor {
             AuthenticationInterceptor.user(), operation, CallContextInterceptor.database(""));
     CallContext context = CallContextInterceptor.current().withCaller(caller);
     Context scope = CallContextInterceptor.with(context);
-    // Rejects a caller who holds the privilege on no object before the request is converted.
-    return new GuardedListener<>(
+    return GuardedListener.of(
         call,
-        CompletableFuture.completedFuture(Contexts.interceptCall(scope, call, headers, next)),
-        request ->
-            proxy
-                .precheck(context, database(request, caller))
-                .handle((_, failure) ->
-                    Optional.ofNullable(failure).map(CallerInterceptor::toGrpcStatus)));
+        proxy
+            .precheck(context, caller.database())
+            .handle((_, failure) -> {
+              if (failure == null) {
+                gate.admit(caller.user());
+                return Contexts.interceptCall(scope, call, headers, next);
+              }
+              if (!PermissionDenied.isCauseOf(failure)
+                  || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+                return GuardedListener.close(call, toGrpcStatus(failure));
+              }
+              gate.deny(() -> call.close(toGrpcStatus(failure), new Metadata()));
+              return denying(call, context, failure);
+            }));
+  }
+
+  /// Returns a listener that repeats `denial` for the database that the request names.
+  private <Q> ServerCall.Listener<Q> denying(
+      ServerCall<Q, ?> call, CallContext context, Throwable denial) {
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(Q request) {
+        proxy
+            .precheck(context, database(request, context.caller()))
+            .whenComplete((_, failure) ->
+                call.close(toGrpcStatus(failure == null ? denial : failure), new Metadata()));
+      }
+    };
   }
 
   /// Maps a failed privilege check to a gRPC status: PERMISSION_DENIED for a denial, and the

@@ -3,23 +3,20 @@ package io.elanus.frontend.grpc.interceptor;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Defers the events of a call until its delegate is available and an asynchronous guard has
-/// admitted the request, then delivers them in order. If the delegate throws, the call is closed
-/// with UNKNOWN, as gRPC does for a synchronous listener.
+/// Defers the events of a call until an asynchronous check has produced its delegate, then delivers
+/// them in order. If the delegate throws, the call is closed with UNKNOWN, as gRPC does for a
+/// synchronous listener.
 ///
 /// Not thread-safe; gRPC serializes the events of a call.
 final class GuardedListener<Q> extends ServerCall.Listener<Q> {
   private static final Logger log = LoggerFactory.getLogger(GuardedListener.class);
 
   private final ServerCall<Q, ?> call;
-  private final Function<Q, CompletableFuture<Optional<Status>>> guard;
 
   /// Completes with the delegate once all events so far are delivered. Each new event is chained to
   /// it.
@@ -27,16 +24,17 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
 
   private boolean failed;
 
-  /// Creates a listener.
-  ///
-  /// @param guard returns the status with which to close the call, or empty to admit the request
-  GuardedListener(
-      ServerCall<Q, ?> call,
-      CompletableFuture<ServerCall.Listener<Q>> delegate,
-      Function<Q, CompletableFuture<Optional<Status>>> guard) {
+  private GuardedListener(
+      ServerCall<Q, ?> call, CompletableFuture<ServerCall.Listener<Q>> delegate) {
     this.call = call;
-    this.guard = guard;
     tail = delegate;
+    setTail(delegate);
+  }
+
+  /// Returns the delegate itself if it is available already.
+  static <Q> ServerCall.Listener<Q> of(
+      ServerCall<Q, ?> call, CompletableFuture<ServerCall.Listener<Q>> delegate) {
+    return delegate.isDone() ? delegate.join() : new GuardedListener<>(call, delegate);
   }
 
   /// Closes the call and returns a listener that ignores all further events.
@@ -69,17 +67,7 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
 
   @Override
   public void onMessage(Q message) {
-    setTail(
-        tail.thenCompose(listener ->
-            guard
-                .apply(message)
-                .thenApply(rejection -> {
-                  if (rejection.isPresent()) {
-                    return close(call, rejection.get());
-                  }
-                  listener.onMessage(message);
-                  return listener;
-                })));
+    enqueue(listener -> listener.onMessage(message));
   }
 
   @Override

@@ -28,6 +28,9 @@ public final class RestV1Routes {
   private final RouteHandler deleteByKeys;
   private final Map<String, RouteHandler> handlers = new TreeMap<>();
 
+  /// The v2 path that each route calls first.
+  private final Map<String, String> firstV2Paths = new TreeMap<>();
+
   /// Creates the routes.
   ///
   /// @param v2Handlers the v2 handlers by path, including their authorization
@@ -46,7 +49,7 @@ public final class RestV1Routes {
         "/collections/create",
         List.of("collectionName", "dimension"),
         RestV1Routes::translateCreate);
-    handlers.put("POST /v1/vector/collections/drop", this::drop);
+    add("POST /v1/vector/collections/drop", "/collections/describe", this::drop);
     add(
         "POST /v1/vector/insert",
         "/entities/insert",
@@ -63,7 +66,7 @@ public final class RestV1Routes {
         List.of("collectionName", "filter"),
         body -> body);
     add("POST /v1/vector/get", "/entities/get", List.of("collectionName", "id"), body -> body);
-    handlers.put("POST /v1/vector/delete", this::delete);
+    add("POST /v1/vector/delete", "/entities/delete", this::delete);
     add(
         "POST /v1/vector/search",
         "/entities/search",
@@ -76,12 +79,24 @@ public final class RestV1Routes {
     return handlers.get(method + " " + path);
   }
 
+  /// Returns the path of the v2 route whose privilege a route needs first, or null if there is no
+  /// such route.
+  public @Nullable String findV2Path(String method, String path) {
+    return firstV2Paths.get(method + " " + path);
+  }
+
+  private void add(String v1Route, String firstV2Path, RouteHandler handler) {
+    handlers.put(v1Route, handler);
+    firstV2Paths.put(v1Route, firstV2Path);
+  }
+
   /// Registers `v1Route`, an HTTP method and path. It checks the `required` members, converts the
   /// body with `translator` and calls the handler of `v2Path`.
   private void add(
       String v1Route, String v2Path, List<String> required, UnaryOperator<ObjectNode> translator) {
-    handlers.put(
+    add(
         v1Route,
+        v2Path,
         call -> {
           require(call, required);
           return run(v2Path, call, translator.apply((ObjectNode) call.body()));

@@ -177,8 +177,9 @@ final class LocalCluster implements AutoCloseable {
             new PortConfig("127.0.0.1", 0, MAX_MESSAGE_BYTES, Duration.ofMinutes(1), 1),
             /* tls= */ null,
             network(role),
-            new InternalServer(threads.clock(), Tracer.NONE, memory, network(role))
-                .serveAll(observed),
+            InternalAuth.NONE.protect(
+                new InternalServer(threads.clock(), Tracer.NONE, memory, network(role))
+                    .serveAll(observed)),
             _ -> CompletableFuture.completedFuture(HttpReply.text(404, "")),
             new Admission(threads.clock(), new Rng(1), memory, Runnable::run),
             /* callTimeout= */ null);

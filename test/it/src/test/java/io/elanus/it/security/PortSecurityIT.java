@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.config.Settings;
 import io.elanus.server.node.StandaloneNode;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -73,6 +75,26 @@ class PortSecurityIT {
 
   private static HttpResponse<String> page(String path, String login) throws Exception {
     return send(request(node.managementPort(), path, login));
+  }
+
+  /// The body is never sent, so the response proves that the server did not wait for it.
+  @ParameterizedTest
+  @CsvSource({
+    "/v2/vectordb/entities/insert, root:wrong, 401",
+    "/v2/vectordb/entities/insert, nobody:secret, 403",
+    "/v1/vector/insert, nobody:secret, 403",
+    "/nothing, root:Milvus, 404"
+  })
+  void rejectsRequestBeforeItsBody(String path, String login, int status) throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+      String head =
+          "POST %s HTTP/1.1\r\nAuthorization: Bearer %s\r\nContent-Length: 50000000\r\n\r\n"
+              .formatted(path, login);
+      socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+
+      assertThat(new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8))
+          .isEqualTo("HTTP/1.1 " + status);
+    }
   }
 
   @ParameterizedTest

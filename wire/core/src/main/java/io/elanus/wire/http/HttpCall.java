@@ -5,7 +5,7 @@ import io.elanus.wire.service.CallContext;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// An HTTP request whose body has been read completely.
+/// An HTTP request, with its complete body or, during admission, without one.
 ///
 /// Immutable, except for `body`, which the handler owns.
 ///
@@ -32,6 +32,11 @@ public record HttpCall(
   /// Returns the header with this lower-case name, or null.
   public @Nullable String header(String name) {
     return headers.get(name);
+  }
+
+  /// Returns this request with the body and the context of `admitted`.
+  public HttpCall withBodyOf(HttpCall admitted) {
+    return new HttpCall(method, path, query, headers, admitted.body, admitted.context);
   }
 
   /// Returns this request with `span` as the current span of its context.

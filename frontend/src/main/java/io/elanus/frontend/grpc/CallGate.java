@@ -1,0 +1,43 @@
+package io.elanus.frontend.grpc;
+
+import io.grpc.Context;
+
+/// Tells the transport who makes a call, before its request is read. A call whose interceptors do
+/// not use the gate is anonymous: its message is limited to a few kilobytes, and its memory comes
+/// from the port's allowance for unauthenticated clients.
+///
+/// Thread-safe.
+public interface CallGate {
+  /// The gate of a call that no transport controls.
+  CallGate NONE =
+      new CallGate() {
+        @Override
+        public void hold() {}
+
+        @Override
+        public void admit(String user) {}
+
+        @Override
+        public void deny(Runnable rejection) {}
+      };
+
+  Context.Key<CallGate> KEY = Context.keyWithDefault("elanus-gate", NONE);
+
+  /// Leaves the request unread until [#admit] or [#deny]. Must be called while the call starts.
+  void hold();
+
+  /// Lets the request be read into the caller's share of the memory.
+  ///
+  /// @param user empty if clients are not authenticated; the address then identifies the caller
+  void admit(String user);
+
+  /// Delivers the request only if it is small, so that the rejection can name its database.
+  ///
+  /// @param rejection closes the call; runs if the request is not delivered
+  void deny(Runnable rejection);
+
+  /// Returns the gate of the current call.
+  static CallGate current() {
+    return KEY.get();
+  }
+}
