@@ -111,6 +111,30 @@ class RemoteSegmentsTest {
   }
 
   @Test
+  void remoteTermStatisticsApplyExpiryFilter() {
+    SegmentMeta meta =
+        serveFrom(new InterceptedQueryNode(shard.node), new Row(10, 1, 1), new Row(11, 2, 1));
+    HybridTs now = shard.tail.lastTick();
+    var request =
+        new QueryNodeService.CountSegmentTerms(
+            List.of(meta.id()),
+            new QueryNodeService.ReadSnapshot(
+                now, HybridTs.ZERO, TestShard.schema(), /* ttlMs= */ 0),
+            new ReadRequest.CountTerms(
+                TestShard.scope(),
+                new ReadRequest.Guarantee(now, now),
+                TestShard.TERMS,
+                new int[] {1, 2}),
+            "tag == 2");
+
+    QueryNodeService.SegmentTerms terms =
+        threads.await(shard.node.countTerms(CallContext.background("countTerms"), request));
+
+    assertThat(terms.rows()).isEqualTo(1);
+    assertThat(terms.rowsWithTerm()).containsExactly(0, 1);
+  }
+
+  @Test
   void readsAddedFieldFromRemoteSegment() {
     serveFrom(new InterceptedQueryNode(shard.node), new Row(10, 1, 1));
 

@@ -1,0 +1,32 @@
+package io.elanus.role.proxy.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Tests the score ranges of iterator pages.
+class SearchIteratorTest {
+  private static SearchParams pageAfter(float lastBound, MetricType metric) {
+    SearchIterator iterator =
+        new SearchIterator("token", /* batchSize= */ 1, lastBound, /* tiedScore= */ null);
+    return IndexParams.parseSearch(
+        IndexType.FLAT, metric, /* k= */ 2, iterator.pageParams(Map.of(), metric, /* k= */ 2));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"L2", "IP"})
+  void returnsSaturatedScoresOnce(MetricType metric) {
+    float worst = metric.isLargerBetter() ? -Float.MAX_VALUE : Float.MAX_VALUE;
+
+    assertThat(pageAfter(1, metric).inRange(worst, metric)).isTrue();
+    for (float score : new float[] {worst, 0, -worst}) {
+      assertThat(pageAfter(worst, metric).inRange(score, metric)).isFalse();
+    }
+  }
+}
