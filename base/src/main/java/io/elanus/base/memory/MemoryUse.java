@@ -20,7 +20,9 @@ public enum MemoryUse {
   /// Growing segments, and loaded data that is not memory-mapped.
   SEGMENTS(false, 25),
   /// Off-heap buffers of index builds, compactions and imports.
-  TASK_BUFFERS(false, 10);
+  TASK_BUFFERS(false, 10),
+  /// The child processes that run local models. Most servers have none, so it only borrows.
+  MODELS(false, 0);
 
   private final boolean onHeap;
   private final int guaranteedPercent;

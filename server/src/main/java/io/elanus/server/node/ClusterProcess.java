@@ -185,7 +185,8 @@ public final class ClusterProcess implements AutoCloseable {
       createQueryAndStreamingNodes();
     }
     InferenceRuntime models =
-        register(InferenceRuntime.create(settings.frontend().proxy().models(), threads));
+        register(
+            InferenceRuntime.create(settings.frontend().proxy().models(), host.memory(), threads));
     if (roles.contains(Role.DATA_NODE)) {
       DataNode node =
           register(

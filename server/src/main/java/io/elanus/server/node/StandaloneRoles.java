@@ -139,7 +139,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 growingRows));
     delegatorRegistry.add(NODE, delegators);
 
-    models = InferenceRuntime.create(settings.frontend().proxy().models(), threads);
+    models = InferenceRuntime.create(settings.frontend().proxy().models(), host.memory(), threads);
     dataNode =
         dataNode(threads, storage.objects(), settings, models, host.memory(), host.metrics());
     dataRegistry.add(NODE, dataNode);

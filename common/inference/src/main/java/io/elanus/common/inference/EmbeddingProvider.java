@@ -28,6 +28,9 @@ record EmbeddingProvider(
     int batchSize,
     RequestEncoder encoder,
     ResponseDecoder decoder) {
+  /// The prompt is copied for each text, and the client chooses the size of a batch.
+  private static final int MAX_PROMPT_CHARS_PER_BATCH = 256 << 10;
+
   private static final Set<String> INT8_PROVIDERS = Set.of("voyageai", "cohere");
 
   /// Builds the request body for a batch of queries or documents.
@@ -188,6 +191,13 @@ record EmbeddingProvider(
         params.batchSize(/* defaultValue= */ 32),
         (texts, isQuery) -> {
           String prompt = params.prompt(isQuery);
+          if ((long) prompt.length() * texts.size() > MAX_PROMPT_CHARS_PER_BATCH) {
+            throw DbException.outOfRange(
+                "length of the prompt times the texts of a batch",
+                (long) prompt.length() * texts.size(),
+                0,
+                MAX_PROMPT_CHARS_PER_BATCH);
+          }
           ObjectNode body =
               body("", "inputs", texts.stream().map(prompt::concat).toList())
                   .put("truncate", truncate);

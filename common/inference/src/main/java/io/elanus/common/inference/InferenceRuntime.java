@@ -1,6 +1,7 @@
 package io.elanus.common.inference;
 
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.model.LocalModels;
 
 /// The embedding and reranking services of a process, and the local models that they share.
@@ -11,8 +12,9 @@ public record InferenceRuntime(
     implements AutoCloseable {
   /// Creates the runtime, which the caller must close. Models and HTTP clients are initialized
   /// lazily.
-  public static InferenceRuntime create(ModelConfig config, Threads threads) {
-    LocalModels local = new LocalModels(config.localDirectory(), config.localThreads(), threads);
+  public static InferenceRuntime create(ModelConfig config, MemoryBudget budget, Threads threads) {
+    LocalModels local =
+        new LocalModels(config.localDirectory(), config.localLimits(), budget, threads);
     return new InferenceRuntime(
         new TextEmbeddings(config, threads, local),
         new TextReranker(config, threads, local),

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 /// Embeds texts with an ONNX model from the server's model directory.
 ///
 /// Thread-safe.
-record LocalEmbedder(LocalModels models, EmbeddingParams params) implements Embedder {
+record LocalEmbedder(LocalModels models, EmbeddingParams params, int dim) implements Embedder {
   @Override
   public int maxTexts() {
     return Integer.MAX_VALUE; // Bounded only by the request's size and deadline.
@@ -17,8 +17,11 @@ record LocalEmbedder(LocalModels models, EmbeddingParams params) implements Embe
   @Override
   public CompletableFuture<List<float[]>> embed(
       List<String> texts, boolean areQueries, Deadline deadline) {
-    String prompt = params.prompt(areQueries);
     return models.embed(
-        params.required("model_name"), texts.stream().map(prompt::concat).toList(), deadline);
+        params.required("model_name"),
+        params.prompt(areQueries),
+        texts,
+        deadline,
+        vector -> TextEmbeddings.checkDimension(vector, dim));
   }
 }

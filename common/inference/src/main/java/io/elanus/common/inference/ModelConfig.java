@@ -3,8 +3,10 @@ package io.elanus.common.inference;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.error.DbException;
+import io.elanus.engine.model.LocalModels;
 import io.elanus.wire.http.OriginList;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 
@@ -74,12 +76,24 @@ public record ModelConfig(
             defaultValue = "0",
             doc =
                 "Number of threads that run local models; 0 uses half the cores, but at least one.")
-        int localThreads) {
+        int localThreads,
+    @Key(
+            value = LocalModels.MIN_MEMORY_SETTING,
+            min = "0",
+            defaultValue = "512",
+            unit = "MB",
+            doc = "Memory that local models may reserve even if the budget has less to spare.")
+        int localMinMemoryMb) {
   /// The default configuration, which has no credentials and no local models.
   public static final ModelConfig DEFAULT = ConfigBinder.defaults(ModelConfig.class);
 
   public ModelConfig {
     OriginList.parse("elanus.model.allowedEndpoints", allowedEndpoints); // Fail at startup.
+  }
+
+  LocalModels.Limits localLimits() {
+    return new LocalModels.Limits(
+        localThreads, (long) localMinMemoryMb << 20, Duration.ofSeconds(30));
   }
 
   boolean allowsEndpoint(URI endpoint) {

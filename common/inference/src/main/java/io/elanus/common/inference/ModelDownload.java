@@ -69,7 +69,7 @@ final class ModelDownload {
 
   /// Installs the model as `target`. Throws PARAMETER_INVALID if the hub has no such model or it is
   /// unusable, and SERVICE_UNAVAILABLE if the transfer fails.
-  void run(Path target, Threads threads) {
+  void run(Path target, LocalModels models, Threads threads) {
     Path parent = Objects.requireNonNull(target.getParent());
     // Also removes what a crash has left behind.
     Path temporary = parent.resolve("." + target.getFileName() + ".download");
@@ -80,7 +80,7 @@ final class ModelDownload {
       try {
         fetchAll(temporary);
         // An installed model is never downloaded again.
-        LocalModels.check(temporary, name);
+        models.check(temporary, name);
         Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
       } finally {
         deleteTree(temporary);

@@ -104,7 +104,7 @@ public final class ModelInstaller implements AutoCloseable {
         new Job(
             name,
             download,
-            CompletableFuture.runAsync(() -> download.run(directory, threads), blocking));
+            CompletableFuture.runAsync(() -> download.run(directory, models, threads), blocking));
   }
 
   private Path directoryOf(String name) {

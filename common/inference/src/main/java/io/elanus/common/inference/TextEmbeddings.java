@@ -108,7 +108,7 @@ public final class TextEmbeddings implements AutoCloseable {
         schema,
         rows,
         (function, output, texts) ->
-            embedder(new EmbeddingParams(function, output, config), importHttp)
+            embedder(function, output, importHttp)
                 .embed(texts, /* areQueries= */ false, deadline)
                 .thenApply(vectors -> encode(vectors, output)));
   }
@@ -165,7 +165,7 @@ public final class TextEmbeddings implements AutoCloseable {
       List<String> texts,
       boolean areQueries,
       Deadline deadline) {
-    Embedder embedder = embedder(new EmbeddingParams(function, output, config), http);
+    Embedder embedder = embedder(function, output, http);
     if (texts.contains("")) {
       throw DbException.invalid(
           "there is an empty string in the "
@@ -182,25 +182,31 @@ public final class TextEmbeddings implements AutoCloseable {
         .thenApply(vectors -> encode(vectors, output));
   }
 
-  private Embedder embedder(EmbeddingParams params, ModelHttpClient client) {
+  private Embedder embedder(FunctionSchema function, FieldSchema output, ModelHttpClient client) {
+    EmbeddingParams params = new EmbeddingParams(function, output, config);
     if (!params.isLocal()) {
       return new RemoteEmbedder(client, EmbeddingProvider.of(params));
     }
     params.requireFloats();
-    return new LocalEmbedder(local, params);
+    return new LocalEmbedder(local, params, output.dim());
   }
 
   private static List<byte[]> encode(List<float[]> vectors, FieldSchema field) {
     return vectors.stream().map(vector -> encode(vector, field.type(), field.dim())).toList();
   }
 
-  private static byte[] encode(float[] vector, DataType type, int dim) {
+  static float[] checkDimension(float[] vector, int dim) {
     if (vector.length != dim) {
       throw DbException.withMessagePrefix(
           ErrorCode.FUNCTION_FAILED,
           "the required embedding dim is [%d], but the embedding obtained from the model is [%d]"
               .formatted(dim, vector.length));
     }
+    return vector;
+  }
+
+  private static byte[] encode(float[] vector, DataType type, int dim) {
+    checkDimension(vector, dim);
     ByteBuffer out = ByteBuffer.allocate(type.widthBytes(dim)).order(ByteOrder.LITTLE_ENDIAN);
     for (float number : vector) {
       if (type == DataType.INT8_VECTOR) {

@@ -11,6 +11,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -70,7 +71,10 @@ class TextEmbeddingsTest {
   private TextEmbeddings embeddings() {
     ModelConfig config = ConfigBinder.bind(ModelConfig.class, Settings.of(settings));
     return new TextEmbeddings(
-        config, threads, new LocalModels(config.localDirectory(), /* threads= */ 1, threads));
+        config,
+        threads,
+        new LocalModels(
+            config.localDirectory(), config.localLimits(), MemoryBudget.unlimited(), threads));
   }
 
   private float[] vector(FunctionSchema function, String text, boolean isQuery) {
@@ -279,7 +283,8 @@ class TextEmbeddingsTest {
             new TextEmbeddings(
                 ConfigBinder.bind(ModelConfig.class, Settings.of(settings)),
                 manual,
-                new LocalModels("", /* threads= */ 1, manual))) {
+                new LocalModels(
+                    "", ModelConfig.DEFAULT.localLimits(), MemoryBudget.unlimited(), manual))) {
       String endpoint = "http://127.0.0.1:" + silent.getLocalPort();
       CompletableFuture<List<byte[]>> vectors =
           embeddings.embed(

@@ -9,6 +9,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.model.LocalModels;
 import io.elanus.testkit.TinyModels;
@@ -50,7 +51,10 @@ class TextRerankerTest {
 
   private TextReranker reranker(ModelConfig config) {
     return new TextReranker(
-        config, threads, new LocalModels(config.localDirectory(), /* threads= */ 1, threads));
+        config,
+        threads,
+        new LocalModels(
+            config.localDirectory(), config.localLimits(), MemoryBudget.unlimited(), threads));
   }
 
   private List<List<Float>> scores(

@@ -1,8 +1,9 @@
 package io.elanus.engine.model;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.loop.WorkPool;
+import io.elanus.base.work.FairPool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +19,8 @@ import java.util.function.Function;
 final class FairBatchRunner<T> {
   private static final int BATCH_SIZE = 8;
 
-  private final WorkPool pool;
+  private final FairPool pool;
+  private final Object key;
   private final List<String> texts;
   private final Function<List<String>, List<T>> work;
 
@@ -30,8 +32,10 @@ final class FairBatchRunner<T> {
   private final AtomicInteger remaining;
   private final CompletableFuture<List<T>> done = new CompletableFuture<>();
 
-  FairBatchRunner(WorkPool pool, List<String> texts, Function<List<String>, List<T>> work) {
+  FairBatchRunner(
+      FairPool pool, Object key, List<String> texts, Function<List<String>, List<T>> work) {
     this.pool = pool;
+    this.key = key;
     this.texts = texts;
     this.work = work;
     int batchCount = (texts.size() + BATCH_SIZE - 1) / BATCH_SIZE;
@@ -58,7 +62,7 @@ final class FairBatchRunner<T> {
 
   private void schedule() {
     try {
-      pool.execute(this::runNextBatch);
+      pool.execute(key, Cancellation.NONE, this::runNextBatch);
     } catch (RejectedExecutionException e) {
       fail(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }

@@ -1,49 +1,61 @@
 package io.elanus.engine.model;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.loop.WorkPool;
-import io.elanus.base.time.Clock;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.work.FairPool;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
-import java.util.function.BiFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/// Runs the ONNX models of one directory on a dedicated pool, which concurrent requests share
-/// fairly. Each model is loaded lazily and stays in memory until [#close].
+/// Runs the ONNX models of one directory, each in a child process that starts on first use. Models,
+/// and the requests to one model, share the threads fairly.
 ///
-/// A call fails with PARAMETER_INVALID if the model is missing or unusable, with FUNCTION_FAILED if
-/// inference fails, with TOO_MANY_REQUESTS if the queue is full, or with DEADLINE_EXCEEDED if its
-/// deadline passes before a batch starts.
+/// | error | cause |
+/// | --- | --- |
+/// | PARAMETER_INVALID | the model is missing or unusable |
+/// | FUNCTION_FAILED | inference failed, or its process crashed or timed out |
+/// | MEMORY_LIMIT_EXCEEDED, RATE_LIMIT | the model does not fit in the memory budget, or not now |
+/// | TOO_MANY_REQUESTS | the queue is full |
+/// | DEADLINE_EXCEEDED | the deadline passed before a batch started |
 ///
 /// Thread-safe.
 public final class LocalModels implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(LocalModels.class);
+  /// The setting behind [Limits#minMemoryBytes], for error messages.
+  public static final String MIN_MEMORY_SETTING = "elanus.model.minMemoryMb";
+
   private static final int QUEUE_CAPACITY = 4096;
 
-  private final String rootDirectory;
-  private final Clock clock;
-  private final WorkPool pool;
-  private final ConcurrentMap<Path, Transformer> loaded = new ConcurrentHashMap<>();
-  private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
-  private volatile boolean isClosing;
+  /// The resources of all models together.
+  ///
+  /// @param threads the number of batches that run at a time, or 0 for half the cores
+  /// @param minMemoryBytes the memory that models may reserve even if that overdraws the budget
+  /// @param minTimeout the time after which the process of a tiny model that does not respond is
+  ///   killed; larger models get more
+  public record Limits(int threads, long minMemoryBytes, Duration minTimeout) {}
 
-  /// Creates the pool without loading any model or native library.
+  private final String rootDirectory;
+  private final FairPool pool;
+  private final LoadedModels loaded;
+  private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
+
+  /// Creates the pools without starting a process.
   ///
   /// @param directory the model directory; if it is empty, every call throws PARAMETER_INVALID
-  /// @param threads the pool size, or 0 for half the cores
-  public LocalModels(String directory, int threads, Threads source) {
+  public LocalModels(String directory, Limits limits, MemoryBudget budget, Threads source) {
     this.rootDirectory = directory;
-    this.clock = source.clock();
     int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.pool = source.pool("models", threads > 0 ? threads : half, QUEUE_CAPACITY);
+    int threads = limits.threads() > 0 ? limits.threads() : half;
+    this.pool = new FairPool(source, "models", threads, QUEUE_CAPACITY);
+    // A model can have one spare thread besides the regular ones.
+    this.loaded = new LoadedModels(limits, threads + 1, budget, source);
   }
 
   /// Returns one embedding per text, in input order. Input beyond the model's token limit is
@@ -52,7 +64,20 @@ public final class LocalModels implements AutoCloseable {
   /// @param model the path of the model relative to the model directory
   public CompletableFuture<List<float[]>> embed(
       String model, List<String> texts, Deadline deadline) {
-    return run(model, texts, deadline, (loaded, batch) -> loaded.embed(batch));
+    return embed(model, /* prompt= */ "", texts, deadline, vector -> vector);
+  }
+
+  /// Like [#embed(String, List, Deadline)], with `prompt` in front of each text.
+  ///
+  /// @param converter receives each vector as soon as it is computed, and may throw to reject it
+  ///   before more accumulate
+  public <T> CompletableFuture<List<T>> embed(
+      String model,
+      String prompt,
+      List<String> texts,
+      Deadline deadline,
+      Function<float[], T> converter) {
+    return run(model, new Input(/* query= */ null, prompt, texts), deadline, converter);
   }
 
   /// Returns the relevance of each text to `query`, between 0 and 1.
@@ -60,79 +85,66 @@ public final class LocalModels implements AutoCloseable {
   /// @param model the path of a cross-encoder relative to the model directory
   public CompletableFuture<List<Float>> scores(
       String model, String query, List<String> texts, Deadline deadline) {
-    return run(model, texts, deadline, (loaded, batch) -> loaded.scores(query, batch));
+    return run(model, new Input(query, /* prompt= */ "", texts), deadline, score -> score[0]);
   }
 
+  private record Input(@Nullable String query, String prompt, List<String> texts) {}
+
   private <T> CompletableFuture<List<T>> run(
-      String model,
-      List<String> texts,
-      Deadline deadline,
-      BiFunction<Transformer, List<String>, List<T>> work) {
+      String model, Input input, Deadline deadline, Function<float[], T> converter) {
     if (rootDirectory.isEmpty()) {
       throw DbException.invalid("local models are disabled: elanus.model.folder is not set");
     }
     FairBatchRunner<T> runner =
         new FairBatchRunner<>(
             pool,
-            texts,
-            batch -> {
-              if (isClosing) {
-                throw shuttingDown();
-              }
-              if (deadline.hasPassed(clock)) {
-                throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
-              }
-              return work.apply(model(model), batch);
-            });
+            keyOf(model),
+            input.texts,
+            batch -> call(model, input, batch, deadline).stream().map(converter).toList());
     inFlight.add(runner);
     return runner.start().whenComplete((_, _) -> inFlight.remove(runner));
   }
 
-  private static DbException shuttingDown() {
-    return DbException.withMessageSuffix(
-        ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
-  }
-
-  private Transformer model(String name) {
-    return loaded.computeIfAbsent(
-        ModelDirectory.find(Path.of(rootDirectory), name),
-        path -> {
-          long startNanos = clock.nanoTime();
-          Transformer model = load(path, name);
-          log.atInfo()
-              .addKeyValue("model", path)
-              .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
-              .log("model loaded");
-          return model;
-        });
-  }
-
-  /// Throws PARAMETER_INVALID unless `directory` holds a model that can be loaded. Blocks.
-  public static void check(Path directory, String name) {
-    load(directory, name).close();
-  }
-
-  private static Transformer load(Path directory, String name) {
+  /// Returns the last part of the normalized name, so that other spellings get no further threads.
+  private static String keyOf(String model) {
     try {
-      return Transformer.load(name, ModelDirectory.read(directory, name));
-    } catch (LinkageError e) {
-      throw DbException.invalid(
-              "local models require com.microsoft.onnxruntime:onnxruntime and"
-                  + " ai.djl.huggingface:tokenizers with native code for this platform ("
-                  + e
-                  + ")")
-          .causedBy(e);
+      return String.valueOf(Path.of(model).normalize().getFileName());
+    } catch (InvalidPathException e) {
+      return "";
     }
   }
 
-  /// Fails pending requests and unloads the models once their running batches have finished.
+  private List<float[]> call(String model, Input input, List<String> batch, Deadline deadline) {
+    Path directory = ModelDirectory.find(Path.of(rootDirectory), model);
+    ModelDirectory cached = loaded.filesOf(directory);
+    ModelDirectory files = cached == null ? ModelDirectory.read(directory, model) : cached;
+    TextTruncator truncator = new TextTruncator(files.maxTokens(), files.truncatesLeft());
+    // Truncating before the concatenation as well avoids a copy of the whole text.
+    List<String> texts =
+        batch.stream()
+            .map(text -> truncator.truncate(input.prompt + truncator.truncate(text)))
+            .toList();
+    String query = input.query == null ? null : truncator.truncate(input.query);
+    return loaded.call(Path.of(model).normalize().toString(), files, query, texts, deadline);
+  }
+
+  /// Throws unless `directory` holds a model that loads, and embeds a short and a long text.
+  /// Blocks.
+  public void check(Path directory, String name) {
+    ModelDirectory files = ModelDirectory.read(directory, name);
+    try {
+      List<String> texts = List.of("check", "a b ".repeat(files.maxTokens()));
+      loaded.call(name, files, /* query= */ null, texts, Deadline.NONE);
+    } finally {
+      loaded.unload(directory);
+    }
+  }
+
+  /// Fails pending requests and ends the processes.
   @Override
   public void close() {
-    isClosing = true;
+    inFlight.forEach(runner -> runner.fail(LoadedModels.shuttingDown()));
+    loaded.close();
     pool.close();
-    inFlight.forEach(runner -> runner.fail(shuttingDown()));
-    for (Transformer model : loaded.values()) { // A method reference would load optional libraries.
-      model.close();
-    }
   }
 }

@@ -1,16 +1,24 @@
 package io.elanus.engine.model;
 
 import io.elanus.base.error.DbException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.DoubleNode;
 import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.StringNode;
 
 /// The files and configuration of a model in Hugging Face layout: `model.onnx` or
 /// `onnx/model.onnx`, `tokenizer.json`, and optionally the sentence-transformers configuration.
@@ -19,14 +27,45 @@ import tools.jackson.databind.node.MissingNode;
 /// Immutable.
 ///
 /// @param maxTokens the length at which input is truncated
+/// @param weightBytes the size of the ONNX file and of its external data
 record ModelDirectory(
-    Path onnx, Path tokenizer, Pooling pooling, boolean normalizes, int maxTokens) {
-  private static final JsonMapper JSON = JsonMapper.builder().build();
-  private static final int DEFAULT_MAX_TOKENS = 512;
+    Path directory,
+    Path onnx,
+    Path tokenizer,
+    Pooling pooling,
+    boolean normalizes,
+    int maxTokens,
+    boolean truncatesLeft,
+    long weightBytes,
+    long tokenizerBytes) {
+  /// Does not retain property names, of which a tokenizer has one per token.
+  private static final JsonMapper JSON =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder().maxStringLength(1 << 16).build())
+                  .build())
+          .build();
 
-  /// Maximum tokens per inference call, and therefore per input. Attention memory grows
-  /// quadratically with length.
-  static final int MAX_BATCH_TOKENS = 4096;
+  /// Maximum tokens per inference call including padding, and therefore per input. Attention memory
+  /// grows quadratically with length.
+  static final int MAX_TOKENS = 512;
+
+  /// That of a vector field.
+  static final int MAX_DIMENSION = 32_768;
+
+  /// The limit for files that are parsed into a tree, which takes many times their size.
+  private static final int MAX_CONFIG_BYTES = 64 << 10;
+
+  /// The limit for the tokenizer's files, which are streamed. The largest known have 35 MB.
+  private static final int MAX_TOKENIZER_BYTES = 64 << 20;
+
+  /// The limit of a protobuf message. Larger weights are in external files.
+  private static final long MAX_ONNX_BYTES = 2L << 30;
+
+  /// The JVM and the native libraries of a model's process.
+  private static final long PROCESS_BYTES = 64 << 20;
 
   /// A larger `model_max_length` means that no limit is declared; some tokenizers write 10³⁰.
   private static final int NO_LIMIT = 1_000_000;
@@ -50,11 +89,11 @@ record ModelDirectory(
 
   /// Reads the configuration. Throws PARAMETER_INVALID for a missing file or an unsupported module.
   static ModelDirectory read(Path directory, String name) {
-    Path onnx = resolveWithin(directory, "model.onnx");
+    Path onnx = findFile(directory, "model.onnx", MAX_ONNX_BYTES);
     if (onnx == null) {
-      onnx = resolveWithin(directory, "onnx/model.onnx");
+      onnx = findFile(directory, "onnx/model.onnx", MAX_ONNX_BYTES);
     }
-    Path tokenizer = resolveWithin(directory, "tokenizer.json");
+    Path tokenizer = findFile(directory, "tokenizer.json", MAX_TOKENIZER_BYTES);
     if (onnx == null || tokenizer == null) {
       throw DbException.invalid(
           "model [%s] has no %s"
@@ -78,11 +117,53 @@ record ModelDirectory(
       }
     }
     return new ModelDirectory(
+        directory,
         onnx,
         tokenizer,
         pooling(name, readJson(directory, pooling + "/config.json")),
         normalizes,
-        maxTokens(directory));
+        maxTokens(directory),
+        truncatesLeft(directory, name),
+        weightBytes(onnx),
+        tokenizer.toFile().length());
+  }
+
+  /// Estimates the memory of the model's process while it is idle.
+  long residentBytes() {
+    return PROCESS_BYTES + weightBytes + weightBytes / 4 + 12 * tokenizerBytes;
+  }
+
+  /// Estimates the memory for running `texts` inputs of up to `chars` characters each, for a model
+  /// with 16 attention heads and 4,096 intermediate values per token.
+  static long batchBytes(int texts, int chars) {
+    // A character can be three tokens, and there are a few special ones.
+    long tokens = Math.min(MAX_TOKENS, 3L * chars + 4);
+    long attentionBytes = 3 * 16 * Float.BYTES * tokens;
+    long layerBytes = 4 * 4096 * Float.BYTES;
+    long tokenizerBytes = 512L * Math.min(chars, 128 * MAX_TOKENS);
+    return Math.min(MAX_TOKENS, texts * tokens) * (attentionBytes + layerBytes) + tokenizerBytes;
+  }
+
+  /// Returns about 20 times what a core needs for `texts` inputs of the maximum length.
+  Duration maxComputeTime(int texts) {
+    return Duration.ofNanos(weightBytes / 4 * maxTokens * texts);
+  }
+
+  /// Includes files such as `model.onnx_data`.
+  private static long weightBytes(Path onnx) {
+    String prefix = String.valueOf(onnx.getFileName());
+    File[] files = onnx.toFile().getParentFile().listFiles((_, file) -> file.startsWith(prefix));
+    return files == null ? onnx.toFile().length() : Stream.of(files).mapToLong(File::length).sum();
+  }
+
+  private static boolean truncatesLeft(Path directory, String name) {
+    try {
+      return readValue(directory, "tokenizer.json", "truncation", "direction")
+          .asString("")
+          .equals("Left");
+    } catch (DbException e) {
+      throw e.inContext("tokenizer of model [" + name + "] can't be loaded");
+    }
   }
 
   private static Pooling pooling(String name, JsonNode config) {
@@ -101,18 +182,18 @@ record ModelDirectory(
   }
 
   private static int maxTokens(Path directory) {
-    long max = readJson(directory, "sentence_bert_config.json").path("max_seq_length").asLong(0);
+    long max = readValue(directory, "sentence_bert_config.json", "max_seq_length").asLong(0);
     if (max < 1) {
       double declared =
-          readJson(directory, "tokenizer_config.json").path("model_max_length").asDouble(0);
-      max = declared >= 1 && declared <= NO_LIMIT ? (long) declared : DEFAULT_MAX_TOKENS;
+          readValue(directory, "tokenizer_config.json", "model_max_length").asDouble(0);
+      max = declared >= 1 && declared <= NO_LIMIT ? (long) declared : MAX_TOKENS;
     }
-    return (int) Math.min(max, MAX_BATCH_TOKENS);
+    return (int) Math.min(max, MAX_TOKENS);
   }
 
   /// Returns the parsed file, or a missing node if it does not exist.
   private static JsonNode readJson(Path directory, String file) {
-    Path path = resolveWithin(directory, file);
+    Path path = findFile(directory, file, MAX_CONFIG_BYTES);
     if (path == null) {
       return MissingNode.getInstance();
     }
@@ -121,6 +202,60 @@ record ModelDirectory(
     } catch (IOException | JacksonException e) {
       throw DbException.invalid("model file " + file + " can't be read").causedBy(e);
     }
+  }
+
+  /// Returns the scalar under the nested `keys`, or a missing node, without holding the file in
+  /// memory.
+  private static JsonNode readValue(Path directory, String file, String... keys) {
+    Path path = findFile(directory, file, MAX_TOKENIZER_BYTES);
+    if (path == null) {
+      return MissingNode.getInstance();
+    }
+    try (JsonParser parser = JSON.createParser(path)) {
+      parser.nextToken();
+      for (String key : keys) {
+        if (!advanceTo(parser, key)) {
+          return MissingNode.getInstance();
+        }
+      }
+      return switch (parser.currentToken()) {
+        case VALUE_STRING -> StringNode.valueOf(parser.getString());
+        case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
+            DoubleNode.valueOf(Math.floor(parser.getDoubleValue()));
+        case null, default -> MissingNode.getInstance();
+      };
+    } catch (JacksonException e) {
+      throw DbException.invalid("model file " + file + " can't be read").causedBy(e);
+    }
+  }
+
+  /// Moves from the start of an object to the value of its property `key`, if there is one.
+  private static boolean advanceTo(JsonParser parser, String key) {
+    if (!parser.isExpectedStartObjectToken()) {
+      return false;
+    }
+    for (String name = parser.nextName(); name != null; name = parser.nextName()) {
+      parser.nextToken();
+      if (name.equals(key)) {
+        return true;
+      }
+      parser.skipChildren();
+    }
+    return false;
+  }
+
+  /// Returns a file of the model, or null if it does not exist. Reading a pipe or a device could
+  /// block forever, so they count as missing.
+  private static @Nullable Path findFile(Path directory, String file, long maxBytes) {
+    Path path = resolveWithin(directory, file);
+    if (path == null || !Files.isRegularFile(path)) {
+      return null;
+    }
+    if (path.toFile().length() > maxBytes) {
+      throw DbException.invalid(
+          "model file " + file + " is larger than " + (maxBytes >> 10) + " KB");
+    }
+    return path;
   }
 
   /// Returns the real path of `name`, or null if it does not exist or escapes `root` through `..`

@@ -8,10 +8,10 @@ import ai.onnxruntime.OrtException;
 import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.OrtSession.SessionOptions;
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import java.io.IOException;
 import java.nio.FloatBuffer;
 import java.nio.LongBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -19,15 +19,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 
 /// A loaded ONNX model with its tokenizer. Inference is batched and runs entirely on the calling
 /// thread.
 ///
-/// Thread-safe. Closing waits for running calls.
-final class Transformer implements AutoCloseable {
+/// Thread-safe. Its native memory is freed only when its process ends.
+final class Transformer {
   /// The outputs that hold embeddings, in order of preference. Some exports include the pooled
   /// vector.
   private static final List<String> EMBEDDINGS =
@@ -35,23 +33,23 @@ final class Transformer implements AutoCloseable {
 
   private static final Set<String> INPUTS = Set.of("input_ids", "attention_mask", "token_type_ids");
 
+  /// Longer than a word, whose tokens depend on all its characters.
+  private static final int MARGIN_CHARS = 512;
+
+  /// The configuration of a model, as [ModelDirectory] has read it.
+  record Options(Pooling pooling, boolean normalizes, TextTruncator truncation) {}
+
   private final String name;
-  private final ModelDirectory files;
+  private final Options options;
   private final OrtEnvironment environment;
   private final OrtSession session;
   private final HuggingFaceTokenizer tokenizer;
   private final List<String> outputs;
 
-  /// Inference holds the read lock and [#close] the write lock, so native memory is never freed in
-  /// use.
-  private final ReadWriteLock lock = new ReentrantReadWriteLock();
-
-  private boolean isClosed;
-
   private Transformer(
-      String name, ModelDirectory files, OrtSession session, HuggingFaceTokenizer tokenizer) {
+      String name, Options options, OrtSession session, HuggingFaceTokenizer tokenizer) {
     this.name = name;
-    this.files = files;
+    this.options = options;
     this.environment = OrtEnvironment.getEnvironment();
     this.session = session;
     this.tokenizer = tokenizer;
@@ -60,39 +58,34 @@ final class Transformer implements AutoCloseable {
 
   /// Loads a model. Throws PARAMETER_INVALID if its files are corrupt or it needs inputs other than
   /// tokens.
-  static Transformer load(String name, ModelDirectory files) {
-    HuggingFaceTokenizer tokenizer = tokenizer(name, files);
-    try (SessionOptions options = new SessionOptions()) {
-      options.setIntraOpNumThreads(1); // Use only the calling thread.
-      options.setInterOpNumThreads(1);
-      OrtSession session =
-          OrtEnvironment.getEnvironment().createSession(files.onnx().toString(), options);
-      Transformer model = new Transformer(name, files, session, tokenizer);
+  static Transformer load(String name, Path onnx, Path tokenizerFile, Options options) {
+    HuggingFaceTokenizer tokenizer = tokenizer(name, tokenizerFile, options.truncation.maxTokens());
+    try (SessionOptions settings = new SessionOptions()) {
+      settings.setIntraOpNumThreads(1); // Use only the calling thread.
+      settings.setInterOpNumThreads(1);
+      // An arena grows in powers of two and never shrinks, so an idle model would keep its peak.
+      settings.setCPUArenaAllocator(false);
+      settings.setMemoryPatternOptimization(false);
+      OrtSession session = OrtEnvironment.getEnvironment().createSession(onnx.toString(), settings);
       Set<String> inputs = session.getInputNames();
       if (!INPUTS.containsAll(inputs)) {
-        model.close();
         throw DbException.invalid("model [%s] has unsupported inputs: %s".formatted(name, inputs));
       }
-      return model;
+      return new Transformer(name, options, session, tokenizer);
     } catch (OrtException e) {
-      tokenizer.close();
       throw DbException.invalid("model [" + name + "] can't be loaded: " + e.getMessage())
           .causedBy(e);
-    } catch (LinkageError e) {
-      tokenizer.close();
-      throw e;
     }
   }
 
-  private static HuggingFaceTokenizer tokenizer(String name, ModelDirectory files) {
+  private static HuggingFaceTokenizer tokenizer(String name, Path file, int maxTokens) {
     try {
-      HuggingFaceTokenizer.Builder builder =
-          HuggingFaceTokenizer.builder()
-              .optTokenizerPath(files.tokenizer())
-              .optTruncation(true)
-              .optMaxLength(files.maxTokens())
-              .optPadding(false);
-      return DjlTelemetry.disabledDuring(builder::build);
+      return HuggingFaceTokenizer.builder()
+          .optTokenizerPath(file)
+          .optTruncation(true)
+          .optMaxLength(maxTokens)
+          .optPadding(false)
+          .build();
     } catch (IOException | RuntimeException e) { // The native code throws plain RuntimeExceptions.
       throw DbException.invalid(
               "tokenizer of model [" + name + "] can't be loaded: " + e.getMessage())
@@ -105,19 +98,21 @@ final class Transformer implements AutoCloseable {
   List<float[]> embed(List<String> texts) {
     return run(
         texts,
-        text ->
-            tokenizer.encode(
-                text, /* addSpecialTokens= */ true, /* withOverflowingTokens= */ false),
+        this::encode,
         EMBEDDINGS.stream().filter(outputs::contains).findFirst().orElse(outputs.getFirst()),
         (values, shape, row, tokens) -> {
           float[] vector = new float[(int) shape[shape.length - 1]];
           if (shape.length == 3) {
-            files.pooling().pool(values, row * (int) shape[1] * vector.length, tokens, vector);
+            options.pooling.pool(values, row * (int) shape[1] * vector.length, tokens, vector);
           } else {
             values.get(row * vector.length, vector);
           }
-          return files.normalizes() ? normalize(vector) : vector;
+          return options.normalizes ? normalize(vector) : vector;
         });
+  }
+
+  private Encoding encode(String text) {
+    return tokenizer.encode(text, /* addSpecialTokens= */ true, /* withOverflowingTokens= */ false);
   }
 
   private static float[] normalize(float[] vector) {
@@ -133,8 +128,10 @@ final class Transformer implements AutoCloseable {
     return vector;
   }
 
-  /// Returns the relevance of each text to `query`: the sigmoid of the cross-encoder's logit.
-  List<Float> scores(String query, List<String> texts) {
+  /// Returns the relevance of each text to `query`: the sigmoid of the cross-encoder's logit, as a
+  /// vector of dimension 1.
+  List<float[]> scores(String wholeQuery, List<String> texts) {
+    String query = withoutOverflow(wholeQuery);
     return run(
         texts,
         text ->
@@ -146,8 +143,32 @@ final class Transformer implements AutoCloseable {
             throw DbException.invalid(
                 "model [" + name + "] is not a reranker: it does not output one score per text");
           }
-          return (float) (1 / (1 + Math.exp(-values.get(row))));
+          return new float[] {(float) (1 / (1 + Math.exp(-values.get(row))))};
         });
+  }
+
+  /// Removes most of what lies beyond the token limit. For a pair, the tokenizer builds every
+  /// combination of the overflowing parts of both texts, only to discard them.
+  private String withoutOverflow(String text) {
+    int maxTokens = options.truncation.maxTokens();
+    int tooShort = 0;
+    int enough = text.length();
+    while (enough - tooShort > MARGIN_CHARS) {
+      int length = (tooShort + enough) >>> 1;
+      if (encode(keep(text, length)).getIds().length < maxTokens) {
+        tooShort = length;
+      } else {
+        enough = length;
+      }
+    }
+    return keep(text, enough + MARGIN_CHARS);
+  }
+
+  private String keep(String text, int chars) {
+    int count = Math.min(text.codePointCount(0, text.length()), chars);
+    return options.truncation.keepsEnd()
+        ? text.substring(text.offsetByCodePoints(text.length(), -count))
+        : text.substring(0, text.offsetByCodePoints(0, count));
   }
 
   /// A tokenized input and its index in the request.
@@ -165,12 +186,7 @@ final class Transformer implements AutoCloseable {
   /// Batches inputs of similar length to minimize padding.
   private <T> List<T> run(
       List<String> texts, Function<String, Encoding> encoder, String output, Reader<T> reader) {
-    lock.readLock().lock();
     try {
-      if (isClosed) {
-        throw DbException.withMessageSuffix(
-            ErrorCode.SERVICE_UNAVAILABLE, "the server is shutting down");
-      }
       List<Text> encoded = new ArrayList<>();
       for (String text : texts) {
         encoded.add(new Text(encoded.size(), encoder.apply(text)));
@@ -181,7 +197,7 @@ final class Transformer implements AutoCloseable {
       while (from < encoded.size()) {
         int to = from + 1;
         while (to < encoded.size()
-            && (to + 1 - from) * encoded.get(to).length() <= ModelDirectory.MAX_BATCH_TOKENS) {
+            && (to + 1 - from) * encoded.get(to).length() <= ModelDirectory.MAX_TOKENS) {
           to++;
         }
         runBatch(encoded.subList(from, to), output, reader, results);
@@ -189,11 +205,7 @@ final class Transformer implements AutoCloseable {
       }
       return List.copyOf(results.values());
     } catch (OrtException e) {
-      throw DbException.withMessagePrefix(
-              ErrorCode.FUNCTION_FAILED, "model [" + name + "] failed: " + e.getMessage())
-          .causedBy(e);
-    } finally {
-      lock.readLock().unlock();
+      throw new IllegalStateException(e.getMessage(), e);
     }
   }
 
@@ -226,29 +238,26 @@ final class Transformer implements AutoCloseable {
       inputs.keySet().retainAll(session.getInputNames());
       try (OrtSession.Result result = session.run(inputs, Set.of(output))) {
         OnnxTensor tensor = (OnnxTensor) result.get(0);
+        long[] dimensions = tensor.getInfo().getShape();
+        checkShape(dimensions, texts.size(), length);
         FloatBuffer values = tensor.getFloatBuffer();
         for (int i = 0; i < texts.size(); i++) {
           Text text = texts.get(i);
-          results.put(
-              text.index(), reader.read(values, tensor.getInfo().getShape(), i, text.length()));
+          results.put(text.index(), reader.read(values, dimensions, i, text.length()));
         }
       }
     }
   }
 
-  @Override
-  public void close() {
-    lock.writeLock().lock();
-    try {
-      if (!isClosed) {
-        isClosed = true;
-        session.close();
-        tokenizer.close();
-      }
-    } catch (OrtException e) {
-      throw DbException.unexpected("model [" + name + "] can't be closed", e);
-    } finally {
-      lock.writeLock().unlock();
+  private void checkShape(long[] shape, int texts, int tokens) {
+    boolean isValid =
+        (shape.length == 2 || (shape.length == 3 && shape[1] >= tokens))
+            && shape[0] == texts
+            && shape[shape.length - 1] <= ModelDirectory.MAX_DIMENSION;
+    if (!isValid) {
+      throw DbException.invalid(
+          "model [%s] has an output of shape %s; expected [texts, tokens, dim] or [texts, dim] with dim up to %d"
+              .formatted(name, Arrays.toString(shape), ModelDirectory.MAX_DIMENSION));
     }
   }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import ai.djl.util.Utils;
 import ai.onnxruntime.OrtEnvironment;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.Deadline;
 import io.elanus.testkit.TinyModels;
 import java.io.IOException;
@@ -30,6 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests loading and running the [TinyModels], whose outputs can be computed by hand. The embedder
 /// maps the token `a` to (3, 0) and `b` to (0, 4).
 class LocalModelsTest {
+  private static final LocalModels.Limits LIMITS =
+      new LocalModels.Limits(/* threads= */ 2, /* minMemoryBytes= */ 0, Duration.ofMinutes(1));
+
   private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
   @TempDir private Path directory;
   private Path embedder;
@@ -40,7 +43,7 @@ class LocalModelsTest {
     Path root = Files.createDirectory(directory.resolve("models"));
     embedder = TinyModels.copy("embedder", root);
     TinyModels.copy("reranker", root);
-    models = new LocalModels(root.toString(), /* threads= */ 2, threads);
+    models = new LocalModels(root.toString(), LIMITS, MemoryBudget.unlimited(), threads);
   }
 
   @AfterEach
@@ -111,6 +114,42 @@ class LocalModelsTest {
     Files.writeString(embedder.resolve("sentence_bert_config.json"), "{\"max_seq_length\": 2}");
 
     assertThat(embed("embedder", List.of("b b a a a a a")).getFirst()).containsExactly(0, 1);
+  }
+
+  @Test
+  void longTextsHaveTheResultsOfTheirFirstTokens() {
+    String gap = " \n".repeat(1 << 20);
+    String many = "a ".repeat(2 << 20);
+
+    List<float[]> vectors =
+        embed("embedder", List.of("b ".repeat(512) + many, gap + "a" + gap + "b"));
+    List<Float> scores =
+        models
+            .scores(
+                "reranker",
+                "b ".repeat(255) + many,
+                List.of("b ".repeat(255) + many),
+                Deadline.NONE)
+            .join();
+
+    assertThat(vectors.get(0)).containsExactly(0, 1);
+    assertThat(vectors.get(1)).containsExactly(new float[] {0.6f, 0.8f}, within(1e-6f));
+    // Each half of the 512 tokens ends with one `a`, so the logit is 1.
+    assertThat(scores.getFirst()).isCloseTo(0.73106f, within(1e-5f));
+  }
+
+  @Test
+  void leftTruncationKeepsTheEnd() throws IOException {
+    Path tokenizer = embedder.resolve("tokenizer.json");
+    Files.writeString(
+        tokenizer,
+        """
+        {"truncation": {"direction": "Left", "max_length": 9, "strategy": "LongestFirst", "stride": 0},
+        """
+            + Files.readString(tokenizer).substring(1));
+
+    assertThat(embed("embedder", List.of("a ".repeat(1 << 20) + "b ".repeat(512))).getFirst())
+        .containsExactly(0, 1);
   }
 
   @Test
@@ -185,7 +224,7 @@ class LocalModelsTest {
 
   @Test
   void rejectsRequestsWithoutModelDirectory() {
-    try (LocalModels none = new LocalModels("", /* threads= */ 1, threads)) {
+    try (LocalModels none = new LocalModels("", LIMITS, MemoryBudget.unlimited(), threads)) {
       assertThatThrownBy(() -> none.embed("embedder", List.of("a"), Deadline.NONE))
           .hasMessageContaining("elanus.model.folder is not set");
     }
@@ -202,8 +241,9 @@ class LocalModelsTest {
       assertThat(bytes.contains("data.microsoft.com")).isFalse();
     }
     embed("embedder", List.of("a"));
-    assertThat(DjlTelemetry.disabledDuring(() -> Utils.getEnvOrSystemProperty("OPT_OUT_TRACKING")))
-        .isEqualTo("true");
+    ModelDirectory files = ModelDirectory.read(embedder, "embedder");
+    assertThat(WorkerCommand.of("embedder", files, 1 << 30, directory).command())
+        .contains("-DOPT_OUT_TRACKING=true");
     assertThat(System.getProperty("OPT_OUT_TRACKING")).isNull();
   }
 

@@ -18,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe: stateless.
 final class QueryEmbedder {
+  /// The header of an array and the references to it.
+  private static final int ARRAY_BYTES = 32;
+
   private QueryEmbedder() {}
 
   static CompletableFuture<SearchRequest> embed(
@@ -32,10 +35,17 @@ final class QueryEmbedder {
       return CompletableFuture.completedFuture(request);
     }
     List<String> texts = QueryVectors.decodeStrings(queries, FunctionType.TEXT_EMBEDDING);
+    // Each vector exists as floats and as bytes.
+    long vectorBytes = 2 * (Float.BYTES * (long) field.dim() + ARRAY_BYTES);
     CompletableFuture<List<byte[]>> embedded =
-        deps.models()
-            .embeddings()
-            .embed(function, field, texts, /* areQueries= */ true, context.deadline());
+        deps.withMemory(
+            context,
+            collection,
+            texts.size() * vectorBytes,
+            () ->
+                deps.models()
+                    .embeddings()
+                    .embed(function, field, texts, /* areQueries= */ true, context.deadline()));
     return context
         .span()
         .child("Proxy-EmbedQuery")

@@ -226,7 +226,8 @@ public final class FakeCluster {
             threads,
             new Rng(1),
             metrics,
-            InferenceRuntime.create(ProxyConfig.DEFAULT.models(), threads),
+            InferenceRuntime.create(
+                ProxyConfig.DEFAULT.models(), MemoryBudget.unlimited(), threads),
             MemoryBudget.unlimited()),
         config);
   }
