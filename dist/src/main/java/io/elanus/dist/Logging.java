@@ -7,6 +7,8 @@ import ch.qos.logback.classic.filter.ThresholdFilter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.Context;
+import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
@@ -14,11 +16,21 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.FilterReply;
 import ch.qos.logback.core.util.FileSize;
+import io.elanus.base.loop.SystemThreads;
+import io.elanus.frontend.log.LogQueue;
+import io.elanus.frontend.log.LogSink;
 import io.elanus.server.management.LogLevel;
 import io.elanus.server.node.StandbyWarmup;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
@@ -29,13 +41,72 @@ import org.slf4j.Marker;
 /// directory (four files of 16 MB). A cluster process logs everything to stderr. The level is INFO
 /// unless `ELANUS_LOG_LEVEL` is set.
 ///
-/// Confined to the main thread.
+/// A server queues its output to the file and to stderr, so that neither a stalled disk nor a
+/// blocked pipe stops the threads that log.
+///
+/// Confined to the main thread, except for [#flush].
 final class Logging {
   /// Libraries that are limited to WARN.
   private static final List<String> VERBOSE_LIBRARIES =
       List.of("io.netty", "io.grpc", "io.vertx", "io.etcd", "org.apache.kafka", "software.amazon");
 
+  private static final long FLUSH_TIMEOUT_SECONDS = 3;
+
+  private static final List<LogQueue> queues = new CopyOnWriteArrayList<>();
+
   private Logging() {}
+
+  /// Creates a queue with a thread of its own, which outlives the server and its thread pools.
+  private static LogQueue newQueue(Predicate<byte[]> destination) {
+    SystemThreads threads = new SystemThreads("elanus", (_, fault) -> fault.printStackTrace());
+    LogQueue queue =
+        new LogQueue(
+            threads.pool("log", /* threads= */ 1, /* queueBound= */ 1),
+            LogQueue.DEFAULT_CAPACITY_BYTES,
+            destination);
+    queues.add(queue);
+    return queue;
+  }
+
+  /// Replaces `System.err` with a stream that never blocks. This also covers libraries that bypass
+  /// SLF4J, such as gRPC, which logs through `java.util.logging` on its event loops.
+  static void makeStderrAsynchronous() {
+    PrintStream stderr = System.err;
+    LogQueue queue =
+        newQueue(bytes -> {
+          stderr.write(bytes, 0, bytes.length);
+          return true;
+        });
+    System.setErr(
+        new PrintStream(new QueueStream(queue), /* autoFlush= */ false, stderr.charset()));
+  }
+
+  /// Waits for up to three seconds until the queued lines are written. Call this before exiting.
+  static void flush() {
+    CompletableFuture.allOf(
+            queues.stream().map(LogQueue::flushed).toArray(CompletableFuture[]::new))
+        .completeOnTimeout(null, FLUSH_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .join();
+  }
+
+  /// Queues each write as one line, which is how appenders and `println` write.
+  private static final class QueueStream extends OutputStream {
+    private final LogQueue queue;
+
+    QueueStream(LogQueue queue) {
+      this.queue = queue;
+    }
+
+    @Override
+    public void write(int b) {
+      queue.add(new byte[] {(byte) b});
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      queue.add(Arrays.copyOfRange(bytes, offset, offset + length));
+    }
+  }
 
   /// Suppresses the INFO messages of the temporary server in a [StandbyWarmup].
   private static final class WarmupFilter extends TurboFilter {
@@ -90,7 +161,13 @@ final class Logging {
   /// Adds the log file. The caller must hold the data directory's lock.
   static void toFile(Path data) {
     LoggerContext context = context();
-    root(context).addAppender(file(context, data.resolve("logs")));
+    LogSink file = new LogSink("server log", own -> file(own, data.resolve("logs")));
+    OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
+    appender.setContext(context);
+    appender.setEncoder(encoder(context));
+    appender.setOutputStream(new QueueStream(newQueue(file::write)));
+    appender.start();
+    root(context).addAppender(appender);
   }
 
   /// Returns the control of the root logger's level.
@@ -121,11 +198,10 @@ final class Logging {
     return context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   }
 
-  private static RollingFileAppender<ILoggingEvent> file(LoggerContext context, Path directory) {
-    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
+  private static RollingFileAppender<byte[]> file(Context context, Path directory) {
+    RollingFileAppender<byte[]> file = new RollingFileAppender<>();
     file.setContext(context);
     file.setFile(directory.resolve("elanus.log").toString());
-    file.setEncoder(encoder(context));
     FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
     rolling.setContext(context);
     rolling.setParent(file);
@@ -133,13 +209,12 @@ final class Logging {
     rolling.setMinIndex(1);
     rolling.setMaxIndex(3);
     rolling.start();
-    SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
+    SizeBasedTriggeringPolicy<byte[]> size = new SizeBasedTriggeringPolicy<>();
     size.setContext(context);
     size.setMaxFileSize(FileSize.valueOf("16MB"));
     size.start();
     file.setRollingPolicy(rolling);
     file.setTriggeringPolicy(size);
-    file.start();
     return file;
   }
 

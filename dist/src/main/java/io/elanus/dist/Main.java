@@ -22,7 +22,12 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
-    System.exit(run(args));
+    if (args.length > 0 && ServerKind.of(args[0]).isPresent()) {
+      Logging.makeStderrAsynchronous();
+    }
+    int exitCode = run(args);
+    Logging.flush();
+    System.exit(exitCode);
   }
 
   /// Runs a command line and returns its exit code.

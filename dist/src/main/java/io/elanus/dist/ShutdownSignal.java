@@ -27,6 +27,7 @@ final class ShutdownSignal {
                   } catch (Exception e) {
                     log.atWarn().setCause(e).log("the server did not close cleanly");
                   }
+                  Logging.flush();
                   signal.closed.complete(null);
                 }));
     return signal;

@@ -123,10 +123,12 @@ class CommandLineTest {
     try (StandaloneNode running = StandaloneCommand.start(options)) {
       assertThat(running.port()).isPositive();
       Path log = data.resolve("logs").resolve("elanus.log");
+      Logging.flush();
       String before = Files.readString(log);
 
       assertOneLine(standalone("--port", "0"), "in use by another server", "--data");
 
+      Logging.flush();
       assertThat(before).contains("serving");
       assertThat(Files.readString(log)).startsWith(before).doesNotContain("stopped");
     }

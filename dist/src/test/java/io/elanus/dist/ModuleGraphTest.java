@@ -119,6 +119,7 @@ class ModuleGraphTest {
                   "adapter/etcd",
                   "adapter/kafka",
                   "adapter/s3",
+                  "frontend",
                   "server")));
 
   private static Set<String> roleDependencies(String... additional) {

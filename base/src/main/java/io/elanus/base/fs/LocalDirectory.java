@@ -1,5 +1,6 @@
 package io.elanus.base.fs;
 
+import io.elanus.base.time.SystemClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,20 +17,44 @@ import java.util.stream.Stream;
 ///
 /// Thread-safe.
 public final class LocalDirectory implements FileDirectory {
-  private final Path root;
+  /// A whole block, because some file systems keep a smaller file in its inode.
+  private static final int PROBE_BYTES = 4096;
 
-  private LocalDirectory(Path root) {
+  private final Path root;
+  private final StoreHealth health;
+
+  private LocalDirectory(Path root, StoreHealth health) {
     this.root = root;
+    this.health = health;
   }
 
   /// Opens `root`, creating it and its ancestors if necessary. The directory is durable on return.
   public static LocalDirectory openOrCreate(Path root) throws IOException {
+    return openOrCreate(root, new StoreHealth(root.toString(), SystemClock.INSTANCE));
+  }
+
+  /// Like [#openOrCreate(Path)], and reports the I/O in and below the directory to `health`.
+  public static LocalDirectory openOrCreate(Path root, StoreHealth health) throws IOException {
     if (Files.isDirectory(root)) {
       syncParent(root);
     } else {
       createDirectories(root);
     }
-    return new LocalDirectory(root);
+    return new LocalDirectory(root, health);
+  }
+
+  /// Checks that a file can be created, written and synced in `directory`, and leaves none behind.
+  /// Blocks while the disk is stalled.
+  public static void probe(Path directory) throws IOException {
+    try (FileChannel file =
+        FileChannel.open(
+            directory.resolve(".probe"),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.DELETE_ON_CLOSE)) {
+      file.write(ByteBuffer.allocate(PROBE_BYTES));
+      file.force(false);
+    }
   }
 
   /// Syncs the parent in case a killed process created `directory` without doing so. An unreadable
@@ -78,7 +103,7 @@ public final class LocalDirectory implements FileDirectory {
 
   @Override
   public FileDirectory subdirectory(String name) throws IOException {
-    return openOrCreate(root.resolve(name));
+    return openOrCreate(root.resolve(name), health);
   }
 
   @Override
@@ -111,13 +136,15 @@ public final class LocalDirectory implements FileDirectory {
             root.resolve(name),
             StandardOpenOption.CREATE_NEW,
             StandardOpenOption.READ,
-            StandardOpenOption.WRITE));
+            StandardOpenOption.WRITE),
+        health);
   }
 
   @Override
   public FileHandle open(String name) throws IOException {
     return new LocalFile(
-        FileChannel.open(root.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE));
+        FileChannel.open(root.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE),
+        health);
   }
 
   @Override
@@ -127,10 +154,10 @@ public final class LocalDirectory implements FileDirectory {
 
   @Override
   public void sync() throws IOException {
-    force(root);
+    health.observe(() -> force(root));
   }
 
-  private record LocalFile(FileChannel channel) implements FileHandle {
+  private record LocalFile(FileChannel channel, StoreHealth health) implements FileHandle {
     @Override
     public long size() throws IOException {
       return channel.size();
@@ -138,25 +165,29 @@ public final class LocalDirectory implements FileDirectory {
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-      return channel.read(target, position);
+      int[] count = new int[1];
+      health.observe(() -> count[0] = channel.read(target, position));
+      return count[0];
     }
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      long offset = position;
-      while (source.hasRemaining()) {
-        offset += channel.write(source, offset);
-      }
+      health.observe(() -> {
+        long offset = position;
+        while (source.hasRemaining()) {
+          offset += channel.write(source, offset);
+        }
+      });
     }
 
     @Override
     public void force() throws IOException {
-      channel.force(false);
+      health.observe(() -> channel.force(false));
     }
 
     @Override
     public void truncate(long size) throws IOException {
-      channel.truncate(size);
+      health.observe(() -> channel.truncate(size));
     }
 
     @Override

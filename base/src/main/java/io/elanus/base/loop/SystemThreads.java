@@ -17,22 +17,29 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// The production [Threads]. Event loops share a small pool of platform threads, blocking work runs
-/// on virtual threads, and CPU-bound work runs on fixed pools.
+/// on threads that are started on demand, and CPU-bound work runs on fixed pools.
 ///
 /// Thread-safe: `pools` and `closed` are guarded by `this`.
 public final class SystemThreads implements Threads {
   private static final long CLOSE_WAIT_S = 4;
 
+  /// Blocking tasks get platform threads, because a virtual thread keeps its carrier during file
+  /// I/O: two writes to a stalled disk could stop every virtual thread of the JVM. Only the tasks
+  /// beyond this number run on virtual threads.
+  private static final int MAX_BLOCKING_THREADS = 128;
+
   private final String node;
   private final FaultHandler faults;
   private final ThreadPoolExecutor carriers;
   private final ExecutorService virtual;
+  private final ExecutorService blocking;
   private final ScheduledThreadPoolExecutor timer;
   private final SystemPriorities priorities;
   private final Set<Thread> platformThreads = ConcurrentHashMap.newKeySet();
@@ -62,6 +69,15 @@ public final class SystemThreads implements Threads {
     this.virtual =
         Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name(node + "/blocking/", 0).factory());
+    this.blocking =
+        new ThreadPoolExecutor(
+            0,
+            MAX_BLOCKING_THREADS,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            threadFactory(node + "/blocking"),
+            (task, _) -> virtual.execute(task));
     this.timer = new ScheduledThreadPoolExecutor(1, threadFactory(node + "/timer"));
     this.timer.setRemoveOnCancelPolicy(true);
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -85,7 +101,7 @@ public final class SystemThreads implements Threads {
 
   @Override
   public Loop blockingLoop(String name, int mailboxBound) {
-    return new MailboxLoop(name, mailboxBound, priorities.relaying(virtual), faults);
+    return new MailboxLoop(name, mailboxBound, priorities.relaying(blocking), faults);
   }
 
   @Override
@@ -110,7 +126,7 @@ public final class SystemThreads implements Threads {
 
   @Override
   public Executor blocking(String name) {
-    Executor executor = priorities.relaying(virtual);
+    Executor executor = priorities.relaying(blocking);
     return task ->
         executor.execute(() -> {
           Thread.currentThread().setName(node + "/" + name);
@@ -177,10 +193,13 @@ public final class SystemThreads implements Threads {
     open.forEach(SystemWorkPool::close);
     carriers.shutdown();
     virtual.shutdown();
+    blocking.shutdown();
     priorities.close();
     try {
       carriers.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS);
-      if (!virtual.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS)) {
+      if (!blocking.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS)
+          || !virtual.awaitTermination(CLOSE_WAIT_S, TimeUnit.SECONDS)) {
+        blocking.shutdownNow();
         virtual.shutdownNow();
       }
       joinPlatformThreads();

@@ -29,7 +29,7 @@ public interface Threads extends AutoCloseable {
     return pool(name, threads, queueBound);
   }
 
-  /// Returns an executor for blocking calls that starts one virtual thread per task.
+  /// Returns an executor for blocking calls that runs each task at once on a thread of its own.
   Executor blocking(String name);
 
   /// Returns the scheduler of delayed tasks, which follows [#clock].

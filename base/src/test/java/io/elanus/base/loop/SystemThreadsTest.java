@@ -54,6 +54,30 @@ class SystemThreadsTest {
     assertThat(seen).isSorted().hasSize(5_000);
   }
 
+  /// A virtual thread that waits for a stalled disk would keep its carrier from all others.
+  @Test
+  void blockingTasksPreferPlatformThreadsButNeverWaitForOne() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    List<Boolean> isVirtual = new ArrayList<>();
+    for (int i = 0; i < 150; i++) {
+      CompletableFuture<Boolean> started = new CompletableFuture<>();
+      Executor executor = i % 2 == 0 ? threads.blocking("a") : threads.blockingLoop("b", 1);
+      executor.execute(() -> {
+        started.complete(Thread.currentThread().isVirtual());
+        try {
+          release.await();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        }
+      });
+      isVirtual.add(started.get());
+    }
+    release.countDown();
+
+    assertThat(isVirtual.subList(0, 128)).containsOnly(false);
+    assertThat(isVirtual.subList(128, 150)).containsOnly(true);
+  }
+
   @Test
   void rejectsTaskWhenMailboxIsFull() {
     Loop loop = threads.loop("b", 2);

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /// Logback's own policies do not fit the settings: they rotate at calendar boundaries of the system
 /// clock, not after an arbitrary age.
 ///
-/// Confined to the loop of [AccessLogWriter].
+/// Confined to the writer thread of [AccessLogWriter].
 final class AccessLogRollingPolicy extends RollingPolicyBase implements TriggeringPolicy<byte[]> {
   private static final Logger log = LoggerFactory.getLogger(AccessLogRollingPolicy.class);
   private static final DateTimeFormatter SUFFIX =

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.frontend.log.LogQueue;
 import io.elanus.testkit.TestThreads;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,19 +19,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests rotation and the accounting of dropped lines.
 class AccessLogWriterTest {
-  private static final int QUEUE_CAPACITY = 2;
-
   private final TestThreads threads = new TestThreads();
 
   private AccessLogWriter open(Path directory, Duration maxAge) throws IOException {
+    return open(directory, maxAge, LogQueue.DEFAULT_CAPACITY_BYTES);
+  }
+
+  private AccessLogWriter open(Path directory, Duration maxAge, int capacityBytes)
+      throws IOException {
     return new AccessLogWriter(
         new AccessLogConfig.Output(
             /* enabled= */ true, directory.toString(), "access.log", /* maxSizeMb= */ 1, maxAge),
-        threads.loop("log", QUEUE_CAPACITY),
+        threads.pool("log", 1, 2),
+        capacityBytes,
         threads.clock());
   }
 
-  /// Queues all `lines` before the writer runs, so those beyond [#QUEUE_CAPACITY] are dropped.
+  /// Queues all `lines` before the writer runs.
   private void write(AccessLogWriter writer, String... lines) {
     List.of(lines).forEach(writer);
     threads.pump();
@@ -56,10 +61,10 @@ class AccessLogWriterTest {
 
   @Test
   void countsLinesDroppedFromFullQueue(@TempDir Path directory) throws IOException {
-    try (AccessLogWriter writer = open(directory, Duration.ZERO)) {
+    try (AccessLogWriter writer = open(directory, Duration.ZERO, /* capacityBytes= */ 4)) {
       write(writer, "a", "b", "c", "d", "e");
     }
-    assertThat(directory.resolve("access.log")).hasContent("3 lines dropped\na\nb\n");
+    assertThat(directory.resolve("access.log")).hasContent("3 lines dropped\nd\ne\n");
   }
 
   @Test
@@ -105,7 +110,9 @@ class AccessLogWriterTest {
                     "proxy.accessLog.localPath", directory.resolve("new").toString(),
                     "proxy.accessLog.filename", "access.log",
                     "proxy.accessLog.maxSize", "1")));
-    AccessLogWriter file = new AccessLogWriter(config, threads.loop("log", 10), threads.clock());
+    AccessLogWriter file =
+        new AccessLogWriter(
+            config, threads.pool("log", 1, 2), LogQueue.DEFAULT_CAPACITY_BYTES, threads.clock());
 
     file.accept("x".repeat(1 << 20));
     file.accept("next");

@@ -11,6 +11,10 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// A standalone server embedded in this JVM, listening on a free loopback port.
 ///
@@ -28,10 +32,21 @@ import java.util.TreeMap;
 ///
 /// Thread-safe.
 public final class Elanus implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Elanus.class);
+
   private final StandaloneNode node;
+  private final CompletableFuture<IOException> failure;
 
   private Elanus(StandaloneNode node) {
     this.node = node;
+    // Asynchronously, because closing waits for the thread that reports the failure.
+    this.failure = node.failure().thenApplyAsync(this::stopAfter);
+  }
+
+  private IOException stopAfter(Throwable cause) {
+    log.atError().setCause(cause).log("stopping the server after a storage failure");
+    close();
+    return new IOException(cause.getMessage(), cause);
   }
 
   /// Starts a persistent server and blocks until it has recovered its data and accepts requests.
@@ -93,9 +108,16 @@ public final class Elanus implements AutoCloseable {
     return node.uri();
   }
 
+  /// Returns a stage that completes with the cause if the server stops itself because its storage
+  /// has failed permanently. Its ports and directory lock have been released by then, so a new
+  /// server can be started. The stage never completes if the server is closed without a failure.
+  public CompletionStage<IOException> failure() {
+    return failure.minimalCompletionStage();
+  }
+
   /// Stops the server and releases its threads, ports and directory lock. Idempotent.
   @Override
-  public void close() {
+  public synchronized void close() {
     node.close();
   }
 }

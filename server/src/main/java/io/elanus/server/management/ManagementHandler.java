@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | Path | Content |
 /// | --- | --- |
-/// | `/livez` | whether the process responds |
+/// | `/livez` | whether the process can continue without a restart |
 /// | `/readyz` | whether it should receive requests |
-/// | `/healthz` | whether it is ready and the roles that it depends on are running |
+/// | `/healthz` | whether it is ready, and the stores and roles that it depends on work |
 /// | `/metrics` | Prometheus metrics |
 /// | `/log/level` | the log level, which PUT changes |
 /// | `/api/v1/_cluster/slow_query` | the recent slow reads of this proxy |
@@ -57,7 +57,10 @@ public final class ManagementHandler implements HttpHandler {
     /// Returns the reasons for which the process should not receive requests, without blocking.
     List<String> readinessProblems();
 
-    /// Returns [#readinessProblems] and the outages of other roles, without blocking.
+    /// Returns the failures that a restart would fix, without blocking.
+    List<String> livenessProblems();
+
+    /// Returns [#readinessProblems] and the outages of stores and other roles, without blocking.
     List<String> healthProblems();
 
     /// Collects the full node state. May block, so it is called off the event loop.
@@ -141,7 +144,7 @@ public final class ManagementHandler implements HttpHandler {
       case "/healthz" -> completed(() -> health(call));
       case "/readyz", "/management/check/ready" -> completed(this::readiness);
       case "/api/v1/health" -> completed(this::apiHealth);
-      case "/livez" -> completed(() -> HttpReply.text(200, "OK"));
+      case "/livez" -> completed(this::liveness);
       case "/metrics", "/metrics_default" -> metricsPage.get();
       case "/api/v1/_cluster/slow_query" ->
           completed(() -> HttpReply.json(200, WireJson.write(sources.slowQueries())));
@@ -166,6 +169,13 @@ public final class ManagementHandler implements HttpHandler {
 
   private static CompletableFuture<HttpReply> completed(Supplier<HttpReply> response) {
     return CompletableFuture.completedFuture(response.get());
+  }
+
+  private HttpReply liveness() {
+    List<String> problems = sources.livenessProblems();
+    return problems.isEmpty()
+        ? HttpReply.text(200, "OK")
+        : HttpReply.text(500, "restart required: " + String.join("; ", problems));
   }
 
   private HttpReply readiness() {
@@ -215,16 +225,16 @@ public final class ManagementHandler implements HttpHandler {
     List<ComponentHealth> components = sources.health();
     boolean healthy = components.stream().allMatch(ComponentHealth::isHealthy);
     int status = healthy ? 200 : 500;
+    String state =
+        healthy ? "OK" : "component unhealthy: " + String.join("; ", sources.healthProblems());
     String type = call.header("content-type");
     if (type != null && type.startsWith("application/json")) {
       Map<String, Object> body = new TreeMap<>();
-      body.put("state", healthy ? "OK" : "component unhealthy");
+      body.put("state", state);
       body.put("detail", components);
       return HttpReply.json(status, WireJson.write(body));
     }
-    return HttpReply.text(
-        status,
-        healthy ? "OK" : "component unhealthy: " + String.join("; ", sources.healthProblems()));
+    return HttpReply.text(status, state);
   }
 
   private HttpReply scrape() {

@@ -103,6 +103,7 @@ public final class ClusterNode implements AutoCloseable {
     InternalAuth auth = internalAuth();
     checkAddresses(cluster);
     SystemThreads threads = runtime.threads();
+    StorageMonitor monitor = runtime.storageMonitor();
     StorageBackends storage = runtime.register(opener.open(threads));
     storage.spillDirectory().ifPresent(runtime.memory()::spillTo);
     storage.spillDirectory().ifPresent(path -> ProcessMeters.registerDisk(runtime.metrics(), path));
@@ -141,11 +142,7 @@ public final class ClusterNode implements AutoCloseable {
     connector.setLocalServices(process::id, services);
     internalAddress = cluster.advertisedHost() + ":" + openInternalPort(cluster, auth, services);
     runtime.register(this::leave);
-    if (roles.contains(Role.STREAMING_NODE)) {
-      WalBackend wal = storage.wal();
-      await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
-      runtime.monitorWal(wal);
-    }
+    monitorStorage(storage, monitor);
     checkStores(storage);
     await(process.start(internalAddress), "the cluster");
     if (roles.contains(Role.COORDINATOR)) {
@@ -183,6 +180,19 @@ public final class ClusterNode implements AutoCloseable {
             runtime.threads().blocking("store/check"),
             /* standalone= */ false);
     await(check.verify(usesWal ? Set.of(Witness.values()) : Set.of(Witness.OBJECTS)), "the stores");
+  }
+
+  /// Starts to probe the stores that the roles use. The session covers the metadata store.
+  private void monitorStorage(StorageBackends storage, StorageMonitor monitor)
+      throws StartupException {
+    if (roles.contains(Role.STREAMING_NODE)) {
+      WalBackend wal = storage.wal();
+      await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
+      runtime.monitorWal(wal);
+    }
+    if (!roles.equals(List.of(Role.PROXY))) {
+      monitor.add(storage.objects());
+    }
   }
 
   /// Waits briefly for the revocation, which closing the store's client would cancel.

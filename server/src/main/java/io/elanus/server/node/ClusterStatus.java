@@ -50,6 +50,11 @@ record ClusterStatus(ClusterProcess process, ServerRuntime runtime) implements N
   }
 
   @Override
+  public List<String> storageProblems() {
+    return runtime.storageMonitor().problems();
+  }
+
+  @Override
   public List<String> outages() {
     List<String> outages = new ArrayList<>();
     if (isProxy() && !process.leader().hadLeaderWithin(LEADER_GRACE)) {

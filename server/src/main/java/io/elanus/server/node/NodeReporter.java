@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Describes this process for CheckHealth, GetMetrics and the console.
 ///
@@ -59,7 +60,8 @@ record NodeReporter(
                 roles.stream().map(Role::label).toList(),
                 address.get(),
                 active != null,
-                status.problems(),
+                Stream.concat(status.problems().stream(), status.storageProblems().stream())
+                    .toList(),
                 found,
                 resources()),
         blocking);

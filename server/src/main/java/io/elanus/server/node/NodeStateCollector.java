@@ -37,7 +37,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Collects the state that the management port reports. Only the active coordinator includes
@@ -101,12 +100,17 @@ final class NodeStateCollector implements ManagementHandler.Sources {
 
   @Override
   public List<String> readinessProblems() {
-    return status.isStopping() ? List.of("the process is stopping") : status.problems();
+    return status.readinessProblems();
+  }
+
+  @Override
+  public List<String> livenessProblems() {
+    return node.runtime().faultsNeedingRestart();
   }
 
   @Override
   public List<String> healthProblems() {
-    return Stream.concat(readinessProblems().stream(), status.outages().stream()).toList();
+    return status.healthProblems();
   }
 
   @Override

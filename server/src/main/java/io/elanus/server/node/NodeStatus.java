@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.Coordinator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The changing state of a server, from which its health checks and reports are derived.
@@ -23,8 +24,23 @@ interface NodeStatus {
   /// Returns the reasons for which the process can serve nothing; empty if it can serve.
   List<String> problems();
 
+  /// Describes the stores that are stalled or failing. Reads of loaded data do not need them.
+  List<String> storageProblems();
+
   /// Returns the outages of other roles that keep this process from serving some requests.
   default List<String> outages() {
     return List.of();
+  }
+
+  /// Returns the reasons for which the process should not receive requests.
+  default List<String> readinessProblems() {
+    return isStopping() ? List.of("the process is stopping") : problems();
+  }
+
+  /// Returns the reasons for which the process cannot serve every request.
+  default List<String> healthProblems() {
+    return Stream.of(readinessProblems(), storageProblems(), outages())
+        .flatMap(List::stream)
+        .toList();
   }
 }

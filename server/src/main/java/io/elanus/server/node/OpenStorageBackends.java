@@ -2,6 +2,8 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.fs.StoreHealth;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.log.WalBackend;
@@ -11,6 +13,7 @@ import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
+import io.elanus.engine.storage.meta.embedded.RocksOptions;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectKeys;
@@ -18,6 +21,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.StoreCheck;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,22 +35,32 @@ import java.util.function.Predicate;
 public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore objects)
     implements StorageBackends {
 
-  /// Opens the embedded backends in a data directory.
-  static OpenStorageBackends embedded(DataDirectory directory, Threads threads, ServerConfig config)
+  /// Opens the embedded backends in a data directory, and has `monitor` watch them.
+  static OpenStorageBackends embedded(
+      DataDirectory directory, Threads threads, ServerConfig config, StorageMonitor monitor)
       throws StartupException {
+    Health health = new Health(monitor.add("the metadata store"), monitor.add("the WAL"));
     List<Path> stores = List.of(directory.meta(), directory.wal(), directory.objects());
     long existing = stores.stream().filter(Files::exists).count();
     if (existing > 0 && existing < stores.size() && !config.forceStart()) {
-      checkIncomplete(directory, threads, config);
+      checkIncomplete(directory, threads, config, health);
     }
-    return open(directory, threads, config, _ -> true);
+    OpenStorageBackends opened = open(directory, threads, config, health, _ -> true);
+    // Each directory may be a mount of its own.
+    monitor.probe(health.meta(), () -> LocalDirectory.probe(directory.meta()));
+    monitor.probe(health.wal(), () -> LocalDirectory.probe(directory.wal()));
+    monitor.add(opened.objects());
+    return opened;
   }
+
+  private record Health(StoreHealth meta, StoreHealth wal) {}
 
   /// Checks the stores without creating the missing ones, which would be in the way of an operator
   /// who moves the originals back.
-  private static void checkIncomplete(DataDirectory directory, Threads threads, ServerConfig config)
+  private static void checkIncomplete(
+      DataDirectory directory, Threads threads, ServerConfig config, Health health)
       throws StartupException {
-    try (OpenStorageBackends stores = open(directory, threads, config, Files::exists)) {
+    try (OpenStorageBackends stores = open(directory, threads, config, health, Files::exists)) {
       // The embedded WAL has one identity for all channel prefixes.
       new StoreCheck(
               stores.meta,
@@ -64,7 +78,11 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
 
   /// Opens the stores whose directories are `selected`, with empty stand-ins for the others.
   private static OpenStorageBackends open(
-      DataDirectory directory, Threads threads, ServerConfig config, Predicate<Path> selected)
+      DataDirectory directory,
+      Threads threads,
+      ServerConfig config,
+      Health health,
+      Predicate<Path> selected)
       throws StartupException {
     EmbeddedWalOptions walOptions =
         EmbeddedWalOptions.DEFAULT.withSegmentBytes((long) config.walSegmentMb() << 20);
@@ -72,7 +90,7 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
     try {
       meta =
           selected.test(directory.meta())
-              ? openMeta(directory, threads, config)
+              ? openMeta(directory, threads, config, health.meta())
               : new MemoryMetaStore(threads.clock(), threads.timers());
     } catch (DbException e) {
       String lastResort =
@@ -88,20 +106,25 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
       return new OpenStorageBackends(
           meta,
           selected.test(directory.wal())
-              ? new EmbeddedWal(directory.wal(), threads, walOptions)
+              ? new EmbeddedWal(
+                  LocalDirectory.openOrCreate(directory.wal(), health.wal()), threads, walOptions)
               : new MemoryWal(),
           selected.test(directory.objects())
               ? new LocalObjectStore(directory.objects())
               : new MemoryObjectStore());
+    } catch (IOException e) {
+      meta.close();
+      throw new StartupException("cannot create log directory " + directory.wal() + ": " + e, e);
     } catch (DbException e) {
       meta.close();
       throw new StartupException("storage can't be opened: " + e.getMessage(), e);
     }
   }
 
-  private static MetaStore openMeta(DataDirectory directory, Threads threads, ServerConfig config) {
+  private static MetaStore openMeta(
+      DataDirectory directory, Threads threads, ServerConfig config, StoreHealth health) {
     try {
-      return RocksMetaStore.open(directory.meta(), threads);
+      return RocksMetaStore.open(directory.meta(), threads, RocksOptions.DEFAULT, health);
     } catch (DbException e) {
       if (e.code() != ErrorCode.DATA_INTEGRITY || !config.forceStart()) {
         throw e;
@@ -111,7 +134,7 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
         objects.put(ObjectKeys.IDENTITY, new byte[0]);
       }
       RocksMetaStore.acceptLoss(directory.meta());
-      return RocksMetaStore.open(directory.meta(), threads);
+      return RocksMetaStore.open(directory.meta(), threads, RocksOptions.DEFAULT, health);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
@@ -16,6 +17,7 @@ import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
 import io.elanus.frontend.grpc.service.MilvusServiceHandler;
 import io.elanus.frontend.grpc.service.ReplicationHandler;
+import io.elanus.frontend.log.LogQueue;
 import io.elanus.frontend.rest.RestHandler;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -41,7 +43,6 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.protobuf.services.HealthStatusManager;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -67,11 +68,8 @@ final class ServerRuntime implements AutoCloseable {
   /// The Milvus version reported to clients.
   private static final String CONTRACT_VERSION = "v2.6.17";
 
-  /// The interval between WAL health probes, and the timeout of each.
-  private static final Duration WAL_PROBE_INTERVAL = Duration.ofSeconds(5);
-
-  /// Capacity of the access log's queue, in lines.
-  private static final int ACCESS_LOG_QUEUE_CAPACITY = 10_000;
+  private static final Duration WAL_PROBE_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration WAL_PROBE_TIMEOUT = Duration.ofSeconds(5);
 
   /// The interval between checks for renewed certificates.
   private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(10);
@@ -96,7 +94,8 @@ final class ServerRuntime implements AutoCloseable {
   private @Nullable EventLoops loops;
   private @Nullable RestHandler rest;
   private @Nullable TlsIdentity tls;
-  private @Nullable HealthStatusManager grpcHealth;
+  private @Nullable StorageMonitor storageMonitor;
+  private @Nullable GrpcHealth grpcHealth;
   private @Nullable PortServer clientPort;
   private int port = -1;
   private int managementPort = -1;
@@ -166,6 +165,16 @@ final class ServerRuntime implements AutoCloseable {
     return running;
   }
 
+  /// Returns the monitor of the stores, creating it on first use.
+  StorageMonitor storageMonitor() {
+    StorageMonitor monitor = storageMonitor;
+    if (monitor == null) {
+      monitor = register(new StorageMonitor(threads()));
+      storageMonitor = monitor;
+    }
+    return monitor;
+  }
+
   /// Returns the network event loops, starting them on first use.
   EventLoops loops() {
     EventLoops running = loops;
@@ -220,7 +229,8 @@ final class ServerRuntime implements AutoCloseable {
           register(
               new AccessLogWriter(
                   config.output(),
-                  threads().blockingLoop("proxy/access-log", ACCESS_LOG_QUEUE_CAPACITY),
+                  threads().pool("proxy/access-log", /* threads= */ 1, /* queueBound= */ 2),
+                  LogQueue.DEFAULT_CAPACITY_BYTES,
                   threads().clock())));
     } catch (IOException e) {
       throw new StartupException("the access log can't be written: " + e, e);
@@ -241,7 +251,7 @@ final class ServerRuntime implements AutoCloseable {
     EventLoops network = loops();
     Executor largeRequestExecutor =
         threads().pool("proxy/large", /* threads= */ 2, /* queueBound= */ 1024);
-    grpcHealth = new HealthStatusManager();
+    grpcHealth = register(new GrpcHealth(status, threads()));
     ProxyInfo info =
         new ProxyInfo(
             CONTRACT_VERSION,
@@ -256,7 +266,7 @@ final class ServerRuntime implements AutoCloseable {
         List.of(
             intercept(new MilvusServiceHandler(proxy, info, threads().clock()), proxy, accessLog),
             intercept(new ReplicationHandler(proxy), proxy, accessLog),
-            grpcHealth.getHealthService().bindService());
+            grpcHealth.service());
     RestHandler restHandler =
         new RestHandler(
             proxy,
@@ -382,7 +392,7 @@ final class ServerRuntime implements AutoCloseable {
   /// Probes the WAL periodically and reports the result through [#faults].
   void monitorWal(WalBackend wal) {
     SystemThreads running = threads();
-    wal.checkReachable(WAL_PROBE_INTERVAL)
+    wal.checkReachable(WAL_PROBE_TIMEOUT)
         .whenComplete((_, failure) -> {
           walFailure = failure == null ? null : WireStatus.classify(failure);
           running
@@ -397,6 +407,15 @@ final class ServerRuntime implements AutoCloseable {
     Throwable failure = fault.get();
     failure = failure == null ? walFailure : failure;
     return failure == null ? List.of() : List.of(String.valueOf(failure.getMessage()));
+  }
+
+  /// Describes the failure of a component, unless its cause is corrupt data. A restart would find
+  /// the same data, and would lose the rows that are still readable in memory.
+  List<String> faultsNeedingRestart() {
+    Throwable failure = fault.get();
+    return failure == null || WireStatus.classify(failure).code() == ErrorCode.DATA_INTEGRITY
+        ? List.of()
+        : List.of(String.valueOf(failure.getMessage()));
   }
 
   /// Returns the address that the client port listens on.

@@ -105,6 +105,7 @@ public final class StandaloneNode implements AutoCloseable {
 
   private void start(@Nullable DataDirectory directory) throws StartupException {
     Threads threads = runtime.threads();
+    StorageMonitor monitor = runtime.storageMonitor();
     if (directory != null) {
       runtime.memory().spillTo(directory.spill());
       ProcessMeters.registerDisk(runtime.metrics(), directory.root());
@@ -113,7 +114,8 @@ public final class StandaloneNode implements AutoCloseable {
         runtime.register(
             directory == null
                 ? OpenStorageBackends.inMemory(threads)
-                : OpenStorageBackends.embedded(directory, threads, settings.frontend().server()));
+                : OpenStorageBackends.embedded(
+                    directory, threads, settings.frontend().server(), monitor));
     StandaloneRoles roles =
         runtime.register(
             new StandaloneRoles(
@@ -163,6 +165,11 @@ public final class StandaloneNode implements AutoCloseable {
     @Override
     public List<String> problems() {
       return runtime.faults();
+    }
+
+    @Override
+    public List<String> storageProblems() {
+      return runtime.storageMonitor().problems();
     }
   }
 
@@ -230,6 +237,13 @@ public final class StandaloneNode implements AutoCloseable {
   /// Returns the duration of startup in milliseconds.
   public long startupMs() {
     return startupMs;
+  }
+
+  /// Returns a future that completes with the cause when a store has failed permanently. The server
+  /// can then accept no more writes, and its owner must end it. Dependent actions run on a thread
+  /// of the server.
+  public CompletableFuture<Throwable> failure() {
+    return runtime.storageMonitor().failure();
   }
 
   /// Closes the ports, stops the roles and unlocks the data directory. Idempotent.

@@ -65,7 +65,9 @@ class DdlRaceIT {
     TestServer(Path path) throws Exception {
       NodeSettings settings = NodeSettings.bind(Settings.EMPTY);
       directory = DataDirectory.open(path);
-      storage = OpenStorageBackends.embedded(directory, threads, settings.frontend().server());
+      storage =
+          OpenStorageBackends.embedded(
+              directory, threads, settings.frontend().server(), new StorageMonitor(threads));
       StandaloneRoles.Host host =
           new StandaloneRoles.Host(
               threads,

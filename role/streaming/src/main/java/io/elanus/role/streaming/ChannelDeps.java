@@ -34,8 +34,7 @@ record ChannelDeps(
             new SequencerMetrics(process.metrics())),
         new FlusherDeps.Services(
             process.threads(),
-            // Platform threads: sorting and text analysis on virtual threads would starve the log
-            // writers of carriers.
+            // A fixed pool, because sorting and text analysis are CPU-bound.
             process
                 .threads()
                 .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),

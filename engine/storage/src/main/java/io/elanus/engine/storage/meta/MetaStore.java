@@ -23,7 +23,7 @@ import java.util.concurrent.Executor;
 /// method:
 ///
 /// - IO_FAILED: the disk or the connection failed. After a failed write, the embedded store rejects
-///   all writes until it is reopened, because its on-disk state is unknown.
+///   all writes until it has reopened its files, because their state is unknown.
 /// - SERVICE_UNAVAILABLE: the store is closed.
 /// - PARAMETER_INVALID: a key is malformed.
 ///

@@ -489,6 +489,15 @@ public final class LocalObjectStore implements ObjectStore {
   }
 
   @Override
+  public void probe() {
+    try {
+      LocalDirectory.probe(root.resolve(ObjectKeys.TEMP_DIRECTORY));
+    } catch (IOException e) {
+      throw ioFailed("writing in " + root, e);
+    }
+  }
+
+  @Override
   public void close() {
     temp.close();
   }

@@ -115,6 +115,14 @@ public interface ObjectStore extends AutoCloseable {
     return size(key).isPresent();
   }
 
+  /// Checks that the store responds, without changing any object. A store on a local disk also
+  /// checks that it is writable.
+  ///
+  /// @throws io.elanus.base.error.DbException IO_FAILED if it is not usable
+  default void probe() {
+    size("probe");
+  }
+
   /// Returns a view of the whole bucket if this store is a directory in one, and otherwise this
   /// store. The view shares this store's connections and must not be closed.
   default ObjectStore bucket() {

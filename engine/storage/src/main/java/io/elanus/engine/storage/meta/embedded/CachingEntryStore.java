@@ -64,6 +64,12 @@ final class CachingEntryStore implements EntryStore {
     });
   }
 
+  /// The cache stays valid, because the failed write is repeated before any further read.
+  @Override
+  public void reopen() {
+    delegate.reopen();
+  }
+
   private void invalidate(String key) {
     KeyValue before = entries.remove(key);
     sizeBytes -= before == null ? 0 : sizeOf(before);

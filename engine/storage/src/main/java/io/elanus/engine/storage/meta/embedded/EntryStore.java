@@ -16,4 +16,8 @@ interface EntryStore {
 
   /// Atomically persists `changes` and the new store revision.
   void write(SortedMap<String, CommitGroup.Change> changes, long revision);
+
+  /// Makes the store writable again after a failed [#write], which may or may not have been
+  /// applied. May be repeated if it fails.
+  default void reopen() {}
 }

@@ -3,6 +3,8 @@ package io.elanus.engine.storage.meta.embedded;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
+import io.elanus.base.fs.LocalDirectory;
+import io.elanus.base.fs.StoreHealth;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStoreKeys;
@@ -40,23 +42,30 @@ import org.slf4j.LoggerFactory;
 /// commit.
 ///
 /// Thread-safe: `closeLock` excludes calls while the database closes, which would crash the JVM.
+/// The monitor serializes [#reopen] and [#close], so that reads never wait for a reopening.
 final class RocksEntryStore implements EntryStore, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RocksEntryStore.class);
   private static final int MAX_UNFLUSHED_LOGS = 16;
+  private static final long REOPEN_BYTES = 16 << 20;
 
   private final Path directory;
   private final List<RocksObject> owned = new ArrayList<>();
   private final WriteOptions syncWrite;
   private final RevisionMark mark;
-  private final RocksDB db;
+  private final Options dbOptions;
+  private final StoreHealth health;
   private final ReadWriteLock closeLock = new ReentrantReadWriteLock();
+  private RocksDB db;
+  private boolean isReopening;
   private boolean closed;
 
   /// The [EntryDigest] of the current entries. Confined to the commit thread.
   private long digest;
 
-  private RocksEntryStore(Path directory, RocksOptions sizes, boolean acceptsLoss)
+  private RocksEntryStore(
+      Path directory, RocksOptions sizes, StoreHealth health, boolean acceptsLoss)
       throws IOException, RocksDBException {
+    this.health = health;
     this.directory = directory;
     Path database = directory.resolve("rocks");
     RocksDB opened = null;
@@ -65,11 +74,11 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       Files.createDirectories(database);
       openedMark = new RevisionMark(directory);
       syncWrite = own(new WriteOptions().setSync(true));
-      Options options = options(sizes, countLogs(database));
+      dbOptions = options(sizes, countLogs(database));
       if (!acceptsLoss && Files.exists(database.resolve("CURRENT"))) {
-        digest = verify(options, database, openedMark.revision());
+        digest = verify(dbOptions, database, openedMark.revision());
       }
-      opened = RocksDB.open(options, database.toString());
+      opened = RocksDB.open(dbOptions, database.toString());
       if (opened.get(EntryCodec.FORMAT_KEY) == null) {
         opened.put(syncWrite, EntryCodec.FORMAT_KEY, EntryCodec.number(EntryCodec.FORMAT));
       }
@@ -91,17 +100,69 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     }
   }
 
-  static RocksEntryStore open(Path directory, RocksOptions sizes) {
-    return open(directory, sizes, /* acceptsLoss= */ false);
+  static RocksEntryStore open(Path directory, RocksOptions sizes, StoreHealth health) {
+    return open(directory, sizes, health, /* acceptsLoss= */ false);
   }
 
-  static RocksEntryStore open(Path directory, RocksOptions sizes, boolean acceptsLoss) {
+  static RocksEntryStore open(
+      Path directory, RocksOptions sizes, StoreHealth health, boolean acceptsLoss) {
     RocksLibrary.load(directory.resolve("native"));
     try {
-      return new RocksEntryStore(directory, sizes, acceptsLoss);
+      return new RocksEntryStore(directory, sizes, health, acceptsLoss);
     } catch (IOException | RocksDBException e) {
       throw cannotOpen(directory, e);
     }
+  }
+
+  @Override
+  public synchronized void reopen() {
+    health.observe(() -> {
+      try {
+        // The old instance keeps serving reads for as long as the disk is unusable.
+        LocalDirectory.probe(directory);
+        replaceDb();
+      } catch (IOException | RocksDBException e) {
+        throw cannotOpen(directory, e);
+      }
+    });
+  }
+
+  private void replaceDb() throws RocksDBException {
+    if (closed) {
+      throw closedError();
+    }
+    setDb(db, /* isReopening= */ true);
+    db.close();
+    // After a failed sync, the end of the log may exist only in the page cache. A flush rewrites
+    // it.
+    dbOptions.setAvoidFlushDuringRecovery(false).setCreateIfMissing(false);
+    Path database = directory.resolve("rocks");
+    digest = verify(dbOptions, database, mark.revision());
+    setDb(RocksDB.open(dbOptions, database.toString()), /* isReopening= */ false);
+    log.atWarn().addKeyValue("directory", directory).log("reopened the metadata store");
+  }
+
+  private void setDb(RocksDB db, boolean isReopening) {
+    closeLock.writeLock().lock();
+    try {
+      this.db = db;
+      this.isReopening = isReopening;
+    } finally {
+      closeLock.writeLock().unlock();
+    }
+  }
+
+  /// Returns whether the file system lacks the space that a reopening may need.
+  boolean isLowOnSpace() {
+    try {
+      return Files.getFileStore(directory).getUsableSpace() < REOPEN_BYTES;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static DbException closedError() {
+    return DbException.withMessageSuffix(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
   }
 
   /// Classifies a failure to open by RocksDB's message. The match omits the first letter of
@@ -239,8 +300,12 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     closeLock.readLock().lock();
     try {
       if (closed) {
+        throw closedError();
+      }
+      if (isReopening) {
         throw DbException.withMessageSuffix(
-            ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
+                ErrorCode.IO_FAILED, "metadata store is reopening after a failed write")
+            .asRetriable();
       }
       return call.run();
     } catch (RocksDBException e) {
@@ -336,7 +401,12 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
           }
         }
         EntryDigest.put(batch, revision, newDigest);
-        db.write(syncWrite, batch);
+        try {
+          health.observe(() -> db.write(syncWrite, batch));
+        } catch (RocksDBException e) {
+          log.atWarn().setCause(e).log("failed to write metadata");
+          throw e;
+        }
         digest = newDigest;
         writeMark(revision);
         return true;
@@ -397,7 +467,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     closeLock.writeLock().lock();
     try {
       if (closed) {

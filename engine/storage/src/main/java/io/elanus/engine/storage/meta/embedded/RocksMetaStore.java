@@ -3,8 +3,11 @@ package io.elanus.engine.storage.meta.embedded;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.StoreHealth;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.SystemClock;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.LeaseId;
@@ -23,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /// An embedded [MetaStore] on RocksDB. A commit thread evaluates queued transactions in order and
 /// writes them as one batch, so concurrent callers share an fsync. Reads run on the calling thread.
@@ -32,11 +36,20 @@ import java.util.concurrent.RejectedExecutionException;
 /// RocksDB locks it against other processes. Values are read in full and should not exceed a few
 /// megabytes.
 ///
+/// After a failed write, the store reopens the database and repeats the write: at once, and then
+/// every second. It waits indefinitely for a full disk. If any other error lasts for 20 seconds, or
+/// the files are corrupt, it reports a [permanent failure][StoreHealth#failPermanently].
+///
 /// Thread-safe: `queueLock` guards the queue; writes are confined to the commit thread.
 public final class RocksMetaStore implements MetaStore {
   /// The maximum number of operations per group commit.
   private static final int MAX_GROUP = 1024;
 
+  private static final Duration RECOVERY_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(20);
+
+  private final Threads threads;
+  private final StoreHealth health;
   private final RocksEntryStore entries;
   private final LeaseTable leases;
   private final WatchRegistry watches;
@@ -54,7 +67,13 @@ public final class RocksMetaStore implements MetaStore {
   @GuardedBy("queueLock")
   private boolean closed;
 
-  private RocksMetaStore(RocksEntryStore entries, Threads threads, RocksOptions options) {
+  /// When to give up on the current failure, or null without one. Confined to the commit thread.
+  private @Nullable Deadline recoveryDeadline;
+
+  private RocksMetaStore(
+      RocksEntryStore entries, Threads threads, RocksOptions options, StoreHealth health) {
+    this.threads = threads;
+    this.health = health;
     this.entries = entries;
     this.maxPending = options.maxPendingTxns();
     this.leases = new LeaseTable(threads.clock(), threads.timers(), this::revokeLease);
@@ -63,19 +82,20 @@ public final class RocksMetaStore implements MetaStore {
     this.txnCommitter =
         new TxnCommitter(
             new CachingEntryStore(entries, CachingEntryStore.MAX_BYTES), leases, watches, revision);
-    // Use a platform thread: native calls would pin a virtual thread's carrier.
     this.commitThread = threads.pool("meta/committer", /* threads= */ 1, /* queueBound= */ 16);
   }
 
   /// Opens the store in `directory`, creating it if necessary.
   ///
+  /// @param health receives the outcome of each write
   /// @throws DbException DATA_INTEGRITY if its files are corrupt, OPERATION_UNSUPPORTED if a newer
   ///   version wrote them, IO_FAILED on any other failure
-  public static RocksMetaStore open(Path directory, Threads threads, RocksOptions options) {
-    RocksEntryStore entries = RocksEntryStore.open(directory, options);
+  public static RocksMetaStore open(
+      Path directory, Threads threads, RocksOptions options, StoreHealth health) {
+    RocksEntryStore entries = RocksEntryStore.open(directory, options, health);
     try {
       entries.dropLeasedKeys();
-      return new RocksMetaStore(entries, threads, options);
+      return new RocksMetaStore(entries, threads, options, health);
     } catch (RuntimeException e) {
       entries.close();
       throw e;
@@ -84,14 +104,20 @@ public final class RocksMetaStore implements MetaStore {
 
   /// Makes a store that has lost writes open again, with the entries that remain.
   ///
-  /// @throws DbException as [#open(Path, Threads, RocksOptions)] if its files are unreadable
+  /// @throws DbException as [#open(Path, Threads)] if its files are unreadable
   public static void acceptLoss(Path directory) {
-    RocksEntryStore.open(directory, RocksOptions.DEFAULT, /* acceptsLoss= */ true).close();
+    StoreHealth unmonitored = new StoreHealth("the metadata store", SystemClock.INSTANCE);
+    RocksEntryStore.open(directory, RocksOptions.DEFAULT, unmonitored, /* acceptsLoss= */ true)
+        .close();
   }
 
-  /// Opens or creates the store with [RocksOptions#DEFAULT].
+  /// Opens or creates the store with [RocksOptions#DEFAULT], without monitoring its health.
   public static RocksMetaStore open(Path directory, Threads threads) {
-    return open(directory, threads, RocksOptions.DEFAULT);
+    return open(
+        directory,
+        threads,
+        RocksOptions.DEFAULT,
+        new StoreHealth("the metadata store", threads.clock()));
   }
 
   @Override
@@ -164,6 +190,50 @@ public final class RocksMetaStore implements MetaStore {
         }
       }
       txnCommitter.commit(group).forEach(Runnable::run);
+      if (recoveryDeadline == null) {
+        scheduleRecoveryIfFailed();
+      }
+    }
+  }
+
+  private void scheduleRecoveryIfFailed() {
+    DbException failure = txnCommitter.failure();
+    if (failure == null) {
+      recoveryDeadline = null;
+      return;
+    }
+    // A restart would not find more space either, and would interrupt reads.
+    if (recoveryDeadline == null || isDiskFull(failure)) {
+      recoveryDeadline = Deadline.after(threads.clock(), RECOVERY_TIMEOUT);
+    }
+    if (!failure.isRetriable() || recoveryDeadline.hasPassed(threads.clock())) {
+      health.failPermanently(failure);
+      return;
+    }
+    threads
+        .timers()
+        .after(
+            RECOVERY_INTERVAL,
+            this::executeUnlessClosed,
+            () -> {
+              txnCommitter.recover();
+              scheduleRecoveryIfFailed();
+            });
+  }
+
+  /// Java has no exception type for a full disk, and the message can be in any language.
+  private boolean isDiskFull(DbException failure) {
+    String message = String.valueOf(failure.getMessage());
+    return message.contains("No space left")
+        || message.contains("quota exceeded")
+        || entries.isLowOnSpace();
+  }
+
+  private void executeUnlessClosed(Runnable task) {
+    synchronized (queueLock) {
+      if (!closed) {
+        commitThread.execute(task);
+      }
     }
   }
 

@@ -28,7 +28,12 @@ final class TxnCommitter {
   private final LeaseTable leases;
   private final WatchRegistry watches;
   private volatile long revision;
-  private volatile @Nullable DbException fatalError;
+
+  /// The error that rejects all commits, or null.
+  private @Nullable DbException failure;
+
+  /// The group whose write has failed, or null.
+  private @Nullable CommitGroup unwritten;
 
   TxnCommitter(EntryStore store, LeaseTable leases, WatchRegistry watches, long revision) {
     this.store = store;
@@ -47,25 +52,57 @@ final class TxnCommitter {
   /// @return tasks that complete the operations' futures; run them without holding a lock
   List<Runnable> commit(List<Op> ops) {
     List<Runnable> completions = new ArrayList<>(ops.size());
-    DbException stopped = fatalError;
-    if (stopped != null) {
-      ops.forEach(op -> completions.add(() -> op.future().completeExceptionally(stopped)));
-      return completions;
+    if (failure != null) {
+      return reject(ops, failure);
     }
     CommitGroup group = new CommitGroup(store, leases, revision);
     try {
       for (Op op : ops) {
         completions.add(apply(group, op));
       }
+    } catch (RuntimeException e) {
+      // The group has changed the lease table halfway, so no reopening can restore the state.
+      failure = stopped("read", e);
+      return reject(ops, failure);
+    }
+    write(group, /* reopen= */ false);
+    recover();
+    return failure == null ? completions : reject(ops, failure);
+  }
+
+  /// Returns the error that rejects all commits, or null. [#recover] can clear a retriable one.
+  @Nullable DbException failure() {
+    return failure;
+  }
+
+  /// Reopens the store after a failed write and repeats that write; otherwise does nothing.
+  ///
+  /// The failed write may have reached the disk, so a response based on the old state could
+  /// contradict the next startup. Repeating it is correct in either case.
+  void recover() {
+    if (unwritten != null) {
+      write(unwritten, /* reopen= */ true);
+    }
+  }
+
+  private void write(CommitGroup group, boolean reopen) {
+    try {
+      if (reopen) {
+        store.reopen();
+      }
       if (!group.changes().isEmpty()) {
         store.write(group.changes(), group.revision());
       }
     } catch (RuntimeException e) {
-      return failPermanently(ops, e);
+      boolean isIoError = e instanceof DbException error && error.code() == ErrorCode.IO_FAILED;
+      failure = isIoError ? stopped("write", e).asRetriable() : stopped("write", e);
+      unwritten = isIoError ? group : null;
+      return;
     }
+    failure = null;
+    unwritten = null;
     revision = group.revision();
     watches.publish(group.events(), group.revision());
-    return completions;
   }
 
   private static Runnable apply(CommitGroup group, Op op) {
@@ -84,19 +121,20 @@ final class TxnCommitter {
     }
   }
 
-  /// Rejects this and all later commits. The on-disk state is unknown after a failed write, so a
-  /// response based on the old state could contradict the next recovery.
-  private List<Runnable> failPermanently(List<Op> ops, RuntimeException cause) {
-    DbException failure =
-        DbException.withMessageSuffix(
-                ErrorCode.IO_FAILED,
-                "metadata store stopped after a failed write ("
-                    + cause.getMessage()
-                    + "); free disk space or repair the disk, then restart")
-            .causedBy(cause);
-    fatalError = failure;
-    List<Runnable> completions = new ArrayList<>(ops.size());
-    ops.forEach(op -> completions.add(() -> op.future().completeExceptionally(failure)));
-    return completions;
+  private static DbException stopped(String operation, RuntimeException cause) {
+    return DbException.withMessageSuffix(
+            ErrorCode.IO_FAILED,
+            "metadata store stopped after a failed "
+                + operation
+                + " ("
+                + cause.getMessage()
+                + "); free disk space or repair the disk")
+        .causedBy(cause);
+  }
+
+  private static List<Runnable> reject(List<Op> ops, DbException error) {
+    return ops.stream()
+        .<Runnable>map(op -> () -> op.future().completeExceptionally(error))
+        .toList();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.StoreHealth;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -19,11 +20,13 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -66,6 +69,66 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
         .hasMessageContaining("meta")
         .hasMessageContaining("restore");
+  }
+
+  /// Reopens the store with a small memtable and moves its directory away. Writes until RocksDB
+  /// fails to create its next log file, and returns the number of acknowledged writes.
+  private int writeUntilFailure(StoreHealth health) throws IOException {
+    store.close();
+    RocksOptions small = new RocksOptions(64 << 10, 1 << 20, 64, 100);
+    store = RocksMetaStore.open(directory.resolve("meta"), threads, small, health);
+    Files.move(directory.resolve("meta"), directory.resolve("away"));
+    for (int i = 0; i < 1000; i++) {
+      CompletableFuture<TxnResult> write = store.txn(Txn.put("key" + i, new byte[16 << 10]));
+      threads.pump();
+      if (write.isCompletedExceptionally()) {
+        return i;
+      }
+    }
+    throw new AssertionError("no write has failed");
+  }
+
+  @Test
+  void reopensWhenTheDiskWorksAgain() throws IOException {
+    StoreHealth health = new StoreHealth("store", threads.clock());
+    int acknowledged = writeUntilFailure(health);
+    threads.advance(Duration.ofSeconds(15));
+    assertThat(health.problem()).isPresent();
+    assertThat(await(store.get("key0"))).isPresent();
+
+    Files.move(directory.resolve("away"), directory.resolve("meta"));
+    threads.advance(Duration.ofSeconds(60));
+
+    assertThat(health.problem()).isEmpty();
+    long revision = put("later", "1").revision();
+    store.close();
+    store = open();
+    assertThat(keys(KeyRange.ALL)).hasSize(acknowledged + 2);
+    assertThat(get("later").modRevision()).isEqualTo(revision).isEqualTo(acknowledged + 2);
+  }
+
+  @Test
+  void givesUpOnLastingError() throws IOException {
+    StoreHealth health = new StoreHealth("store", threads.clock());
+    writeUntilFailure(health);
+
+    threads.advance(Duration.ofSeconds(21));
+
+    assertThat(health.permanentFailure()).isDone();
+  }
+
+  @Test
+  void waitsIndefinitelyForFullDisk() throws IOException {
+    // A full disk is recognized by the error message, which contains this path.
+    store.close();
+    directory = directory.resolve("No space left on device");
+    StoreHealth health = new StoreHealth("store", threads.clock());
+    writeUntilFailure(health);
+
+    threads.advance(Duration.ofMinutes(2));
+
+    assertThat(health.problem()).isPresent();
+    assertThat(health.permanentFailure()).isNotDone();
   }
 
   @Test

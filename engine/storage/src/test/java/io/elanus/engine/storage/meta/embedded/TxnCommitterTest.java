@@ -26,6 +26,7 @@ class TxnCommitterTest {
     final TreeMap<String, KeyValue> entries = new TreeMap<>();
     boolean failWrites;
     int writes;
+    Runnable onReopen = () -> {};
 
     @Override
     public @Nullable KeyValue get(String key) {
@@ -38,6 +39,11 @@ class TxnCommitterTest {
           .filter(entry -> range.contains(entry.key()))
           .limit(limit)
           .toList();
+    }
+
+    @Override
+    public void reopen() {
+      onReopen.run();
     }
 
     @Override
@@ -104,6 +110,35 @@ class TxnCommitterTest {
         throw new AssertionError(reason);
       }
     };
+  }
+
+  @Test
+  void hidesFailedWriteIfReopeningHelps() {
+    store.failWrites = true;
+    store.onReopen = () -> store.failWrites = false;
+    TxnCommitter.TxnOp op = put("a");
+
+    committer.commit(List.of(op)).forEach(Runnable::run);
+
+    assertThat(op.future()).isCompleted();
+    assertThat(store.entries).containsOnlyKeys("a");
+  }
+
+  @Test
+  void recoveryRepeatsTheFailedWriteBeforeLaterOnes() {
+    List<WatchEvent> seen = new ArrayList<>();
+    watches.add("", Runnable::run, listener(seen));
+    store.failWrites = true;
+    committer.commit(List.of(put("a"))).forEach(Runnable::run);
+    committer.commit(List.of(put("rejected"))).forEach(Runnable::run);
+    store.onReopen = () -> store.failWrites = false;
+
+    committer.recover();
+    committer.commit(List.of(put("b"))).forEach(Runnable::run);
+
+    assertThat(store.entries).containsOnlyKeys("a", "b");
+    assertThat(seen).extracting(WatchEvent::key).containsExactly("a", "b");
+    assertThat(committer.revision()).isEqualTo(2);
   }
 
   @Test

@@ -1,0 +1,122 @@
+package io.elanus.server.node;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.fs.StoreHealth;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.WorkPool;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Collects the health of a process's stores and logs its changes. Each store is probed
+/// periodically, so that a fault is also noticed while the server is idle.
+///
+/// Thread-safe. Only [#close] blocks.
+final class StorageMonitor implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StorageMonitor.class);
+
+  /// With the thresholds of [StoreHealth], a stall is reported within eight seconds.
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
+
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  private final Threads threads;
+  private final Executor loop;
+  private final List<StoreHealth> stores = new CopyOnWriteArrayList<>();
+  private final List<Timers.Cancellable> timers = new CopyOnWriteArrayList<>();
+  private final List<WorkPool> probeThreads = new CopyOnWriteArrayList<>();
+  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+  StorageMonitor(Threads threads) {
+    this.threads = threads;
+    this.loop = threads.loop("server/storage", /* mailboxBound= */ 16);
+  }
+
+  /// Starts to monitor a store.
+  ///
+  /// @param name the subject of messages, such as `the WAL`
+  /// @return the state to which the store reports its operations
+  StoreHealth add(String name) {
+    StoreHealth store = new StoreHealth(name, threads.clock());
+    stores.add(store);
+    store.permanentFailure().thenAccept(failure::complete);
+    timers.add(threads.timers().every(CHECK_INTERVAL, loop, new ChangeLogger(store)));
+    return store;
+  }
+
+  /// Starts to monitor an object store by probing it.
+  void add(ObjectStore objects) {
+    probe(add("the object store"), objects::probe);
+  }
+
+  /// Runs `probe` periodically as an operation of `store`.
+  void probe(StoreHealth store, StoreHealth.Operation<IOException> probe) {
+    // A pool of its own, so that closing can interrupt a probe.
+    WorkPool thread = threads.pool("server/probe", /* threads= */ 1, /* queueBound= */ 1);
+    probeThreads.add(thread);
+    Executor unlessClosed =
+        task -> {
+          try {
+            thread.execute(task);
+          } catch (RejectedExecutionException e) {
+            log.atDebug().log("the probe of {} has stopped", store);
+          }
+        };
+    timers.add(threads.timers().every(PROBE_INTERVAL, unlessClosed, () -> run(store, probe)));
+  }
+
+  private static void run(StoreHealth store, StoreHealth.Operation<IOException> probe) {
+    try {
+      store.observe(probe);
+    } catch (IOException | DbException e) {
+      log.atDebug().setCause(e).log("the probe of {} failed", store);
+    }
+  }
+
+  /// Describes the stores that are stalled or failing.
+  List<String> problems() {
+    return stores.stream().flatMap(store -> store.problem().stream()).toList();
+  }
+
+  /// Returns a future that completes with the error of the first store that fails permanently.
+  CompletableFuture<Throwable> failure() {
+    return failure.copy();
+  }
+
+  /// Confined to the loop.
+  private static final class ChangeLogger implements Runnable {
+    private final StoreHealth store;
+    private boolean wasHealthy = true;
+
+    ChangeLogger(StoreHealth store) {
+      this.store = store;
+    }
+
+    @Override
+    public void run() {
+      Optional<String> problem = store.problem();
+      if (wasHealthy && problem.isPresent()) {
+        log.atError().log(problem.get());
+      } else if (!wasHealthy && problem.isEmpty()) {
+        log.atWarn().log("{} has recovered", store);
+      }
+      wasHealthy = problem.isEmpty();
+    }
+  }
+
+  @Override
+  public void close() {
+    timers.forEach(Timers.Cancellable::cancel);
+    probeThreads.forEach(WorkPool::cancel);
+    probeThreads.forEach(WorkPool::close);
+  }
+}
