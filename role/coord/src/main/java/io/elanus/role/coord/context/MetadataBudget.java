@@ -33,6 +33,12 @@ public final class MetadataBudget {
   /// The estimated overhead of a record in the maps that index it, including the one here.
   private static final long ENTRY_BYTES = 192;
 
+  /// The key of a property is a string object of its own, which the estimate of a JSON tree omits.
+  private static final long PROPERTY_BYTES = 64;
+
+  /// The string members of a typical record. Further ones are counted as properties.
+  private static final long FIXED_STRING_MEMBERS = 32;
+
   /// A record that is read only on demand counts with this fraction of its size, which bounds the
   /// store too.
   private static final long UNLOADED_DIVISOR = 16;
@@ -112,7 +118,12 @@ public final class MetadataBudget {
   }
 
   private static long weigh(byte[] json) {
-    return Math.max(COPIES * json.length, JsonHeapEstimator.estimateBytes(json, 0, json.length));
+    long stringMembers = 0;
+    for (int i = 1; i < json.length; i++) {
+      stringMembers += json[i] == '"' && json[i - 1] == ':' ? 1 : 0;
+    }
+    return Math.max(COPIES * json.length, JsonHeapEstimator.estimateBytes(json, 0, json.length))
+        + PROPERTY_BYTES * Math.max(0, stringMembers - FIXED_STRING_MEMBERS);
   }
 
   /// Counts a record that has been loaded or written, in place of its previous value.

@@ -109,6 +109,16 @@ class MetadataLimitTest {
   }
 
   @Test
+  void countsTheObjectsOfSmallProperties() {
+    Map<String, String> properties =
+        IntStream.range(0, 1000).boxed().collect(Collectors.toMap(String::valueOf, _ -> "a"));
+
+    // They take 9 KB in the store, but over 100 KB on the heap.
+    assertThat(fill(start(LIMIT_BYTES), i -> new DdlRequest.CreateDatabase("d" + i, properties)))
+        .isZero();
+  }
+
+  @Test
   void storeOverItsLimitOpensAndShrinks() {
     Instance before = start(Long.MAX_VALUE);
     before.ddl(newCollection("a"));
