@@ -995,7 +995,11 @@ def test_filters_on_structs(client, name):
             ("array_contains(parts[price], 12)", lambda r: any(p["price"] == 12 for p in r["parts"])),
             ("array_length(parts) == 3", lambda r: len(r["parts"]) == 3)):
         ids = [r["id"] for r in data if expected(r)]
-        assert ids and [r["id"] for r in client.query(name, filter=expr, limit=100, consistency_level="Strong")] == ids
+        found = client.query(name, filter=expr, limit=100, consistency_level="Strong")
+        if "offset" in found[0]:  # pymilvus 3.0 returns one result per element of an element_filter.
+            assert [(r["id"], r["offset"]) for r in found] == [(r["id"], j) for r in data for j, p in enumerate(r["parts"]) if is_match(p)]
+        else:
+            assert ids and [r["id"] for r in found] == ids
         hits = client.search(name, data=[[0, 0]], anns_field="v", filter=expr, limit=100) if "element_filter" not in expr else None
         assert hits is None or [h["id"] for h in hits[0]] == ids
     least = client.query(name, filter="match_any(parts, $[price] >= {least})", filter_params={"least": 150})

@@ -51,7 +51,8 @@ record RerankProvider(
               params,
               "https://api.cohere.com/v2/rerank",
               "MILVUS_COHERE_API_KEY",
-              ResponseDecoder.RESULTS);
+              ResponseDecoder.RESULTS,
+              "max_tokens_per_doc");
       case "siliconflow" ->
           hosted(
               params,
@@ -60,12 +61,7 @@ record RerankProvider(
               ResponseDecoder.RESULTS,
               "max_chunks_per_doc",
               "overlap_tokens");
-      case "voyageai" ->
-          hosted(
-              params,
-              "https://api.voyageai.com/v1/rerank",
-              "MILVUS_VOYAGEAI_API_KEY",
-              new ResponseDecoder("/data", "relevance_score"));
+      case "voyageai" -> voyage(params);
       case "ali" -> dashScope(params);
       default -> throw DbException.invalid("unknown rerank model provider:" + params.provider());
     };
@@ -100,6 +96,25 @@ record RerankProvider(
         (query, documents) ->
             withNumbers(body(query, "documents", documents), params, "truncate_prompt_tokens"),
         ResponseDecoder.RESULTS);
+  }
+
+  private static RerankProvider voyage(ModelParams params) {
+    RerankProvider plain =
+        hosted(
+            params,
+            "https://api.voyageai.com/v1/rerank",
+            "MILVUS_VOYAGEAI_API_KEY",
+            new ResponseDecoder("/data", "relevance_score"));
+    if (params.get("truncation", "").isEmpty()) {
+      return plain;
+    }
+    boolean truncation = params.getBoolean("truncation", true);
+    return new RerankProvider(
+        plain.uri,
+        plain.headers,
+        plain.batchSize,
+        (query, documents) -> plain.encoder.encode(query, documents).put("truncation", truncation),
+        plain.decoder);
   }
 
   /// Copies those of the integer parameters `names` that are set into `body`.

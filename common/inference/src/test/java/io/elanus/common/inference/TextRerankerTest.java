@@ -94,9 +94,9 @@ class TextRerankerTest {
   @CsvSource(
       delimiter = ';',
       value = {
-        "cohere; {\"results\":RESULTS}; {\"query\":\"q\",\"documents\":[\"a\",\"b\"],\"model\":\"m\"}",
+        "cohere; {\"results\":RESULTS}; {\"query\":\"q\",\"documents\":[\"a\",\"b\"],\"model\":\"m\",\"max_tokens_per_doc\":9}",
         "siliconflow; {\"results\":RESULTS}; {\"query\":\"q\",\"documents\":[\"a\",\"b\"],\"model\":\"m\",\"overlap_tokens\":7}",
-        "voyageai; {\"data\":RESULTS}; {\"query\":\"q\",\"documents\":[\"a\",\"b\"],\"model\":\"m\"}",
+        "voyageai; {\"data\":RESULTS}; {\"query\":\"q\",\"documents\":[\"a\",\"b\"],\"model\":\"m\",\"truncation\":false}",
         "ali; {\"output\":{\"results\":RESULTS}}; {\"model\":\"m\",\"input\":{\"query\":\"q\",\"documents\":[\"a\",\"b\"]}}"
       })
   void encodesRequestsPerProvider(String provider, String response, String body) {
@@ -106,7 +106,17 @@ class TextRerankerTest {
 
     assertThat(
             scores(
-                Map.of("provider", provider, "model_name", "m", "overlap_tokens", "7"),
+                Map.of(
+                    "provider",
+                    provider,
+                    "model_name",
+                    "m",
+                    "overlap_tokens",
+                    "7",
+                    "max_tokens_per_doc",
+                    "9",
+                    "truncation",
+                    "false"),
                 List.of("q"),
                 List.of(List.of("a", "b"))))
         .containsExactly(List.of(0.5f, 0.25f));
