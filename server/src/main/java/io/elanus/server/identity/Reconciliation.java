@@ -32,7 +32,6 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -177,7 +176,7 @@ final class Reconciliation {
     log.atWarn()
         .addKeyValue("collection", collection.name())
         .addKeyValue("vchannel", vchannel)
-        .addKeyValue("after", Instant.ofEpochMilli(old.tick().physicalMs()))
+        .addKeyValue("checkpointTick", old.tick())
         .log("the writes after the shard's checkpoint cannot be replayed and are lost");
     put(
         key,

@@ -608,7 +608,11 @@ class ClusterNodeIT {
   /// A WAL backend that becomes unreachable after the first probe.
   private static final class UnreachableWal implements WalBackend {
     private final AtomicInteger probes = new AtomicInteger();
-    private final WalBackend wal = new MemoryWal();
+    private final WalBackend wal;
+
+    UnreachableWal(WalBackend wal) {
+      this.wal = wal;
+    }
 
     @Override
     public WalIdentity identity(String channelPrefix) {
@@ -638,7 +642,7 @@ class ClusterNodeIT {
   void unreachableWalFailsStartupAndHealthCheck() throws Exception {
     Map<String, String> settings = new TreeMap<>(SETTINGS);
     settings.put("common.http.managementPort", "0");
-    StorageBackends storage = new SharedStorage(register(new UnreachableWal()));
+    StorageBackends storage = new SharedStorage(register(new UnreachableWal(wal)));
     List<Role> roles = List.of(Role.STREAMING_NODE, Role.PROXY);
 
     ClusterNode node =

@@ -1,15 +1,21 @@
 package io.elanus.bench.scale;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.id.StoreIdentity;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.node.ClusterNode;
 import io.elanus.server.node.OpenStorageBackends;
+import io.elanus.wire.codec.WireJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -54,15 +60,22 @@ final class StandbyProcess implements AutoCloseable {
             settings,
             Tracer.NONE,
             "etcd",
-            threads ->
-                new OpenStorageBackends(
-                    LocalCluster.open(args[0], threads),
-                    new MemoryWal(),
-                    new MemoryObjectStore()))) {
+            threads -> withEmptyStores(LocalCluster.open(args[0], threads)))) {
       System.out.println(READY);
       System.in.transferTo(OutputStream.nullOutputStream());
       System.exit(0);
     }
+  }
+
+  /// The cluster's WAL and objects are in another JVM, so stand-ins get their identity.
+  private static OpenStorageBackends withEmptyStores(MetaStore meta) {
+    byte[] stored = meta.get("store/identity").join().orElseThrow().value();
+    StoreIdentity identity = WireJson.read(stored, StoreIdentity.class);
+    OpenStorageBackends stores =
+        new OpenStorageBackends(meta, new MemoryWal(), new MemoryObjectStore());
+    stores.wal().identity(CoordConfig.DEFAULT.channels().prefix()).write(identity);
+    stores.objects().put(ObjectKeys.IDENTITY, identity.toString().getBytes(StandardCharsets.UTF_8));
+    return stores;
   }
 
   /// Returns the CPU time so far, including garbage collection but not JIT compilation.

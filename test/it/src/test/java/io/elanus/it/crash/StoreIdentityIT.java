@@ -47,14 +47,12 @@ class StoreIdentityIT {
   private static final String FORCE = "elanus.storage.forceStart";
   private static final int ROWS = 10;
 
-  /// Garbage collection and WAL truncation act at once.
+  /// Dropped files are deleted, and the WAL is truncated, at once.
   private static final Map<String, String> SETTINGS =
       Map.of(
           "rootCoord.dmlChannelNum", "2",
           "proxy.port", "0",
           "common.http.managementPort", "-1",
-          "dataCoord.gc.interval", "20ms",
-          "dataCoord.gc.missingTolerance", "2s",
           "dataCoord.gc.dropTolerance", "0",
           "streaming.walRecovery.persistInterval", "20ms");
 
