@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe. Findings are reported from gRPC's threads.
 final class GrpcFuzzer {
   private static final int RESPONSE_BYTES = 256;
+  private static final int SMALL_READ_BYTES = 256;
 
   /// Sends the given bytes, and keeps only the start of a response.
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
@@ -139,18 +140,25 @@ final class GrpcFuzzer {
 
   /// Returns the call of the method that takes `read`.
   FuzzRequest call(Message read, boolean isCompressed) {
-    MethodDescriptor<?, ?> method =
-        dataMethods.stream()
-            .filter(candidate -> requestOf(candidate).getClass().isInstance(read))
-            .findFirst()
-            .orElseThrow();
-    return new Call(method, read.toByteArray(), isCompressed);
+    return new Call(methodOf(read), read.toByteArray(), isCompressed);
+  }
+
+  private MethodDescriptor<?, ?> methodOf(Message read) {
+    return dataMethods.stream()
+        .filter(candidate -> requestOf(candidate).getClass().isInstance(read))
+        .findFirst()
+        .orElseThrow();
   }
 
   /// Returns a request for any method, one part of which has about `sizeBytes`.
   FuzzRequest amplified(FuzzValues values, int sizeBytes) {
     MethodDescriptor<?, ?> method = values.pick(values.oneIn(3) ? dataMethods : methods);
     Message request = new ProtoGenerator(values).request(requestOf(method));
+    if (values.oneIn(4)) {
+      // These reads have all options, which the other examples lack.
+      request = new ReadGenerator(values, SMALL_READ_BYTES).request();
+      method = methodOf(request);
+    }
     return new Call(
         method,
         new ProtoAmplifier(values, sizeBytes).amplify(request).toByteArray(),

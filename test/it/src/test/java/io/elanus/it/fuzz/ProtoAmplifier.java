@@ -115,7 +115,8 @@ final class ProtoAmplifier {
     }
     Descriptor embedded = EMBEDDED.get(field.getName());
     return delimited(
-        number, embedded == null ? longString() : amplify(parse(embedded, content), depth + 1));
+        number,
+        embedded == null ? longString(content) : amplify(parse(embedded, content), depth + 1));
   }
 
   private static Message parse(Descriptor type, ByteString bytes) {
@@ -126,7 +127,14 @@ final class ProtoAmplifier {
     }
   }
 
-  private ByteString longString() {
+  /// Returns a long string, which may be a list of the field's valid `content`.
+  private ByteString longString(ByteString content) {
+    if (content.isValidUtf8() && values.oneIn(3)) {
+      ByteString element =
+          content.concat(
+              ByteString.copyFromUtf8(values.pick(List.of("", " ", ",", ":", "/", " or "))));
+      return element.isEmpty() ? element : repeat(_ -> element);
+    }
     String unit = values.pick(UNITS);
     String first = values.pick(List.of("", "[", "{\"a\":[", "\u20ac"));
     return ByteString.copyFromUtf8(first + unit.repeat(sizeBytes / (unit.length() + 2)));

@@ -10,6 +10,7 @@ import com.google.protobuf.TextFormat;
 import com.google.protobuf.UnknownFieldSet;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.schema.CollectionSchema;
+import io.elanus.wire.proto.schema.FieldSchema;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +89,29 @@ final class ProtoGenerator {
       "name: 'fuzz_c' fields {name: 'id' data_type: Int64 is_primary_key: true}"
           + " fields {name: 'v' data_type: FloatVector type_params {key: 'dim' value: '4'}}";
 
+  private static final String FIELD =
+      "name: 'added' data_type: VarChar nullable: true default_value {string_data: 'a'}"
+          + " type_params {key: 'max_length' value: '9'} type_params {key: 'enable_analyzer' value: 'true'}"
+          + " type_params {key: 'analyzer_params' value: '{\"type\":\"english\"}'}";
+
+  private static final Map<String, String> DDL_EXAMPLES =
+      Map.of(
+          "CreateCollectionRequest",
+              "collection_name: 'fuzz_c' schema: '"
+                  + TextFormat.escapeBytes(
+                      parse(CollectionSchema.newBuilder(), SCHEMA + " fields {" + FIELD + "}")
+                          .toByteString())
+                  + "'",
+          "AddCollectionFieldRequest",
+              "collection_name: 'fuzz_a' schema: '"
+                  + TextFormat.escapeBytes(parse(FieldSchema.newBuilder(), FIELD).toByteString())
+                  + "'",
+          "AlterCollectionRequest",
+              "collection_name: 'fuzz_c' properties {key: 'collection.resource_groups' value: 'g'} properties {key: 'timezone' value: 'UTC'}",
+          "DropCollectionRequest", "collection_name: 'fuzz_c'",
+          "ImportRequest",
+              "collection_name: 'fuzz_a' files: 'a.json' options {key: 'a' value: 'b'}");
+
   private final FuzzValues values;
 
   ProtoGenerator(FuzzValues values) {
@@ -95,12 +119,17 @@ final class ProtoGenerator {
   }
 
   static boolean hasExample(Message empty) {
-    return EXAMPLES.containsKey(empty.getDescriptorForType().getName());
+    return exampleOf(empty) != null;
+  }
+
+  private static @Nullable String exampleOf(Message empty) {
+    String name = empty.getDescriptorForType().getName();
+    return EXAMPLES.getOrDefault(name, DDL_EXAMPLES.get(name));
   }
 
   /// Generates a request of the same type as `empty`.
   Message request(Message empty) {
-    String example = EXAMPLES.get(empty.getDescriptorForType().getName());
+    String example = exampleOf(empty);
     if (example == null || values.oneIn(5)) {
       return random(empty.toBuilder(), 0);
     }

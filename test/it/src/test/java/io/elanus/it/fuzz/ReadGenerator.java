@@ -157,6 +157,7 @@ final class ReadGenerator {
               .addQueryParams(pair("group_by_fields", fieldList()))
               .addAllOutputFields(
                   Collections.nCopies(values.size(maxBytes / 12), "max(" + field() + ")"));
+      case 2 -> query.addQueryParams(pair("time_fields", repeated(" ", maxBytes, _ -> "day")));
       case 1 ->
           query.addQueryParams(pair("order_by_fields", fieldList())).addAllOutputFields(outputs());
       default -> query.addAllOutputFields(outputs());

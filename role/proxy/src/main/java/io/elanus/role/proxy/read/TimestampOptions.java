@@ -17,7 +17,6 @@ import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoField;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -37,12 +36,16 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
   /// Parses `timezone`, which defaults to that of the collection, and `time_fields`. Throws
   /// PARAMETER_INVALID for an unknown zone or component.
   public static TimestampOptions of(CachedCollection collection, Map<String, String> params) {
-    List<ChronoField> timeFields = new ArrayList<>();
-    for (String name : SEPARATOR.split(RequestParams.getString(params, "time_fields"), -1)) {
-      if (!name.isEmpty()) {
-        timeFields.add(parseField(name));
-      }
-    }
+    String names = RequestParams.getString(params, "time_fields");
+    // Streamed, because an array of all names would be many times larger than the request.
+    List<ChronoField> timeFields =
+        names.isEmpty()
+            ? List.of()
+            : SEPARATOR
+                .splitAsStream(names)
+                .filter(name -> !name.isEmpty())
+                .map(TimestampOptions::parseField)
+                .toList();
     return new TimestampOptions(zone(collection, params), timeFields);
   }
 
