@@ -97,6 +97,8 @@ final class ModelWorker {
               new TextTruncator(Integer.parseInt(args[6]), Boolean.parseBoolean(args[7]))));
     } catch (LinkageError e) {
       throw WorkerCommand.missingLibraries(e);
+    } finally {
+      WorkerCommand.deleteExtracted(Path.of(args[8]));
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
@@ -176,8 +177,21 @@ final class WorkerCommand {
 
   /// Deletes as much of a worker's temporary directory as possible.
   static void delete(Path temporary) {
+    delete(temporary, _ -> true);
+  }
+
+  /// Deletes the extracted native libraries once they are loaded, because nobody could if the
+  /// worker and the server were killed together.
+  static void deleteExtracted(Path temporary) {
+    delete(temporary, path -> !path.toString().endsWith(".jar"));
+  }
+
+  private static void delete(Path temporary, Predicate<Path> filter) {
     try (Stream<Path> paths = Files.walk(temporary)) {
-      paths.sorted(Comparator.reverseOrder()).forEach(path -> path.toFile().delete());
+      paths
+          .filter(filter)
+          .sorted(Comparator.reverseOrder())
+          .forEach(path -> path.toFile().delete());
     } catch (IOException | UncheckedIOException e) {
       // The rest is left to the system's cleanup of temporary files.
     }

@@ -203,6 +203,7 @@ class ModelIsolationTest {
   @Test
   void workerEndsAndCleansUpWithItsInput() throws Exception {
     Path temporary = Files.createDirectory(root.resolve("temporary"));
+    Files.createFile(temporary.resolve("0.jar"));
     ModelDirectory files = ModelDirectory.read(embedder, "embedder");
     Process worker = WorkerCommand.of("embedder", files, 512 << 20, temporary).start();
 
