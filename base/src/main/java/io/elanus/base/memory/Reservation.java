@@ -68,6 +68,13 @@ public final class Reservation implements AutoCloseable {
     }
   }
 
+  /// Returns a key that is equal for all reservations of one owner.
+  public Object ownerKey() {
+    synchronized (region) {
+      return share.owner == null ? pool : share.owner;
+    }
+  }
+
   /// Returns the bytes that all reservations of this one's owner hold in the pool.
   public long ownerBytes() {
     synchronized (region) {

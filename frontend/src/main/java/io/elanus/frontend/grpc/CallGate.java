@@ -1,6 +1,7 @@
 package io.elanus.frontend.grpc;
 
 import io.grpc.Context;
+import java.util.concurrent.CompletableFuture;
 
 /// Tells the transport who makes a call, before its request is read. A call whose interceptors do
 /// not use the gate is anonymous: its message is limited to a few kilobytes, and its memory comes
@@ -15,6 +16,9 @@ public interface CallGate {
         public void hold() {}
 
         @Override
+        public void reserveUntil(CompletableFuture<?> check) {}
+
+        @Override
         public void admit(String user) {}
 
         @Override
@@ -25,6 +29,9 @@ public interface CallGate {
 
   /// Leaves the request unread until [#admit] or [#deny]. Must be called while the call starts.
   void hold();
+
+  /// Accounts for a pending `check`, which retains the call even if its client cancels it.
+  void reserveUntil(CompletableFuture<?> check);
 
   /// Lets the request be read into the caller's share of the memory.
   ///

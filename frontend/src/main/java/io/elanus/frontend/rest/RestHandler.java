@@ -35,6 +35,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,30 +80,31 @@ public final class RestHandler implements HttpHandler.Admitting {
   private final AccessLog accessLog;
   private final Clock clock;
   private final Tracer tracer;
-  private final Executor offloadExecutor;
+  private final Function<Object, Executor> offloadExecutors;
   private final boolean int64AsNumber;
 
   /// Creates a handler that has no access log and returns INT64 values as JSON numbers by default.
   public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor offloadExecutor) {
-    this(proxy, tracer, clock, offloadExecutor, AccessLog.DISABLED, /* int64AsNumber= */ true);
+    this(proxy, tracer, clock, _ -> offloadExecutor, AccessLog.DISABLED, /* int64AsNumber= */ true);
   }
 
   /// Creates a handler.
   ///
-  /// @param offloadExecutor processes requests that are too large for an event loop
+  /// @param offloadExecutors returns an identity's executor for requests that are too large for an
+  ///   event loop
   /// @param int64AsNumber applies to requests without a valid `Accept-Type-Allow-Int64` header
   public RestHandler(
       ProxyApi proxy,
       Tracer tracer,
       Clock clock,
-      Executor offloadExecutor,
+      Function<Object, Executor> offloadExecutors,
       AccessLog accessLog,
       boolean int64AsNumber) {
     this.int64AsNumber = int64AsNumber;
     this.tracer = tracer;
     this.clock = clock;
     this.accessLog = accessLog;
-    this.offloadExecutor = offloadExecutor;
+    this.offloadExecutors = offloadExecutors;
     this.proxy = proxy;
     this.authenticator = new RestAuthenticator(proxy.authenticator());
     this.routes = RestV2Routes.create(proxy, clock);
@@ -234,9 +236,10 @@ public final class RestHandler implements HttpHandler.Admitting {
   }
 
   /// Reserves memory for the body, parses it and calls `handler`. A request that is large or had to
-  /// wait for memory continues on `offloadExecutor`.
+  /// wait for memory continues on its identity's executor.
   private CompletableFuture<ObjectNode> run(
       RouteHandler handler, HttpCall call, String user, RestAccessLogEntry logEntry) {
+    Executor offloadExecutor = offloadExecutors.apply(call.context().memory().ownerKey());
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : offloadExecutor;
     return CompletableFuture.completedFuture(call.body())
         .thenApplyAsync(body -> call.context().reserve(parsedBytes(body)), executor)

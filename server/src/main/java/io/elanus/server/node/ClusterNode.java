@@ -284,7 +284,7 @@ public final class ClusterNode implements AutoCloseable {
                   runtime.loops(),
                   auth.protect(new TargetNode(process()::id).protect(rpc.serveAll(services))),
                   _ -> CompletableFuture.completedFuture(notFound),
-                  runtime.admission(Runnable::run),
+                  runtime.admission(_ -> Runnable::run),
                   /* callTimeout= */ null));
       return server.port();
     } catch (IOException e) {

@@ -1,11 +1,13 @@
 package io.elanus.server.node;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.FairPool;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogConfig;
@@ -53,6 +55,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -200,8 +203,8 @@ final class ServerRuntime implements AutoCloseable {
         loops(), threads().clock(), settings.frontend().security().replication());
   }
 
-  Admission admission(Executor largeRequestExecutor) {
-    return new Admission(threads().clock(), rng, memory, largeRequestExecutor);
+  Admission admission(Function<Object, Executor> largeRequestExecutors) {
+    return new Admission(threads().clock(), rng, memory, largeRequestExecutors);
   }
 
   /// Returns the process's random generator. Its seed mixes both clocks, so that processes are
@@ -249,8 +252,10 @@ final class ServerRuntime implements AutoCloseable {
       throws StartupException {
     PortConfig config = settings.frontend().port();
     EventLoops network = loops();
-    Executor largeRequestExecutor =
-        threads().pool("proxy/large", /* threads= */ 2, /* queueBound= */ 1024);
+    FairPool largeRequests =
+        register(new FairPool(threads(), "proxy/large", /* size= */ 2, /* queueBound= */ 1024));
+    Function<Object, Executor> largeRequestExecutors =
+        client -> task -> largeRequests.execute(client, Cancellation.NONE, task);
     grpcHealth = register(new GrpcHealth(status, threads()));
     ProxyInfo info =
         new ProxyInfo(
@@ -272,7 +277,7 @@ final class ServerRuntime implements AutoCloseable {
             proxy,
             tracer,
             threads().clock(),
-            largeRequestExecutor,
+            largeRequestExecutors,
             accessLog,
             settings.frontend().proxy().rest().int64AsNumber());
     rest = restHandler;
@@ -293,7 +298,7 @@ final class ServerRuntime implements AutoCloseable {
                   network,
                   services,
                   browserGuard(clients, restHandler),
-                  admission(largeRequestExecutor),
+                  admission(largeRequestExecutors),
                   settings.frontend().proxy().timing().defaultTimeout()));
       port = server.port();
       clientPort = server;
@@ -356,7 +361,7 @@ final class ServerRuntime implements AutoCloseable {
                   management.port(),
                   network,
                   handler,
-                  admission(Runnable::run)));
+                  admission(_ -> Runnable::run)));
       managementPort = http.port();
     } catch (IOException e) {
       throw management.bindFailure(e);

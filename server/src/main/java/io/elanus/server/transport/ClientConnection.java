@@ -16,7 +16,9 @@ import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Bounds what a connection holds apart from its requests, whatever protocol it speaks: its read
@@ -44,10 +46,17 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
   /// The overhead of queued writes that needs no reservation. One large response stays below it.
   private static final int FREE_BACKLOG_BYTES = 8 * 1024;
 
+  /// What the allowance must have left for a new connection to start a check of credentials.
+  private static final int LOGIN_BYTES = 32 * 1024;
+
   /// The identity of clients that are not authenticated.
   ///
   /// @param network the IP address, or its /64 prefix for IPv6
   record Address(String network) {}
+
+  /// The owner of an address's requests whose credentials are being checked. It is separate, so
+  /// that the anonymous clients behind a load balancer cannot keep its users from logging in.
+  record Login(Address address) {}
 
   private final Channel channel;
   private final ConnectionLimiter limiter;
@@ -58,6 +67,9 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
 
   /// The identity of the latest admitted request, or null if there has been none.
   private @Nullable Object identity;
+
+  /// The pending checks of credentials for which the allowance had no room.
+  private final AtomicInteger unreservedLogins = new AtomicInteger();
 
   private volatile boolean isProtected;
   private boolean hasLargeBuffer;
@@ -110,6 +122,39 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
 
   Address address() {
     return address;
+  }
+
+  Login login() {
+    return new Login(address);
+  }
+
+  private Reservation openLogin() {
+    Reservation memory = limiter.allowance().open("the login");
+    memory.assignTo(login());
+    return memory;
+  }
+
+  /// Returns whether a request with credentials may start. A check that has begun cannot be taken
+  /// back, so this must be decided before it is known whether the check will have to wait.
+  boolean mayLogIn() {
+    if (identity != null) {
+      return unreservedLogins.get() == 0;
+    }
+    try (Reservation probe = openLogin()) {
+      return probe.tryGrow(LOGIN_BYTES);
+    }
+  }
+
+  /// Reserves the memory that a pending check of credentials retains, which can outlast both the
+  /// request and the connection. May be called on any thread.
+  void reserveLogin(long bytes, CompletableFuture<?> check) {
+    Reservation memory = openLogin();
+    int unreserved = memory.tryGrow(bytes) ? 0 : 1;
+    unreservedLogins.addAndGet(unreserved);
+    check.whenComplete((_, _) -> {
+      memory.close();
+      unreservedLogins.addAndGet(-unreserved);
+    });
   }
 
   boolean isIdentified() {

@@ -12,6 +12,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
@@ -238,6 +239,10 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
     }
     if (tooManyHeaders) {
       stream.reset(Http2Error.ENHANCE_YOUR_CALM);
+      return;
+    }
+    if (headers.contains(HttpHeaderNames.AUTHORIZATION) && !client.mayLogIn()) {
+      stream.reset(Http2Error.REFUSED_STREAM);
       return;
     }
     OPENING_STREAM.set(stream);

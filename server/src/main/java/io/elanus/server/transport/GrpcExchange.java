@@ -16,7 +16,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Error;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,6 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   private static final int INLINE_BYTES = 64 * 1024;
 
   private final GrpcStream stream;
-  private final Admission admission;
   private final RequestScope scope;
   private final AtomicBoolean closed = new AtomicBoolean();
   private Listener<Q> service = new Listener<>() {};
@@ -74,7 +72,6 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   GrpcExchange(ServerCall<Q, R> call, GrpcStream stream) {
     super(call);
     this.stream = stream;
-    this.admission = stream.port().admission();
     // Internal calls and streams of responses may run until they are cancelled.
     boolean endless = stream.port().internal() || streamsResponses();
     this.scope =
@@ -215,7 +212,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
           CompletableFuture.completedFuture(message)
               .thenComposeAsync(
                   isCompressed() ? this::inflate : this::admit,
-                  inline ? Runnable::run : offloadExecutor())
+                  inline ? Runnable::run : scope::offload)
               .whenComplete((_, error) -> {
                 if (error != null) {
                   fail(error);
@@ -224,20 +221,16 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     }
   }
 
-  /// Anonymous messages are small, and must not fill the queue that admitted requests need.
-  private Executor offloadExecutor() {
-    return scope.isIdentified() ? admission.largeRequestExecutor() : Runnable::run;
-  }
-
   /// Inflates twice, because the size must be known to reserve it.
   private CompletableFuture<Void> inflate(byte[] compressed) {
+    scope.cancellation().check();
     int size = Gzip.inflatedSize(encoding, compressed, maxMessageBytes());
     if (size < 0) {
       throw tooLarge();
     }
     return scope
         .reserve(size)
-        .thenComposeAsync(_ -> admit(Gzip.inflate(compressed, size)), offloadExecutor());
+        .thenComposeAsync(_ -> admit(Gzip.inflate(compressed, size)), scope::offload);
   }
 
   /// Reserves memory for the parsed message, then parses it and invokes the service.
@@ -255,7 +248,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
           service.onMessage(MethodMessages.parse(getMethodDescriptor(), message));
           service.onHalfClose();
         },
-        granted.isDone() ? Runnable::run : offloadExecutor());
+        granted.isDone() ? Runnable::run : scope::offload);
   }
 
   /// A caller who lacks the privilege learns only that, whatever else is wrong with the request.

@@ -17,6 +17,7 @@ import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The HTTP/2 stream of one gRPC call, with manual inbound flow control. It keeps the request from
@@ -109,7 +110,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
             scope().cancellation(),
             scope().identifiedHeap(),
             scope().identifiedNetwork(),
-            port().admission().largeRequestExecutor())
+            scope()::offload)
         .bind()
         .withValue(KEY, this);
   }
@@ -132,6 +133,11 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
   public void hold() {
     held = true;
     scope().monitorTransfer(null);
+  }
+
+  @Override
+  public void reserveUntil(CompletableFuture<?> check) {
+    connection.client().reserveLogin(overheadBytes, check);
   }
 
   @Override

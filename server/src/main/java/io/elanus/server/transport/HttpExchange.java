@@ -59,6 +59,9 @@ final class HttpExchange implements RequestScope.Carrier {
   /// checks need no free memory.
   private static final int UNRESERVED_BYTES = 8 * 1024;
 
+  /// The objects of a closed connection and its exchange.
+  private static final int PENDING_BYTES = 4096;
+
   private enum State {
     ADMITTING,
     RECEIVING,
@@ -134,7 +137,8 @@ final class HttpExchange implements RequestScope.Carrier {
       failFraming(malformed.getMessage());
     } else if (!codings.isEmpty() && !String.join(",", codings).equalsIgnoreCase("chunked")) {
       failFraming("the only supported Transfer-Encoding is chunked");
-    } else if (!reserveHead()) {
+    } else if (!reserveHead()
+        || (head.headers().contains(HttpHeaderNames.AUTHORIZATION) && !client.mayLogIn())) {
       replyWithoutBody(overloaded());
     } else {
       admit(router);
@@ -165,6 +169,8 @@ final class HttpExchange implements RequestScope.Carrier {
     if (decision.isDone()) {
       onAdmission(call, decision.join());
     } else {
+      // A pending decision retains the whole connection, even after it has been closed.
+      client.reserveLogin(HttpConnection.sizeOf(head) + PENDING_BYTES, decision);
       decision.thenAccept(admission ->
           scope.execute(() -> {
             onAdmission(call, admission);

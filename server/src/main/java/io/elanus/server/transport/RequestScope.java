@@ -52,10 +52,6 @@ final class RequestScope {
     void abort();
   }
 
-  /// The owner of an address's requests whose credentials are being checked. It is separate, so
-  /// that the anonymous clients behind a load balancer cannot keep its users from logging in.
-  private record Login(ClientConnection.Address address) {}
-
   private final ClientConnection connection;
   private final EventLoop loop;
   private final PortContext port;
@@ -107,7 +103,7 @@ final class RequestScope {
   ///
   /// @param login whether the request has credentials that are being checked
   void remainAnonymous(boolean login) {
-    allowance.assignTo(login ? new Login(connection.address()) : connection.address());
+    allowance.assignTo(login ? connection.login() : connection.address());
   }
 
   /// Admits the request to the server's pools.
@@ -152,6 +148,16 @@ final class RequestScope {
 
   Reservation allowance() {
     return allowance;
+  }
+
+  /// Runs a step that is too long for the event loop, taking turns with other identities. The steps
+  /// of an anonymous request are short, and run on the calling thread.
+  void offload(Runnable task) {
+    if (identified) {
+      port.admission().largeRequestExecutors().apply(heap.ownerKey()).execute(task);
+    } else {
+      task.run();
+    }
   }
 
   /// Reserves heap as soon as it is free.

@@ -77,7 +77,7 @@ public final class LoopbackNetwork implements AutoCloseable {
               auth.protect(List.of(services)),
               rest,
               new Admission(
-                  SystemClock.INSTANCE, new Rng(1), MemoryBudget.unlimited(), Runnable::run),
+                  SystemClock.INSTANCE, new Rng(1), MemoryBudget.unlimited(), _ -> Runnable::run),
               /* callTimeout= */ null);
       servers.add(server);
       return server;

@@ -93,7 +93,7 @@ class AnonymousGrpcTest {
                 ServerInterceptors.intercept(new Service(), new Holding()),
                 new HealthStatusManager().getHealthService().bindService()),
             _ -> new CompletableFuture<>(),
-            new Admission(SystemClock.INSTANCE, new Rng(1), budget, Runnable::run),
+            new Admission(SystemClock.INSTANCE, new Rng(1), budget, _ -> Runnable::run),
             timeout);
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
   }

@@ -13,6 +13,7 @@ import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -106,6 +107,21 @@ class ClientConnectionTest {
     assertThat(isOpenAfter(identified, Duration.ofDays(1))).isTrue();
     assertThat(isOpenAfter(healthChecker, ClientConnection.FIRST_REQUEST_TIMEOUT)).isTrue();
     assertThat(isOpenAfter(healthChecker, ClientConnection.ANONYMOUS_IDLE_TIMEOUT)).isFalse();
+  }
+
+  @Test
+  void pendingLoginsOutlastTheirConnectionAndLimitOnlyTheirAddress() {
+    CompletableFuture<Void> check = new CompletableFuture<>();
+    ClientConnection guesser = connect("10.0.0.1");
+    while (guesser.mayLogIn()) {
+      guesser.reserveLogin(8192, check);
+    }
+    guesser.abort();
+
+    assertThat(connect("10.0.0.1").mayLogIn()).isFalse();
+    assertThat(connect("10.0.0.2").mayLogIn()).isTrue();
+    check.complete(null);
+    assertThat(connect("10.0.0.1").mayLogIn()).isTrue();
   }
 
   @Test

@@ -83,7 +83,7 @@ class GrpcAdmissionTest {
             loops,
             InternalAuth.NONE.protect(List.of(new Service().bindService())),
             _ -> new CompletableFuture<>(),
-            new Admission(SystemClock.INSTANCE, new Rng(1), budget, Runnable::run),
+            new Admission(SystemClock.INSTANCE, new Rng(1), budget, _ -> Runnable::run),
             Duration.ofMinutes(1));
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
     stub = MilvusServiceGrpc.newFutureStub(channel);

@@ -76,7 +76,7 @@ class HttpConnectionTest {
 
     private final PortContext context =
         new PortContext(
-            new Admission(clock, new Rng(1), budget, Runnable::run),
+            new Admission(clock, new Rng(1), budget, _ -> Runnable::run),
             Duration.ofSeconds(30),
             BODY_BYTES,
             /* internal= */ false);

@@ -1,5 +1,6 @@
 package io.elanus.frontend.grpc.interceptor;
 
+import io.elanus.frontend.grpc.CallGate;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -34,7 +35,11 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
   /// Returns the delegate itself if it is available already.
   static <Q> ServerCall.Listener<Q> of(
       ServerCall<Q, ?> call, CompletableFuture<ServerCall.Listener<Q>> delegate) {
-    return delegate.isDone() ? delegate.join() : new GuardedListener<>(call, delegate);
+    if (delegate.isDone()) {
+      return delegate.join();
+    }
+    CallGate.current().reserveUntil(delegate);
+    return new GuardedListener<>(call, delegate);
   }
 
   /// Closes the call and returns a listener that ignores all further events.

@@ -181,7 +181,7 @@ final class LocalCluster implements AutoCloseable {
                 new InternalServer(threads.clock(), Tracer.NONE, memory, network(role))
                     .serveAll(observed)),
             _ -> CompletableFuture.completedFuture(HttpReply.text(404, "")),
-            new Admission(threads.clock(), new Rng(1), memory, Runnable::run),
+            new Admission(threads.clock(), new Rng(1), memory, _ -> Runnable::run),
             /* callTimeout= */ null);
     return "127.0.0.1:" + register(server).port();
   }
