@@ -1,7 +1,7 @@
 package io.elanus.server.node;
 
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;

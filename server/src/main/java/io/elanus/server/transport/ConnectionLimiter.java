@@ -89,13 +89,19 @@ final class ConnectionLimiter {
     }
   }
 
+  /// Creates the limiter of a client port or an internal port.
   ConnectionLimiter(MemoryBudget budget, boolean tls) {
+    this(budget, tls, budget.pool(MemoryUse.NETWORK).guaranteedBytes());
+  }
+
+  /// Creates a limiter whose connections take at most `maxBytes` of the network pool.
+  ConnectionLimiter(MemoryBudget budget, boolean tls, long maxBytes) {
     long allowanceBytes =
         Math.max(MIN_ALLOWANCE_BUDGET_BYTES, budget.pool(MemoryUse.REQUESTS).guaranteedBytes() / 3);
     allowance = new MemoryBudget(allowanceBytes, /* offHeapBytes= */ 0).pool(MemoryUse.REQUESTS);
     memory = budget.pool(MemoryUse.NETWORK).open("the connections of a port");
     connectionBytes = tls ? 2 * CONNECTION_BYTES : CONNECTION_BYTES;
-    maxConnections = Math.max(2, memory.pool().guaranteedBytes() / connectionBytes);
+    maxConnections = Math.max(2, maxBytes / connectionBytes);
     largeBuffers =
         new Semaphore(Math.clamp(maxConnections / LARGE_BUFFER_DIVISOR, 1, Integer.MAX_VALUE));
   }

@@ -1,5 +1,6 @@
 package io.elanus.server.transport;
 
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.wire.http.HttpHandler;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -17,6 +18,9 @@ import java.time.Duration;
 public final class HttpPort implements AutoCloseable {
   private static final int MAX_BODY_BYTES = 1 << 20;
 
+  /// The port has this fraction of the client port's connections.
+  private static final int CONNECTIONS_DIVISOR = 4;
+
   private final Channel channel;
 
   /// Binds the port and starts serving `handler` on the event loops.
@@ -27,7 +31,10 @@ public final class HttpPort implements AutoCloseable {
       throws IOException {
     PortContext http =
         new PortContext(admission, Duration.ofSeconds(30), MAX_BODY_BYTES, /* internal= */ false);
-    ConnectionLimiter connections = new ConnectionLimiter(admission.budget(), /* tls= */ false);
+    long connectionBytes =
+        admission.budget().pool(MemoryUse.NETWORK).guaranteedBytes() / CONNECTIONS_DIVISOR;
+    ConnectionLimiter connections =
+        new ConnectionLimiter(admission.budget(), /* tls= */ false, connectionBytes);
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops.group())
