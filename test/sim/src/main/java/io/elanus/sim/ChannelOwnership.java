@@ -65,7 +65,8 @@ final class ChannelOwnership {
           }
         });
     if (owners.size() > 1) {
-      violations.report(pchannel + " is served by " + owners + " at the same time");
+      violations.report(
+          Checker.CHANNEL_OWNERSHIP, pchannel + " is served by " + owners + " at the same time");
     }
   }
 

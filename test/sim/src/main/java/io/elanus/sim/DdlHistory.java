@@ -77,6 +77,19 @@ final class DdlHistory {
         name);
   }
 
+  /// Runs an operation and then checks the collection's previous and current name, so that a stale
+  /// cache is noticed at once.
+  CompletableFuture<?> runAndCheckRandomOperation(SimClient client, Rng rng) {
+    String before = currentName;
+    return runRandomOperation(client, rng)
+        .thenCompose(_ -> checkUnlessEmpty(client, before))
+        .thenCompose(_ -> checkUnlessEmpty(client, currentName));
+  }
+
+  private CompletableFuture<?> checkUnlessEmpty(SimClient client, String name) {
+    return name.isEmpty() ? CompletableFuture.completedFuture(null) : checkExistence(client, name);
+  }
+
   /// Returns a collection name that is either new or known to be free again.
   private String freeName(Rng rng) {
     List<String> free =
@@ -119,7 +132,7 @@ final class DdlHistory {
         .exceptionallyCompose(failure -> {
           DbException error = WireStatus.classify(failure);
           if (isRejection(error.code())) {
-            violations.report(ddl + " was rejected: " + error.getMessage());
+            violations.report(Checker.DDL_HISTORY, ddl + " was rejected: " + error.getMessage());
           }
           return attempts == 1
               ? CompletableFuture.failedFuture(error)
@@ -151,6 +164,7 @@ final class DdlHistory {
           }
           if (expected != null && expected != (error == null)) {
             violations.report(
+                Checker.DDL_HISTORY,
                 "collection "
                     + name
                     + (error == null ? " exists" : " does not exist")

@@ -22,84 +22,89 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /// A bug injected at an interface between components to show that the simulation detects violations
-/// of a specification rule. Each mutation must be detected within a bounded number of seeds.
+/// of a specification rule.
 ///
-/// The arguments of each constant are the rule that it violates and a seed that has detected it.
+/// The arguments of each constant are the rule that it violates, the scenario that exposes it on
+/// almost any seed, and the checker that must detect it.
 enum Mutation {
-  NONE("", 0),
+  NONE("", Scenario.RANDOM_FAULTS, Checker.COMPONENT_FAULT),
   /// Appends are acknowledged, and the time tick advances past them, before they are written.
-  WAL_ACKS_BEFORE_WRITE("W-03", 4),
+  WAL_ACKS_BEFORE_WRITE("W-03", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// The embedded WAL acknowledges appends without an fsync, so a power failure loses records.
-  WAL_ACKS_BEFORE_FSYNC("W-11", 3),
+  WAL_ACKS_BEFORE_FSYNC("W-11", Scenario.POWER_FAILURE, Checker.KEY_HISTORY),
   /// The WAL occasionally drops an acknowledged batch.
-  WAL_LOSES_A_BATCH("W-10", 1),
+  WAL_LOSES_A_BATCH("W-10", Scenario.CLUSTER_CRASH, Checker.COMPONENT_FAULT),
   /// The WAL occasionally writes a batch twice, as a non-idempotent retry would.
-  WAL_WRITES_TWICE("W-04", 11),
+  WAL_WRITES_TWICE("W-04", Scenario.CLUSTER_CRASH, Checker.LIVENESS),
   /// The WAL occasionally reorders batches.
-  WAL_SWAPS_BATCHES("W-04", 1),
+  WAL_SWAPS_BATCHES("W-04", Scenario.CLUSTER_CRASH, Checker.COMPONENT_FAULT),
   /// A previous owner of a channel can still append to it.
-  OLD_OWNERS_ARE_NOT_FENCED("W-01", 1),
+  OLD_OWNERS_ARE_NOT_FENCED("W-01", Scenario.LATE_APPEND, Checker.LIVENESS),
   /// A channel treats a retried write as a new one.
-  WRITES_ARE_NOT_DEDUPLICATED("W-12", 173),
+  WRITES_ARE_NOT_DEDUPLICATED("W-12", Scenario.LOST_RESPONSES, Checker.ROW_COUNT),
   /// A channel applies a partial update without checking its precondition.
-  PRECONDITIONS_ARE_IGNORED("W-13", 1),
+  PRECONDITIONS_ARE_IGNORED("W-13", Scenario.STEADY_LOAD, Checker.ARRAY_HISTORY),
   /// The upper bounds of allocated timestamps and IDs are not persisted.
-  TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
+  TIMESTAMP_BOUND_IS_NOT_STORED("T-02", Scenario.CLUSTER_CRASH, Checker.COMPONENT_FAULT),
   /// A broadcast is appended without first persisting its task.
-  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 1),
+  BROADCASTS_ARE_NOT_STORED_FIRST(
+      "B-11", Scenario.DEPOSED_COORDINATOR, Checker.BROADCAST_COMPLETION),
   /// A new coordinator does not recover the idempotency keys of completed broadcasts.
-  TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
+  TOMBSTONES_ARE_NOT_INDEXED("B-26", Scenario.COORDINATOR_CRASH, Checker.DDL_HISTORY),
   /// The metadata store accepts writes from a deposed coordinator.
-  TERM_IS_NOT_COMPARED("B-33", 1),
+  TERM_IS_NOT_COMPARED("B-33", Scenario.DEPOSED_COORDINATOR_AMID_DDL, Checker.DDL_HISTORY),
   /// Dead processes remain cluster members, so no failover happens.
-  LEASES_NEVER_EXPIRE("R-20", 1),
+  LEASES_NEVER_EXPIRE("R-20", Scenario.CLUSTER_CRASH, Checker.LIVENESS),
   /// A keepalive for an expired lease succeeds, so the process neither fences itself nor rejoins.
-  EXPIRED_LEASES_ARE_RENEWED("R-25", 1),
+  EXPIRED_LEASES_ARE_RENEWED("R-25", Scenario.METADATA_OUTAGE, Checker.LIVENESS),
   /// The coordinator does not learn that a process is draining.
-  STOPPING_IS_NOT_ANNOUNCED("R-26", 1),
+  STOPPING_IS_NOT_ANNOUNCED("R-26", Scenario.STREAMING_NODE_RESTART, Checker.AVAILABILITY),
   /// Watch events for channel assignments are never delivered.
-  ASSIGNMENT_EVENTS_ARE_LOST("W-02", 1),
+  ASSIGNMENT_EVENTS_ARE_LOST("W-02", Scenario.CLUSTER_CRASH, Checker.LIVENESS),
   /// A channel is moved although its previous owner has not closed it.
-  HANDOVERS_SKIP_THE_CLOSE("W-15", 1),
+  HANDOVERS_SKIP_THE_CLOSE("W-15", Scenario.STREAMING_NODE_RESTART, Checker.CHANNEL_OWNERSHIP),
   /// Proxy caches remain stale after a DDL operation.
-  CACHES_ARE_NOT_INVALIDATED("R-11", 1),
+  CACHES_ARE_NOT_INVALIDATED("R-11", Scenario.COORDINATOR_CRASH, Checker.DDL_HISTORY),
   /// A proxy keeps serving after its session has expired.
-  EXPIRED_PROXIES_KEEP_SERVING("R-11", 104),
+  EXPIRED_PROXIES_KEEP_SERVING("R-11", Scenario.ISOLATED_PROXY, Checker.DDL_HISTORY),
   /// The second replica's delegator does not pass deletes on to its sealed segments.
-  SECOND_REPLICA_MISSES_DELETES("R-15", 2),
+  SECOND_REPLICA_MISSES_DELETES("R-15", Scenario.STEADY_LOAD, Checker.ROW_COUNT),
   /// Reads do not wait for their guarantee timestamp.
-  GUARANTEES_ARE_IGNORED("C-01", 4),
+  GUARANTEES_ARE_IGNORED("C-01", Scenario.STEADY_LOAD, Checker.ARRAY_HISTORY),
   /// Deletes do not reach sealed segments on other nodes.
-  DELETES_ARE_NOT_FORWARDED("C-05", 1),
+  DELETES_ARE_NOT_FORWARDED("C-05", Scenario.STEADY_LOAD, Checker.KEY_HISTORY),
   /// Delta logs are not reported to the coordinator.
-  DELTAS_ARE_NOT_REPORTED("C-05", 1),
+  DELTAS_ARE_NOT_REPORTED("C-05", Scenario.CLUSTER_CRASH, Checker.ROW_COUNT),
   /// Segments are loaded without their delta logs.
-  SEGMENTS_LACK_DELTAS("C-05", 11),
+  SEGMENTS_LACK_DELTAS("C-05", Scenario.CLUSTER_CRASH, Checker.ROW_COUNT),
   /// Flushed segments are not reported to the coordinator.
-  FLUSHES_ARE_NOT_REPORTED("C-06", 1),
+  FLUSHES_ARE_NOT_REPORTED("C-06", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// Growing data is released before its sealed copy is served.
-  GROWING_IS_RELEASED_EARLY("C-06", 1),
+  GROWING_IS_RELEASED_EARLY("C-06", Scenario.STEADY_LOAD, Checker.KEY_HISTORY),
   /// A channel checkpoint advances beyond the flushed data.
-  CHECKPOINTS_RUN_AHEAD("W-10", 2),
+  CHECKPOINTS_RUN_AHEAD("W-10", Scenario.CLUSTER_CRASH, Checker.KEY_HISTORY),
   /// The object store loses objects that hold acknowledged rows.
-  OBJECTS_ARE_LOST("P-01", 1),
+  OBJECTS_ARE_LOST("P-01", Scenario.CLUSTER_CRASH, Checker.LIVENESS),
   /// The replication stream omits the delete of an upsert.
-  STREAM_LOSES_DELETES("X-01", 1),
+  STREAM_LOSES_DELETES("X-01", Scenario.STEADY_REPLICATION, Checker.REPLICA_VERIFICATION),
   /// The replication stream occasionally repeats an insert.
-  STREAM_REPEATS_INSERTS("X-01", 1),
+  STREAM_REPEATS_INSERTS("X-01", Scenario.STEADY_REPLICATION, Checker.REPLICA_VERIFICATION),
   /// The replication stream confirms writes before the secondary has them, so DDL overtakes them.
-  STREAM_CONFIRMS_EARLY("X-02", 3),
+  STREAM_CONFIRMS_EARLY("X-02", Scenario.STEADY_REPLICATION, Checker.REPLICATED_ORDER),
   /// The initial copy omits delta logs.
-  COPY_LOSES_DELTAS("X-03", 1);
+  COPY_LOSES_DELTAS("X-03", Scenario.STEADY_REPLICATION, Checker.REPLICA_VERIFICATION);
 
   private final String rule;
-  private final int firstSeed;
+  private final Scenario scenario;
+  private final Checker checker;
 
-  Mutation(String rule, int firstSeed) {
+  Mutation(String rule, Scenario scenario, Checker checker) {
     this.rule = rule;
-    this.firstSeed = firstSeed;
+    this.scenario = scenario;
+    this.checker = checker;
   }
 
   /// Returns the number of the violated rule in `docs/internals/spec`.
@@ -107,14 +112,17 @@ enum Mutation {
     return rule;
   }
 
-  /// Returns a seed that has detected this mutation before, or 0 for [#NONE].
-  int firstSeed() {
-    return firstSeed;
+  Scenario scenario() {
+    return scenario;
   }
 
-  /// Returns whether only a [ReplicationSimulation] can detect the mutation.
-  boolean affectsReplication() {
-    return rule.startsWith("X-");
+  Checker checker() {
+    return checker;
+  }
+
+  /// Runs this mutation's scenario with only its checker, so that no other one ends the run first.
+  Simulation.Outcome run(long seed) {
+    return Simulation.run(seed, scenario, this, Set.of(checker));
   }
 
   /// Returns whether RPCs to the named method report success without being executed.

@@ -126,6 +126,12 @@ final class ReplicatedWorkload {
     repeat(started, 400, () -> checkOrder(sites.get(rng.nextInt(sites.size()))));
   }
 
+  /// Until [#stop], writes markers and checks their order on `secondary` far more often.
+  void watchOrder(SimSite secondary) {
+    repeat(generation, 300, this::createMarked);
+    repeat(generation, 60, () -> checkOrder(secondary));
+  }
+
   void stop() {
     generation++;
   }
@@ -384,6 +390,7 @@ final class ReplicatedWorkload {
                                 && !rows.containsKey(
                                     Long.parseLong(name.substring(MARKED.length())))) {
                               violations.report(
+                                  Checker.REPLICATED_ORDER,
                                   site.id()
                                       + " has the collection "
                                       + name
@@ -403,12 +410,13 @@ final class ReplicatedWorkload {
       long value = rows.getOrDefault(id, ABSENT);
       if (!allowed.apply(key).contains(value)) {
         violations.report(
+            Checker.REPLICATED_ROWS,
             "%s has %d for key %d, not one of %s; its history is %s"
                 .formatted(site.id(), value, id, allowed.apply(key), key.history));
       }
     });
     if (!keys.keySet().containsAll(rows.keySet())) {
-      violations.report(site.id() + " has keys that were never written");
+      violations.report(Checker.REPLICATED_ROWS, site.id() + " has keys that were never written");
     }
   }
 
@@ -457,6 +465,7 @@ final class ReplicatedWorkload {
                   .thenAccept(response -> {
                     if (response.jobId() != job) {
                       violations.report(
+                          Checker.REPLICATED_ROWS,
                           "the retry of import " + job + " started job " + response.jobId());
                     }
                   });

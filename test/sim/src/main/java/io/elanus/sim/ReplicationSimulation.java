@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -34,24 +35,26 @@ import java.util.stream.Stream;
 /// while writes continue, and every site must match the model.
 ///
 /// Confined to the calling thread.
-public final class ReplicationSimulation {
+final class ReplicationSimulation {
   private static final List<String> IDS = List.of("east", "west", "north");
   private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration ADMIN_TIMEOUT = Duration.ofSeconds(20);
 
-  private final Violations violations = new Violations();
+  private final Violations violations;
   private final Rng rng;
   private final SimScheduler scheduler;
   private final SimWan wan;
   private final List<SimSite> sites = new ArrayList<>();
   private final List<FaultInjector> injectors = new ArrayList<>();
   private final ReplicatedWorkload workload;
-  private final Mutation mutation;
+  private final boolean hasFaults;
   private SimSite primary;
   private int switchovers;
 
-  private ReplicationSimulation(long seed, Mutation mutation) {
-    this.mutation = mutation;
+  private ReplicationSimulation(
+      long seed, Mutation mutation, Set<Checker> checkers, boolean hasFaults) {
+    this.violations = new Violations(checkers);
+    this.hasFaults = hasFaults;
     this.rng = new Rng(seed).split("replication");
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.wan = new SimWan(scheduler, rng.split("wan"), mutation);
@@ -85,36 +88,36 @@ public final class ReplicationSimulation {
   }
 
   /// Runs one seed. The outcome's `handovers` are the switchovers that took place.
-  public static Simulation.Outcome run(long seed) {
-    return run(seed, Mutation.NONE);
-  }
-
-  static Simulation.Outcome run(long seed, Mutation mutation) {
-    ReplicationSimulation simulation = new ReplicationSimulation(seed, mutation);
+  static Simulation.Outcome run(
+      long seed, Scenario scenario, Mutation mutation, Set<Checker> checkers) {
+    boolean isComplete = scenario == Scenario.REPLICATION;
+    ReplicationSimulation simulation =
+        new ReplicationSimulation(seed, mutation, checkers, /* hasFaults= */ isComplete);
+    simulation.addSecondaries();
     for (Runnable phase :
-        List.<Runnable>of(
-            simulation::addSecondaries,
-            simulation::switchOver,
-            simulation::promote,
-            simulation::resync)) {
-      if (simulation.violations.isEmpty()) {
+        List.<Runnable>of(simulation::switchOver, simulation::promote, simulation::resync)) {
+      if (isComplete && simulation.violations.isEmpty()) {
         phase.run();
       }
     }
+    return simulation.outcome(seed);
+  }
+
+  private Simulation.Outcome outcome(long seed) {
     Map<String, Integer> starts = new TreeMap<>();
-    simulation.sites.forEach(site ->
+    sites.forEach(site ->
         starts.put(
             site.id(),
             site.deployment().startCounts().values().stream().mapToInt(count -> count).sum()));
     return new Simulation.Outcome(
         seed,
-        simulation.violations.all(),
-        simulation.scheduler.traceHash(),
-        simulation.scheduler.steps(),
-        simulation.workload.operations(),
-        simulation.workload.failures(),
-        simulation.injectors.stream().mapToInt(FaultInjector::injected).sum(),
-        simulation.switchovers,
+        violations.all(),
+        scheduler.traceHash(),
+        scheduler.steps(),
+        workload.operations(),
+        workload.failures(),
+        injectors.stream().mapToInt(FaultInjector::injected).sum(),
+        switchovers,
         starts);
   }
 
@@ -124,6 +127,11 @@ public final class ReplicationSimulation {
     workload.start();
     pass(1_500);
     link();
+    if (!hasFaults) {
+      awaitStreaming();
+      workload.watchOrder(secondaries().getFirst());
+      pass(3_000);
+    }
     checkConverged();
     workload.forgetImports();
   }
@@ -201,7 +209,7 @@ public final class ReplicationSimulation {
     CompletableFuture<?> linked = alter(primary, star(primary), /* forcePromote= */ false);
     pass(rng.nextInt(400));
     startFaults();
-    pass(3_000);
+    pass(hasFaults ? 3_000 : 0);
     stopFaults();
     scheduler.run(ADMIN_TIMEOUT, linked::isDone);
     require(
@@ -231,7 +239,10 @@ public final class ReplicationSimulation {
           () ->
               call(primary, new Verify(site.id()))
                   .thenAccept(response ->
-                      ((Verification) response).differences().forEach(violations::report)));
+                      ((Verification) response)
+                          .differences()
+                          .forEach(difference ->
+                              violations.report(Checker.REPLICA_VERIFICATION, difference))));
     }
   }
 
@@ -253,8 +264,8 @@ public final class ReplicationSimulation {
   }
 
   private void startFaults() {
-    if (mutation != Mutation.NONE) {
-      return; // A mutation must be noticed for what it does to the data, not to recovery.
+    if (!hasFaults) {
+      return;
     }
     wan.startFaults();
     for (SimSite site : sites) {
@@ -323,6 +334,7 @@ public final class ReplicationSimulation {
     }
     if (violations.isEmpty()) {
       violations.report(
+          Checker.LIVENESS,
           goal
               + " did not succeed within "
               + RECOVERY_TIMEOUT.toSeconds()

@@ -159,7 +159,9 @@ final class SharedRows {
               List<Long> array = arrayOf(response, key);
               String violation = history.check(array, startedAt);
               if (!violation.isEmpty()) {
-                violations.report("shared key " + key + " holds " + array + ": " + violation);
+                violations.report(
+                    Checker.ARRAY_HISTORY,
+                    "shared key " + key + " holds " + array + ": " + violation);
               }
             }));
   }

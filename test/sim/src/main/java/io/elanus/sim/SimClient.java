@@ -74,6 +74,7 @@ final class SimClient {
 
   /// The state shared by all clients of a simulation.
   record Environment(
+      Scenario scenario,
       SimScheduler scheduler,
       SimNetwork network,
       Deployment deployment,
@@ -147,7 +148,9 @@ final class SimClient {
           }
           Duration latency = Duration.ofNanos(now() - startNanos);
           if (maxLatency != null && (failure != null || latency.compareTo(maxLatency) > 0)) {
-            report("an operation took " + latency.toMillis() + " ms; its error: " + failure);
+            report(
+                Checker.AVAILABILITY,
+                "an operation took " + latency.toMillis() + " ms; its error: " + failure);
           }
           machine
               .timers()
@@ -160,6 +163,9 @@ final class SimClient {
 
   /// Runs one operation. The thresholds on `draw` are cumulative percentages.
   private CompletableFuture<?> runRandomOperation() {
+    if (environment.scenario().runsOnlyDdl()) {
+      return ddlHistory.runAndCheckRandomOperation(this, rng);
+    }
     int draw = rng.nextInt(100);
     if (draw < 5) {
       return environment.shared().runRandomOperation(this, rng);
@@ -189,7 +195,7 @@ final class SimClient {
     if (draw < 92) {
       return proxy().flush(context(), DATABASE, COLLECTION);
     }
-    if (draw == 92) {
+    if (draw == 92 && environment.scenario().compacts()) {
       return proxy().compact(context(), DATABASE, COLLECTION, CompactionOptions.CLUSTERING);
     }
     return draw == 93 && number == 0 && environment.addedFields().size() < MAX_FIELDS
@@ -334,7 +340,7 @@ final class SimClient {
           TreeSet<Long> unknownKeys = new TreeSet<>(rows.keySet());
           unknownKeys.removeAll(keys.keySet());
           if (!unknownKeys.isEmpty()) {
-            report("read keys never written: " + unknownKeys);
+            report(Checker.KEY_HISTORY, "read keys never written: " + unknownKeys);
           }
           keys.values()
               .forEach(history ->
@@ -355,7 +361,7 @@ final class SimClient {
         .thenAccept(response -> {
           long counted = column(response, COUNT).longAt(0);
           if (counted != expected) {
-            report("counted " + counted + " rows of " + expected + " keys");
+            report(Checker.ROW_COUNT, "counted " + counted + " rows of " + expected + " keys");
           }
         });
   }
@@ -380,6 +386,7 @@ final class SimClient {
       }
     }
     report(
+        Checker.CONSISTENT_PREFIX,
         "a "
             + level
             + " read matches no prefix of the writes on shard "
@@ -390,16 +397,16 @@ final class SimClient {
             + spans);
   }
 
-  private void report(String violation) {
+  private void report(Checker checker, String violation) {
     environment
         .violations()
-        .report("client " + number + ", at " + now() / 1_000_000 + " ms, " + violation);
+        .report(checker, "client " + number + ", at " + now() / 1_000_000 + " ms, " + violation);
   }
 
   private void check(KeyHistory history, Read read, long value) {
     String violation = history.check(read, value, now());
     if (!violation.isEmpty()) {
-      report(violation);
+      report(Checker.KEY_HISTORY, violation);
     }
   }
 
@@ -417,7 +424,7 @@ final class SimClient {
                 consistency(level)))
         .whenComplete((_, failure) -> {
           if (failure != null && DdlHistory.isRejection(WireStatus.classify(failure).code())) {
-            report("a " + level + " read was rejected: " + failure);
+            report(Checker.DDL_HISTORY, "a " + level + " read was rejected: " + failure);
           }
         });
   }
@@ -443,7 +450,7 @@ final class SimClient {
       }
     }
     if (!duplicates.isEmpty()) {
-      report("read duplicate keys: " + duplicates);
+      report(Checker.KEY_HISTORY, "read duplicate keys: " + duplicates);
     }
     return rows;
   }

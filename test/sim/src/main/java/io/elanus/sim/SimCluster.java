@@ -210,10 +210,10 @@ final class SimCluster implements Deployment {
   }
 
   /// Terminates and restarts one process after another. A drain that times out is a violation.
-  CompletableFuture<?> restartOneByOne() {
+  CompletableFuture<?> restartOneByOne(List<String> hosts) {
     CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-    for (Slot slot : slots.values()) {
-      done = done.thenCompose(_ -> restart(slot));
+    for (String host : hosts) {
+      done = done.thenCompose(_ -> restart(slot(host)));
     }
     return done;
   }
@@ -224,7 +224,7 @@ final class SimCluster implements Deployment {
     terminate(slot)
         .thenRun(() -> {
           if (scheduler.nowNanos() - startNanos >= STOP_TIMEOUT.toNanos()) {
-            violations.report(slot.name + " did not hand its work over");
+            violations.report(Checker.AVAILABILITY, slot.name + " did not hand its work over");
           }
           awaitAlive(slot, ready);
         });
@@ -333,6 +333,50 @@ final class SimCluster implements Deployment {
           crash("stream-a");
           crash("stream-b");
         });
+  }
+
+  /// Holds back the store requests of the StreamingNode that gets the next append until another
+  /// node has taken over its channels. Forces a WAL replay just after they have arrived.
+  void delayNextAppendPastFailover() {
+    Duration delay = TTL.multipliedBy(2);
+    network.onNextAppend(owner -> {
+      network.delayStoreRequests(owner, delay);
+      scheduler.after(
+          delay.plusMillis(200).toNanos(),
+          () -> {
+            crash("stream-a");
+            crash("stream-b");
+          });
+    });
+  }
+
+  /// Holds back the appends of the StreamingNodes for 300 ms, and then kills every process. The
+  /// clocks restart behind the timestamps that were allocated.
+  void crashAllWithAppendsInFlight() {
+    Duration delay = Duration.ofMillis(300);
+    for (Slot slot : slots.values()) {
+      if (slot.roles.contains(Role.STREAMING_NODE) && slot.machine != null) {
+        network.delayStoreRequests(slot.machine.name(), delay.multipliedBy(2));
+      }
+    }
+    scheduler.after(
+        delay.toNanos(),
+        () ->
+            hosts()
+                .forEach(host -> {
+                  crash(host);
+                  jumpClock(host, -60_000);
+                }));
+  }
+
+  void crashCoordinators() {
+    crash("coord-a");
+    crash("coord-b");
+  }
+
+  /// Cuts a proxy off from the metadata store until [#heal], while clients can still reach it.
+  void isolateProxy() {
+    network.partition(proxies().getFirst(), SimMetaStore.HOST);
   }
 
   /// Cuts all processes off from the metadata store for `duration`.

@@ -13,9 +13,6 @@ import java.util.function.Function;
 /// @param settings its settings, including the cluster id
 /// @param peers returns the connector through which one of its processes reaches other deployments
 record SimIdentity(Map<String, String> settings, Function<SimMachine, ReplicationConnector> peers) {
-  static final SimIdentity ALONE =
-      new SimIdentity(SimCluster.SETTINGS, _ -> ReplicationConnector.NONE);
-
   NodeSettings bind() {
     return NodeSettings.bind(Settings.of(settings));
   }

@@ -51,9 +51,11 @@ final class SimNetwork {
   private final Map<String, Long> delayedUntilNanos = new TreeMap<>();
   private final Set<Long> sentBroadcasts = new TreeSet<>();
   private @Nullable Consumer<SimMachine> broadcastAction;
+  private @Nullable Consumer<String> appendAction;
   private boolean slow;
   private boolean storesAreReliable;
   private boolean unreliable;
+  private boolean losesWriteResponses;
 
   private record Host(
       SimMachine machine, Map<Class<?>, Object> services, Predicate<NodeId> hasId) {}
@@ -90,6 +92,11 @@ final class SimNetwork {
     unreliable = true;
   }
 
+  /// Until [#heal], breaks the connection of every other WAL append after it has been executed.
+  void loseWriteResponses() {
+    losesWriteResponses = true;
+  }
+
   /// Ends the rare stalls and failures of store requests, for a scenario in which no call may fail.
   void makeStoresReliable() {
     storesAreReliable = true;
@@ -120,6 +127,19 @@ final class SimNetwork {
     broadcastAction = action;
   }
 
+  /// Passes the receiver of the next client write to `action`, before that call arrives.
+  void onNextAppend(Consumer<String> action) {
+    appendAction = action;
+  }
+
+  private void onAppendSent(String to) {
+    Consumer<String> action = appendAction;
+    appendAction = null;
+    if (action != null) {
+      action.accept(to);
+    }
+  }
+
   private void onBroadcastSent(SimMachine from, BroadcastHeader header) {
     sentBroadcasts.add(header.id().value());
     Consumer<SimMachine> action = broadcastAction;
@@ -140,6 +160,7 @@ final class SimNetwork {
     stalled.clear();
     slow = false;
     unreliable = false;
+    losesWriteResponses = false;
   }
 
   boolean isPartitioned(String first, String second) {
@@ -251,6 +272,8 @@ final class SimNetwork {
         BroadcastHeader header = append.messages().getFirst().header().broadcast();
         if (header != null) {
           onBroadcastSent(from, header);
+        } else {
+          onAppendSent(to);
         }
       }
       if (isPartitioned(from.name(), to)) {
@@ -318,6 +341,10 @@ final class SimNetwork {
       DbException error = failure == null ? null : WireStatus.classify(failure);
       if (isPartitioned(from.name(), to) || shouldDropResponse()) {
         scheduler.after(TIMEOUT.toNanos(), this::failConnection);
+      } else if (losesWriteResponses
+          && arguments[1] instanceof AppendRequest
+          && rng.nextInt(2) == 0) {
+        scheduler.after(latencyNanos(), this::failConnection);
       } else {
         scheduler.after(latencyNanos(), () -> complete(value, error));
       }

@@ -188,6 +188,13 @@ final class SimStandalone implements Deployment {
     }
   }
 
+  /// Kills the process and discards all unsynced data.
+  void cutPower() {
+    if (machine != null) {
+      kill(machine, Crash.LOSE_UNSYNCED);
+    }
+  }
+
   @Override
   public void jumpClock(String host, long deltaMs) {
     clockOffsetMs += deltaMs;

@@ -3,10 +3,14 @@ package io.elanus.sim;
 import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.ReplicationConnector;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -18,14 +22,13 @@ import java.util.function.BiFunction;
 public final class Simulation {
   private static final int CLIENTS = 4;
 
-  /// Seeds divisible by this number simulate a standalone server; all others simulate a cluster.
+  /// Under random faults, seeds divisible by this number simulate a standalone server.
   private static final int STANDALONE_EVERY = 3;
 
   /// In a cluster, seeds divisible by this number load two replicas.
   private static final int TWO_REPLICAS_EVERY = 2;
 
   private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration FAULT_DURATION = Duration.ofSeconds(15);
   private static final Duration MAX_HANDOVER_DELAY = Duration.ofMillis(1_500);
   private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
 
@@ -56,28 +59,36 @@ public final class Simulation {
   }
 
   private final long seed;
-  private final Violations violations = new Violations();
+  private final Scenario scenario;
+  private final Violations violations;
   private final SimScheduler scheduler;
   private final SimNetwork network;
   private final Deployment deployment;
   private final FaultInjector faults;
   private final List<SimClient> clients = new ArrayList<>();
 
-  private Simulation(long seed, Mutation mutation) {
+  private Simulation(long seed, Scenario scenario, Mutation mutation, Set<Checker> checkers) {
+    this.scenario = scenario;
+    this.violations = new Violations(checkers);
     this.seed = seed;
     Rng rng = new Rng(seed);
     this.scheduler = new SimScheduler(rng.split("schedule"));
     this.network = new SimNetwork(scheduler, rng.split("network"), mutation);
     Rng deploymentRng = rng.split("deployment");
+    Map<String, String> settings = new TreeMap<>(SimCluster.SETTINGS);
+    if (!scenario.compacts()) {
+      settings.put("dataCoord.compaction.enableAutoCompaction", "false");
+    }
+    SimIdentity identity = new SimIdentity(settings, _ -> ReplicationConnector.NONE);
     this.deployment =
-        seed % STANDALONE_EVERY == 0
-            ? new SimStandalone(
-                scheduler, network, deploymentRng, violations, mutation, SimIdentity.ALONE)
-            : new SimCluster(
-                scheduler, network, deploymentRng, violations, mutation, SimIdentity.ALONE);
+        scenario == Scenario.POWER_FAILURE
+                || (scenario == Scenario.RANDOM_FAULTS && seed % STANDALONE_EVERY == 0)
+            ? new SimStandalone(scheduler, network, deploymentRng, violations, mutation, identity)
+            : new SimCluster(scheduler, network, deploymentRng, violations, mutation, identity);
     this.faults = new FaultInjector(scheduler, deployment, rng.split("faults"));
     SimClient.Environment environment =
         new SimClient.Environment(
+            scenario,
             scheduler,
             network,
             deployment,
@@ -95,41 +106,20 @@ public final class Simulation {
 
   /// Runs the simulation for `seed` on the calling thread.
   public static Outcome run(long seed) {
-    return run(seed, Mutation.NONE);
+    return run(seed, Scenario.RANDOM_FAULTS);
   }
 
-  /// Runs the simulation for `seed` with an injected bug.
-  static Outcome run(long seed, Mutation mutation) {
-    return mutation.affectsReplication()
-        ? ReplicationSimulation.run(seed, mutation)
-        : run(seed, mutation, scenarioFor(mutation));
+  static Outcome run(long seed, Scenario scenario) {
+    return run(seed, scenario, Mutation.NONE, EnumSet.allOf(Checker.class));
   }
 
-  private static Scenario scenarioFor(Mutation mutation) {
-    return switch (mutation) {
-      case OLD_OWNERS_ARE_NOT_FENCED -> Scenario.DEPOSED_OWNER;
-      case STOPPING_IS_NOT_ANNOUNCED -> Scenario.ROLLING_RESTART;
-      case EXPIRED_LEASES_ARE_RENEWED -> Scenario.METADATA_OUTAGE;
-      case BROADCASTS_ARE_NOT_STORED_FIRST, TERM_IS_NOT_COMPARED -> Scenario.DEPOSED_COORDINATOR;
-      default -> Scenario.RANDOM_FAULTS;
-    };
-  }
-
-  /// The fault schedule of a cluster. A standalone server always gets random faults.
-  enum Scenario {
-    RANDOM_FAULTS,
-    DEPOSED_OWNER,
-    /// The metadata writes of a broadcast arrive after their coordinator has been deposed.
-    DEPOSED_COORDINATOR,
-    /// Every lease expires, and every process must rejoin.
-    METADATA_OUTAGE,
-    /// Each process is stopped gracefully in turn. No operation may fail or be held up for long.
-    ROLLING_RESTART
-  }
-
-  static Outcome run(long seed, Mutation mutation, Scenario scenario) {
-    Simulation simulation = new Simulation(seed, mutation);
-    simulation.run(scenario);
+  /// Runs a scenario with an injected bug, and reports only the violations of `checkers`.
+  static Outcome run(long seed, Scenario scenario, Mutation mutation, Set<Checker> checkers) {
+    if (scenario == Scenario.REPLICATION || scenario == Scenario.STEADY_REPLICATION) {
+      return ReplicationSimulation.run(seed, scenario, mutation, checkers);
+    }
+    Simulation simulation = new Simulation(seed, scenario, mutation, checkers);
+    simulation.execute();
     long operations = simulation.clients.stream().mapToLong(SimClient::operations).sum();
     long failures = simulation.clients.stream().mapToLong(SimClient::failures).sum();
     return new Outcome(
@@ -144,20 +134,20 @@ public final class Simulation {
         simulation.deployment.startCounts());
   }
 
-  private void run(Scenario scenario) {
-    if (scenario == Scenario.ROLLING_RESTART) {
+  private void execute() {
+    if (!scenario.hasStoreFaults()) {
       network.makeStoresReliable();
     }
-    if (!retryUntilSuccess("setup", SETUP_TIMEOUT, this::setUp)) {
+    if (!retryUntilSuccess(Checker.LIVENESS, "setup", SETUP_TIMEOUT, this::setUp)) {
       return;
     }
-    if (scenario == Scenario.ROLLING_RESTART && deployment instanceof SimCluster cluster) {
-      runRollingRestart(cluster);
+    if (scenario.restartsGracefully()) {
+      runRollingRestart(cluster());
     } else {
-      startFaults(scenario);
-      long until = scheduler.nowNanos() + FAULT_DURATION.toNanos();
+      startFaults();
+      long until = scheduler.nowNanos() + scenario.duration().toNanos();
       clients.forEach(client -> client.runWhile(() -> scheduler.nowNanos() < until));
-      scheduler.run(FAULT_DURATION, () -> !violations.isEmpty());
+      scheduler.run(scenario.duration(), () -> !violations.isEmpty());
     }
     if (!violations.isEmpty()) {
       return;
@@ -167,48 +157,80 @@ public final class Simulation {
     scheduler.run(Duration.ofSeconds(12), () -> !violations.isEmpty());
     for (SimClient client : clients) {
       if (!retryUntilSuccess(
-          "the final check", RECOVERY_TIMEOUT, (_, _) -> client.checkFinalState())) {
+          Checker.LIVENESS,
+          "the final check",
+          RECOVERY_TIMEOUT,
+          (_, _) -> client.checkFinalState())) {
         return;
       }
     }
     if (deployment instanceof SimCluster cluster) {
       retryUntilSuccess(
-          "channel balancing", RECOVERY_TIMEOUT, (_, _) -> cluster.channels().checkBalance());
+          Checker.CHANNEL_OWNERSHIP,
+          "channel balancing",
+          RECOVERY_TIMEOUT,
+          (_, _) -> cluster.channels().checkBalance());
       retryUntilSuccess(
-          "broadcast completion", RECOVERY_TIMEOUT, (_, _) -> cluster.checkBroadcasts());
+          Checker.BROADCAST_COMPLETION,
+          "broadcast completion",
+          RECOVERY_TIMEOUT,
+          (_, _) -> cluster.checkBroadcasts());
     }
   }
 
-  private void startFaults(Scenario scenario) {
-    if (scenario == Scenario.RANDOM_FAULTS || !(deployment instanceof SimCluster cluster)) {
-      faults.start();
-    } else if (scenario == Scenario.DEPOSED_OWNER) {
-      cluster.deposeOwnerWithAppendsInFlight();
-    } else if (scenario == Scenario.DEPOSED_COORDINATOR) {
-      scheduler.after(Duration.ofSeconds(1).toNanos(), () -> cluster.deposeCoordinators(3));
-    } else {
-      scheduler.after(
-          Duration.ofSeconds(3).toNanos(),
-          () -> cluster.interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
+  private void startFaults() {
+    switch (scenario) {
+      case RANDOM_FAULTS -> faults.start();
+      case LOST_RESPONSES -> network.loseWriteResponses();
+      case POWER_FAILURE ->
+          List.of(900, 1_900, 2_950)
+              .forEach(ms -> afterMs(ms, ((SimStandalone) deployment)::cutPower));
+      case CLUSTER_CRASH -> afterMs(2_500, cluster()::crashAllWithAppendsInFlight);
+      case COORDINATOR_CRASH -> afterMs(1_000, cluster()::crashCoordinators);
+      case ISOLATED_PROXY -> cluster().isolateProxy();
+      case DEPOSED_OWNER -> cluster().deposeOwnerWithAppendsInFlight();
+      case LATE_APPEND -> afterMs(300, cluster()::delayNextAppendPastFailover);
+      case DEPOSED_COORDINATOR, DEPOSED_COORDINATOR_AMID_DDL ->
+          afterMs(1_000, () -> cluster().deposeCoordinators(3));
+      case METADATA_OUTAGE ->
+          afterMs(3_000, () -> cluster().interruptMetaStore(SimCluster.TTL.multipliedBy(3)));
+      case STEADY_LOAD,
+          ROLLING_RESTART,
+          STREAMING_NODE_RESTART,
+          REPLICATION,
+          STEADY_REPLICATION -> {}
     }
+  }
+
+  private SimCluster cluster() {
+    return (SimCluster) deployment;
+  }
+
+  private void afterMs(int delayMs, Runnable fault) {
+    scheduler.after(Duration.ofMillis(delayMs).toNanos(), fault);
   }
 
   private void runRollingRestart(SimCluster cluster) {
-    CompletableFuture<?> restarted = cluster.restartOneByOne();
+    CompletableFuture<?> restarted =
+        cluster.restartOneByOne(
+            scenario == Scenario.ROLLING_RESTART ? cluster.hosts() : List.of("stream-a"));
     for (SimClient client : clients) {
       client.requireSuccessWithin(MAX_HANDOVER_DELAY);
       client.runWhile(() -> !restarted.isDone());
     }
-    scheduler.run(RECOVERY_TIMEOUT, () -> restarted.isDone() || !violations.isEmpty());
+    scheduler.run(scenario.duration(), () -> restarted.isDone() || !violations.isEmpty());
     if (!restarted.isDone() && violations.isEmpty()) {
-      violations.report("the rolling restart did not finish");
+      violations.report(Checker.AVAILABILITY, "the rolling restart did not finish");
     }
   }
 
   /// Retries `step` and returns whether it succeeded without violations. A timeout is reported as a
-  /// liveness violation.
+  /// violation of `checker`.
   private boolean retryUntilSuccess(
-      String goal, Duration timeout, BiFunction<SimClient, ProxyApi, CompletableFuture<?>> step) {
+      Checker checker,
+      String goal,
+      Duration timeout,
+      BiFunction<SimClient, ProxyApi, CompletableFuture<?>> step) {
     long until = scheduler.nowNanos() + timeout.toNanos();
     Throwable lastFailure = null;
     while (violations.isEmpty() && scheduler.nowNanos() < until) {
@@ -225,6 +247,7 @@ public final class Simulation {
     }
     if (violations.isEmpty()) {
       violations.report(
+          checker,
           goal
               + " did not succeed within "
               + timeout.toSeconds()
@@ -237,7 +260,8 @@ public final class Simulation {
   private CompletableFuture<?> setUp(SimClient client, ProxyApi proxy) {
     String database = SimClient.DATABASE;
     String name = SimClient.COLLECTION;
-    int replicas = deployment instanceof SimCluster && seed % TWO_REPLICAS_EVERY == 0 ? 2 : 1;
+    boolean isReplicated = scenario == Scenario.STEADY_LOAD || seed % TWO_REPLICAS_EVERY == 0;
+    int replicas = deployment instanceof SimCluster && isReplicated ? 2 : 1;
     Map<String, String> index =
         Map.of("index_type", "HNSW", "metric_type", "L2", "M", "8", "efConstruction", "40");
     return proxy

@@ -2,6 +2,7 @@ package io.elanus.sim;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /// Collects the violations of a run. The first is the most relevant, because later ones may be its
 /// consequences.
@@ -10,11 +11,17 @@ import java.util.List;
 final class Violations {
   private static final int MAX_RETAINED = 10;
 
+  private final Set<Checker> enabled;
   private final List<String> violations = new ArrayList<>();
 
-  void report(String violation) {
-    if (violations.size() < MAX_RETAINED) {
-      violations.add(violation);
+  /// Creates a collector that ignores all but the `enabled` checkers.
+  Violations(Set<Checker> enabled) {
+    this.enabled = enabled;
+  }
+
+  void report(Checker checker, String violation) {
+    if (enabled.contains(checker) && violations.size() < MAX_RETAINED) {
+      violations.add(checker + ": " + violation);
     }
   }
 
@@ -26,7 +33,7 @@ final class Violations {
     for (int i = 0; i < Math.min(6, stack.length); i++) {
       text.append("\n    at ").append(stack[i]);
     }
-    report(text.toString());
+    report(Checker.COMPONENT_FAULT, text.toString());
   }
 
   boolean isEmpty() {

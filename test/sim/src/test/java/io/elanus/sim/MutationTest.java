@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -16,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Checks that the simulation detects every [Mutation] within [#MAX_SEEDS] seeds. The seed recorded
-/// in the mutation is tried first; the others are needed only if a code change has altered the
-/// schedule.
+/// Checks that every [Mutation] is detected by its checker, and that the same scenario and seed
+/// pass all checkers without it.
 class MutationTest {
-  private static final long MAX_SEEDS = 200;
+  /// A scenario exposes its mutations on most seeds, so the first one usually suffices.
+  private static final long MAX_SEEDS = 12;
 
   /// Matches the rule and mutation columns of the specification's table.
   private static final Pattern ROW =
@@ -30,14 +31,21 @@ class MutationTest {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   @Tag("full")
   void detectsEveryMutation(Mutation mutation) {
-    long detectingSeed =
-        LongStream.concat(LongStream.of(mutation.firstSeed()), LongStream.rangeClosed(1, MAX_SEEDS))
-            .filter(seed -> !Simulation.run(seed, mutation).violations().isEmpty())
-            .findFirst()
-            .orElse(-1);
+    long first = SimRuns.firstSeed();
+    OptionalLong detectingSeed =
+        LongStream.range(first, first + MAX_SEEDS)
+            .filter(seed -> !mutation.run(seed).violations().isEmpty())
+            .findFirst();
 
-    System.out.println(mutation + " is detected by seed " + detectingSeed);
-    assertThat(detectingSeed).as("found within %s seeds", MAX_SEEDS).isPositive();
+    assertThat(detectingSeed)
+        .as(
+            "%s fails in %s within %s seeds from %s",
+            mutation.checker(), mutation.scenario(), MAX_SEEDS, first)
+        .isPresent();
+    long seed = detectingSeed.orElseThrow();
+    assertThat(SimRuns.outcome(seed, mutation.scenario()).violations())
+        .as("%s without a mutation, seed %s", mutation.scenario(), seed)
+        .isEmpty();
   }
 
   @Test

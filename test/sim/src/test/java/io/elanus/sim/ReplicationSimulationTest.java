@@ -10,17 +10,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class ReplicationSimulationTest {
   static LongStream seeds() {
-    Long seed = Long.getLong("elanus.sim.seed");
-    return seed != null
-        ? LongStream.of(seed)
-        : LongStream.rangeClosed(1, Integer.getInteger("elanus.sim.seeds", 12));
+    return SimRuns.seeds(2, 12);
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("full")
   void clustersConvergeThroughCopySwitchoverPromotionAndResync(long seed) {
-    Simulation.Outcome outcome = ReplicationSimulation.run(seed);
+    Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.REPLICATION);
 
     assertThat(outcome.violations())
         .as(
@@ -33,6 +30,9 @@ class ReplicationSimulationTest {
   @Test
   @Tag("full")
   void aSeedAlwaysProducesTheSameRun() {
-    assertThat(ReplicationSimulation.run(1)).isEqualTo(ReplicationSimulation.run(1));
+    long seed = SimRuns.firstSeed();
+
+    assertThat(Simulation.run(seed, Scenario.REPLICATION))
+        .isEqualTo(SimRuns.outcome(seed, Scenario.REPLICATION));
   }
 }

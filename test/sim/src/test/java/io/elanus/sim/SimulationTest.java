@@ -7,23 +7,28 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/// Runs simulated clusters and standalone servers under random faults. `-Delanus.sim.seed=N` runs
-/// one seed, and `-Delanus.sim.seeds=N` runs the first N.
+/// Runs simulated clusters and standalone servers under faults. [SimRuns] chooses the seeds.
 class SimulationTest {
   static LongStream seeds() {
-    Long seed = Long.getLong("elanus.sim.seed");
-    return seed != null
-        ? LongStream.of(seed)
-        : LongStream.rangeClosed(1, Integer.getInteger("elanus.sim.seeds", 20));
+    return SimRuns.seeds(3, 20);
+  }
+
+  static LongStream scenarioSeeds() {
+    return SimRuns.seeds(1, 4);
+  }
+
+  /// Returns the seed of a cluster and that of a standalone server.
+  static LongStream oneSeedPerDeployment() {
+    long standalone = Math.ceilDiv(SimRuns.firstSeed(), 3) * 3;
+    return LongStream.of(standalone - 1, standalone);
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("full")
   void invariantsHoldUnderRandomFaults(long seed) {
-    Simulation.Outcome outcome = Simulation.run(seed);
+    Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.RANDOM_FAULTS);
 
     assertThat(outcome.violations())
         .as("replay: mvn -q -pl test/sim test -Dtest=SimulationTest -Delanus.sim.seed=%s", seed)
@@ -31,43 +36,37 @@ class SimulationTest {
     assertThat(outcome.operations()).isGreaterThan(0);
   }
 
-  /// Also the control for [Mutation#OLD_OWNERS_ARE_NOT_FENCED], which runs this scenario.
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 7, 10})
+  @MethodSource("scenarioSeeds")
   @Tag("full")
   void lateAppendsOfADeposedOwnerAreFenced(long seed) {
-    assertThat(Simulation.run(seed, Mutation.NONE, Simulation.Scenario.DEPOSED_OWNER).violations())
-        .isEmpty();
+    assertThat(SimRuns.outcome(seed, Scenario.DEPOSED_OWNER).violations()).isEmpty();
   }
 
-  /// Also the control for the mutations that run this scenario.
   @ParameterizedTest
-  @ValueSource(longs = {1, 2})
+  @MethodSource("scenarioSeeds")
   @Tag("full")
   void lateWritesOfADeposedCoordinatorAreFenced(long seed) {
-    Simulation.Outcome outcome =
-        Simulation.run(seed, Mutation.NONE, Simulation.Scenario.DEPOSED_COORDINATOR);
+    Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.DEPOSED_COORDINATOR);
 
     assertThat(outcome.violations()).isEmpty();
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 4})
+  @MethodSource("scenarioSeeds")
   @Tag("full")
   void everyProcessRejoinsAfterAnOutageOfTheMetadataStore(long seed) {
-    Simulation.Outcome outcome =
-        Simulation.run(seed, Mutation.NONE, Simulation.Scenario.METADATA_OUTAGE);
+    Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.METADATA_OUTAGE);
 
     assertThat(outcome.violations()).isEmpty();
     assertThat(outcome.startCounts().values()).containsOnly(1);
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 4})
+  @MethodSource("scenarioSeeds")
   @Tag("full")
   void rollingRestartFailsNoOperation(long seed) {
-    Simulation.Outcome outcome =
-        Simulation.run(seed, Mutation.NONE, Simulation.Scenario.ROLLING_RESTART);
+    Simulation.Outcome outcome = SimRuns.outcome(seed, Scenario.ROLLING_RESTART);
 
     assertThat(outcome.violations()).isEmpty();
     assertThat(outcome.startCounts().values()).containsOnly(2);
@@ -77,16 +76,21 @@ class SimulationTest {
   @Test
   @Tag("full")
   void channelsAreHandedOverUnderRandomFaults() {
-    LongStream clusterSeeds = LongStream.of(1, 2, 4, 5, 7, 8, 10, 11);
+    LongStream clusterSeeds =
+        LongStream.iterate(SimRuns.firstSeed(), seed -> seed + 1)
+            .filter(seed -> seed % 3 != 0)
+            .limit(16);
 
-    assertThat(clusterSeeds.anyMatch(seed -> Simulation.run(seed).handovers() > 0)).isTrue();
+    assertThat(
+            clusterSeeds.anyMatch(
+                seed -> SimRuns.outcome(seed, Scenario.RANDOM_FAULTS).handovers() > 0))
+        .isTrue();
   }
 
-  /// Seed 7 simulates a cluster and seed 9 a standalone server.
   @ParameterizedTest
-  @ValueSource(longs = {7, 9})
+  @MethodSource("oneSeedPerDeployment")
   void sameSeedProducesSameTrace(long seed) {
-    Simulation.Outcome first = Simulation.run(seed);
+    Simulation.Outcome first = SimRuns.outcome(seed, Scenario.RANDOM_FAULTS);
 
     assertThat(first.violations()).isEmpty();
     assertThat(Simulation.run(seed).traceHash()).isEqualTo(first.traceHash());
