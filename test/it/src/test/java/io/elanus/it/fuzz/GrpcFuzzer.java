@@ -38,6 +38,9 @@ final class GrpcFuzzer {
   private static final int RESPONSE_BYTES = 256;
   private static final int SMALL_READ_BYTES = 256;
 
+  /// The expected response to a series of wrong passwords.
+  private static final String LOGIN_THROTTLED = "too many failed login attempts";
+
   /// Sends the given bytes, and keeps only the start of a response.
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
       new MethodDescriptor.Marshaller<>() {
@@ -263,7 +266,8 @@ final class GrpcFuzzer {
     String description = String.valueOf(status.getDescription());
     switch (status.getCode()) {
       case UNKNOWN, INTERNAL, DATA_LOSS, UNAVAILABLE, ABORTED -> {
-        if (!description.startsWith("grpc: error unmarshalling request")) {
+        if (!description.startsWith("grpc: error unmarshalling request")
+            && !description.contains(LOGIN_THROTTLED)) {
           findings.add(call.name() + ": " + status.getCode() + " " + description, call.describe());
         }
       }
