@@ -38,6 +38,11 @@ final class RequestScope {
 
   private static final int MAX_ANONYMOUS_IDLE_CHECKS = 2;
 
+  /// After its deadline, a transfer must move this much between checks, and end within a few.
+  private static final int MIN_OVERDUE_BYTES = 2 << 20;
+
+  private static final int MAX_OVERDUE_CHECKS = 6;
+
   /// The largest reservation of an internal call that overdraws a full pool.
   private static final int MAX_URGENT_BYTES = 1 << 20;
 
@@ -77,6 +82,7 @@ final class RequestScope {
 
   private long sampledPosition;
   private int idleChecks;
+  private int overdueChecks;
   private boolean expired;
   private boolean closed;
 
@@ -260,7 +266,6 @@ final class RequestScope {
     }
     if (remainingNanos == 0) {
       expired = true;
-      sampled = true;
       cancellation.cancel(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
       carrier.onDeadline();
     } else if (fullPeriod && isStalled()) {
@@ -268,13 +273,22 @@ final class RequestScope {
     }
   }
 
-  /// After the deadline, a transfer is aborted unless it has only just started, as the response
-  /// that reports the timeout has.
+  /// After the deadline, only a response that has just started or is read quickly may finish. The
+  /// server itself may have used up the time, or the response may report the timeout.
   private void abortIfOverdue() {
-    if (transfer != null && sampled) {
+    if (transfer != null
+        && (sampleProgress(transfer) < MIN_OVERDUE_BYTES || ++overdueChecks > MAX_OVERDUE_CHECKS)) {
       carrier.abort();
     }
+  }
+
+  /// Returns the bytes moved since the previous sample, or `Long.MAX_VALUE` for the first one.
+  private long sampleProgress(LongSupplier counter) {
+    long position = counter.getAsLong();
+    long progress = sampled ? position - sampledPosition : Long.MAX_VALUE;
     sampled = true;
+    sampledPosition = position;
+    return progress;
   }
 
   /// Samples the transfer's position and returns whether it has advanced too little since the
@@ -283,10 +297,7 @@ final class RequestScope {
     if (transfer == null) {
       return false;
     }
-    long position = transfer.getAsLong();
-    long progress = sampled ? position - sampledPosition : Long.MAX_VALUE;
-    sampled = true;
-    sampledPosition = position;
+    long progress = sampleProgress(transfer);
     idleChecks = progress == 0 ? idleChecks + 1 : 0;
     if (idleChecks >= (identified ? MAX_IDLE_CHECKS : MAX_ANONYMOUS_IDLE_CHECKS)) {
       return true;

@@ -364,6 +364,21 @@ class HttpConnectionTest {
   }
 
   @Test
+  void responseThatStartsJustBeforeTheDeadlineGetsTimeToBeRead() {
+    FakePort port = new FakePort();
+    EmbeddedChannel connection = port.connect();
+    ClientConnectionTest.stopReading(connection);
+    sendHeaders(connection, 0);
+    port.elapse(connection, 29);
+    port.respondToLast();
+
+    port.elapse(connection, 6);
+    assertThat(connection.isOpen()).isTrue();
+    port.elapse(connection, 1);
+    assertThat(connection.isOpen()).isFalse();
+  }
+
+  @Test
   void reservesHeadersOfPipelinedRequests() {
     FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();
