@@ -224,6 +224,25 @@ class RequestOptionsIT {
   }
 
   @Test
+  void rejectsRowSelectorsThatARouteDoesNotHave() {
+    createWithRows();
+    for (String member : List.of("'partitionNames':['p']", "'id':[1]", "'limit':1")) {
+      assertRejected("entities/delete", "'filter':'id >= 0'," + member, "does not support");
+    }
+    assertRejected("entities/insert", "'data':[],'partitionNames':['p']", "partitionNames");
+    assertRejected("entities/query", "'expr':'id > 0'", "does not support expr");
+    assertRejected("entities/hybrid_search", "'search':[],'filter':'id > 0'", "support filter");
+    ok("entities/delete", "'filter':'id < 0','partitionNames':[],'limit':null");
+  }
+
+  @Test
+  void treatsNullOptionsAsUnset() {
+    createWithRows();
+    ok("collections/alter_properties", "'properties':{'enable_match':'null'}");
+    ok("entities/search", "'data':[[0,0]],'searchParams':{'params':{'timezone':null}}");
+  }
+
+  @Test
   void rejectsFieldsOfLaterVersions() {
     InsertRequest insert = request(InsertRequest.class, "");
     UpsertRequest upsert = request(UpsertRequest.class, "");

@@ -46,16 +46,19 @@ final class EntityRoutes {
             .summary("Inserts rows")
             .required("collectionName", "data")
             .optional("partitionName")
+            .rejected("partitionNames")
             .handler(withCollectionNotFoundMessage(this::insert)),
         RestRoute.post("/entities/upsert", Operation.UPSERT)
             .summary("Inserts rows or replaces them by primary key")
             .required("collectionName", "data")
             .optional("partitionName", "partialUpdate", "fieldOps")
+            .rejected("partitionNames")
             .handler(withCollectionNotFoundMessage(this::upsert)),
         RestRoute.post("/entities/delete", Operation.DELETE)
             .summary("Deletes the rows that match a filter")
             .required("collectionName", "filter")
             .optional("partitionName", "exprParams", "timezone")
+            .rejected("partitionNames", "id", "ids", "limit")
             .handler(withCollectionNotFoundMessage(this::delete)));
   }
 

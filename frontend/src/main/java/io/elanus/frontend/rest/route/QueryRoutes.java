@@ -46,6 +46,7 @@ final class QueryRoutes {
                 "timezone",
                 "consistencyLevel",
                 "guaranteeTimestamp")
+            .rejected("filter")
             .handler(explainableRead(clock, this::get)),
         RestRoute.post("/entities/query", Operation.QUERY)
             .summary("Returns the rows that match a filter")
@@ -62,6 +63,7 @@ final class QueryRoutes {
                 "timezone",
                 "consistencyLevel",
                 "guaranteeTimestamp")
+            .rejected("expr")
             .handler(explainableRead(clock, this::query)));
   }
 

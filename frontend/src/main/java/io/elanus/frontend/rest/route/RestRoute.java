@@ -1,8 +1,10 @@
 package io.elanus.frontend.rest.route;
 
+import io.elanus.base.error.DbException;
 import io.elanus.wire.access.Operation;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /// The declaration of a REST v2 route, from which dispatch, authorization and the OpenAPI document
 /// are derived.
@@ -40,6 +42,7 @@ public record RestRoute(
     private String summary = "";
     private List<String> required = List.of();
     private List<String> optional = List.of();
+    private List<String> rejected = List.of();
 
     private Builder(String path, Operation operation) {
       this.path = path;
@@ -61,8 +64,36 @@ public record RestRoute(
       return this;
     }
 
+    /// Names members that select rows elsewhere. If this route ignored them like other unknown
+    /// members, it would affect other rows than the client intends.
+    Builder rejected(String... members) {
+      rejected = List.of(members);
+      return this;
+    }
+
     RestRoute handler(RouteHandler handler) {
-      return new RestRoute(path, operation, summary, required, optional, handler);
+      return new RestRoute(
+          path,
+          operation,
+          summary,
+          required,
+          optional,
+          call -> {
+            rejected.forEach(member -> rejectIfSet(member, call.body().path(member)));
+            return handler.handle(call);
+          });
+    }
+
+    private void rejectIfSet(String member, JsonNode value) {
+      boolean isUnset =
+          value.isMissingNode()
+              || value.isNull()
+              || (value.isContainer() ? value.isEmpty() : value.asString().isEmpty());
+      if (!isUnset) {
+        throw DbException.invalid(
+            "%s does not support %s; expected %s and optionally %s"
+                .formatted(path, member, required, optional));
+      }
     }
   }
 }

@@ -75,6 +75,7 @@ final class SearchRoutes {
                 "functionScore",
                 "consistencyLevel",
                 "guaranteeTimestamp")
+            .rejected("expr")
             .handler(explainableRead(clock, this::search)),
         hybridSearchRoute(
             "/entities/hybrid_search", "Runs several searches and reranks their hits"),
@@ -253,6 +254,7 @@ final class SearchRoutes {
             "functionScore",
             "consistencyLevel",
             "guaranteeTimestamp")
+        .rejected("filter", "expr")
         .handler(explainableRead(clock, this::hybridSearch));
   }
 }

@@ -118,7 +118,8 @@ public final class DdlTask {
   }
 
   /// Validates the collection in an exported snapshot like a new one. Its models are not probed, so
-  /// that a backup can be restored before they are available.
+  /// that a backup can be restored before they are available. Options that are no longer accepted
+  /// are kept, as they are in stored collections.
   private CompletableFuture<DdlRequest> checkRestore(
       CallContext context, DdlRequest.RestoreExternalSnapshot restore) {
     DdlValidator.check(restore);
@@ -127,7 +128,6 @@ public final class DdlTask {
         .exportedCollection(context, new CatalogService.SnapshotExported(restore.uri()))
         .thenApply(stored -> {
           DdlRequest.CreateCollection create = RestoredDefinition.of(restore, stored.meta());
-          UnsupportedOptionValidator.check(create);
           schemaValidator.checkCollection(
               create.schema(), create.shards(), create.partitions(), create.options().properties());
           return restore;

@@ -64,7 +64,8 @@ public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
       return name;
     }
     Map<String, String> members = JsonText.members(json);
-    return members == null ? "" : JsonText.unquote(members.getOrDefault(PropertyKeys.TIMEZONE, ""));
+    String value = members == null ? "null" : members.getOrDefault(PropertyKeys.TIMEZONE, "null");
+    return value.equals("null") ? "" : JsonText.unquote(value);
   }
 
   private static ZoneId parseZone(String name) {

@@ -159,6 +159,9 @@ public final class UnsupportedOptionValidator {
 
   /// Returns why the value of a switch or limit would count as absent, or null if it is valid.
   private static @Nullable String whyMalformed(String key, String value) {
+    if (value.equals("null") || value.equals("None")) {
+      return null; // How pymilvus sends an option that is None.
+    }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
       return "expected true or false";
     }
