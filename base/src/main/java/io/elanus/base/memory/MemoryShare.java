@@ -2,7 +2,7 @@ package io.elanus.base.memory;
 
 import org.jspecify.annotations.Nullable;
 
-/// What the reservations of one owner, such as a user or a client address, hold in a [MemoryPool].
+/// The memory reserved by one owner, such as a user or a client address, in a [MemoryPool].
 ///
 /// Guarded by the pool's region.
 final class MemoryShare {

@@ -94,6 +94,11 @@ public final class MethodMessages {
     return null;
   }
 
+  /// Returns the encoded size of a response, which must be a protobuf message.
+  public static int serializedBytes(Object response) {
+    return ((Message) response).getSerializedSize();
+  }
+
   /// Abbreviates the description of a status, which may quote client input, to fit in the trailers.
   public static Status abbreviate(Status status) {
     String description = status.getDescription();

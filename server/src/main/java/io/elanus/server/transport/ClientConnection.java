@@ -46,7 +46,7 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
   /// The overhead of queued writes that needs no reservation. One large response stays below it.
   private static final int FREE_BACKLOG_BYTES = 8 * 1024;
 
-  /// What the allowance must have left for a new connection to start a check of credentials.
+  /// The free allowance that a new connection needs to start authentication.
   private static final int LOGIN_BYTES = 32 * 1024;
 
   /// The identity of clients that are not authenticated.

@@ -1,6 +1,5 @@
 package io.elanus.server.transport;
 
-import com.google.protobuf.MessageLite;
 import io.elanus.base.error.DbException;
 import io.elanus.frontend.grpc.MethodMessages;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
@@ -304,9 +303,8 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   public void sendMessage(R response) {
     if (!streamsResponses()) {
       super.sendMessage(response);
-    } else if (!truncated
-        && scope.network().tryGrow(((MessageLite) response).getSerializedSize())) {
-      unreadBytes.addAndGet(((MessageLite) response).getSerializedSize());
+    } else if (!truncated && scope.network().tryGrow(MethodMessages.serializedBytes(response))) {
+      unreadBytes.addAndGet(MethodMessages.serializedBytes(response));
       super.sendMessage(response);
       scope.execute(this::onResponseQueued);
     } else {

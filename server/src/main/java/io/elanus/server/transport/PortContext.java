@@ -2,7 +2,7 @@ package io.elanus.server.transport;
 
 import java.time.Duration;
 
-/// What the connections of one protocol on a port share.
+/// The state that the connections of one protocol on a port share.
 ///
 /// Thread-safe.
 ///

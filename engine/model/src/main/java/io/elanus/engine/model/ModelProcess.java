@@ -34,7 +34,7 @@ final class ModelProcess {
   private static final Logger log = LoggerFactory.getLogger(ModelProcess.class);
   private static final int MAX_LOGGED_BYTES = 2048;
 
-  /// What the processes of a server share.
+  /// The resources that all model processes of a server share.
   ///
   /// @param readers has two threads for each process
   /// @param minTimeout the time that any model gets for a call; a large one gets more

@@ -10,7 +10,7 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 final class OrphanBreaker {
-  /// What one interrupted flush leaves, which in a new store is all there is.
+  /// The paths that one interrupted flush leaves. A new store may contain no others.
   private static final int FEW_PATHS = 2;
 
   private static final long FEW_BYTES = 64L << 20;

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What stays on the heap of a completed or failed job. Its paths, options and the results of its
+/// The in-memory summary of a completed or failed job. Its paths, options and the results of its
 /// files are read from the metadata store on demand.
 ///
 /// Confined to the coordinator's data loop.
