@@ -97,17 +97,26 @@ final class WorkerCommand {
   private static String classPath(Path temporary) throws IOException {
     Map<String, String> entries = new LinkedHashMap<>();
     for (Class<?> type : oneClassPerLibrary()) {
-      CodeSource source = type.getProtectionDomain().getCodeSource();
-      if (source == null || source.getLocation() == null) {
-        throw new IOException("the location of " + type + " is unknown");
-      }
-      URL location = source.getLocation();
+      URL location = locationOf(type);
       if (!entries.containsKey(location.toString())) {
         Path copy = temporary.resolve(entries.size() + ".jar");
         entries.put(location.toString(), fileOf(location, copy).toString());
       }
     }
     return String.join(File.pathSeparator, entries.values());
+  }
+
+  private static URL locationOf(Class<?> type) throws IOException {
+    CodeSource source = type.getProtectionDomain().getCodeSource();
+    if (source != null && source.getLocation() != null) {
+      return source.getLocation();
+    }
+    // Classes from the AOT cache of a release archive have no code source.
+    URL file = type.getResource("/" + type.getName().replace('.', '/') + ".class");
+    if (file != null && file.openConnection() instanceof JarURLConnection connection) {
+      return connection.getJarFileURL();
+    }
+    throw new IOException("the location of " + type + " is unknown");
   }
 
   private static List<Class<?>> oneClassPerLibrary() {
