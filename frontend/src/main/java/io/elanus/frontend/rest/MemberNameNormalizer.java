@@ -35,7 +35,7 @@ final class MemberNameNormalizer {
   /// Names that no v2 route declares as a top-level member.
   private static final String NESTED =
       "dbName fields structFields functions enableDynamicField dataType elementDataType isPrimary"
-          + " isPartitionKey isClusteringKey elementTypeParams nullable defaultValue type"
+          + " isPartitionKey isClusteringKey elementTypeParams typeParams nullable defaultValue type"
           + " inputFieldNames outputFieldNames indexType strategy op primaryField vectorField vector";
 
   private final Set<String> known = new HashSet<>(List.of(NESTED.split(" ")));

@@ -17,7 +17,13 @@ final class OpenApi {
   static String typeOf(String member) {
     return switch (member) {
       case "data", "id", "text", "indexParams" -> "any";
-      case "autoID", "isClustering", "partialUpdate", "strictGroupSize", "withDetail", "withHash" ->
+      case "autoID",
+          "ignoreGrowing",
+          "isClustering",
+          "partialUpdate",
+          "strictGroupSize",
+          "withDetail",
+          "withHash" ->
           "boolean";
       case "dimension", "limit", "offset", "groupSize", "guaranteeTimestamp" -> "integer";
       case "jobID", "jobId", "collectionID", "fieldId" -> "integer";

@@ -230,9 +230,52 @@ class RequestOptionsIT {
       assertRejected("entities/delete", "'filter':'id >= 0'," + member, "does not support");
     }
     assertRejected("entities/insert", "'data':[],'partitionNames':['p']", "partitionNames");
-    assertRejected("entities/query", "'expr':'id > 0'", "does not support expr");
+    assertRejected("entities/upsert", ROWS + ",'filter':'n == 2'", "does not support filter");
+    assertRejected("entities/insert", ROWS + ",'partialUpdate':true", "support partialUpdate");
+    assertRejected("entities/query", "'partition_names':['p']", "support partition_names");
+    assertRejected("entities/query", "'expr':'id > 0','filter':'id > 1'", "mutually exclusive");
+    assertRejected("entities/query", "'id':[1],'filter':'id > 1'", "mutually exclusive");
+    assertRejected("entities/search", "'data':[[0,0]],'groupByFields':['n']", "groupByFields");
+    assertRejected("entities/hybrid_search", "'search':[{'ids':[1]}]", "does not support ids");
+    assertRejected(
+        "entities/hybrid_search",
+        "'search':[],'searchParams':{'params':{'radius':1}}",
+        "radius must be set in a sub-search");
+    assertRejected("collections/truncate", "'partitionName':'p'", "support partitionName");
+    assertRejected("collections/get_stats", "'partitionNames':['p']", "support partitionNames");
+    assertRejected("collections/create", "'dimension':2,'indexParams':[{}]", "requires a schema");
     assertRejected("entities/hybrid_search", "'search':[],'filter':'id > 0'", "support filter");
     ok("entities/delete", "'filter':'id < 0','partitionNames':[],'limit':null");
+    ok("entities/upsert", ROWS + ",'filter':'','limit':0,'ignoreGrowing':false");
+  }
+
+  @Test
+  void appliesRowSelectorsOfRestReads() {
+    createWithRows();
+    ok("partitions/create", "'partitionName':'p'");
+    String hybrid = "'rerank':{'strategy':'rrf'},'search':[{'data':[[0,0]]%s}]%s";
+
+    for (String first : List.of("'expr':'id == 1'", "'id':[1]")) {
+      assertThat(ok("entities/query", first + ",'outputFields':['id']")).isEqualTo("[{\"id\":1}]");
+    }
+    for (String first : List.of(",'expr':'id == 1'", ",'searchParams':{'params':{'radius':4}}")) {
+      for (String hits :
+          List.of(
+              ok("entities/search", "'data':[[0,0]]" + first),
+              ok("entities/hybrid_search", hybrid.formatted(first, "")))) {
+        assertThat(hits).contains("\"id\":1").doesNotContain("\"id\":2");
+      }
+    }
+    for (String none : List.of(",'ignoreGrowing':true", ",'partitionNames':['p']")) {
+      assertThat(
+              List.of(
+                  ok("entities/get", "'id':[1]" + none),
+                  ok("entities/query", "'filter':'id > 0'" + none),
+                  ok("entities/search", "'data':[[0,0]]" + none),
+                  ok("entities/hybrid_search", hybrid.formatted(none, "")),
+                  ok("entities/hybrid_search", hybrid.formatted("", none))))
+          .containsOnly("[]");
+    }
   }
 
   @Test
@@ -297,7 +340,7 @@ class RequestOptionsIT {
               .header("Idempotency-Key", "k")
               .POST(
                   HttpRequest.BodyPublishers.ofString(
-                      body(ROWS + ",'filter':'id > 0'").replace('\'', '"')))
+                      body(route.equals("delete") ? "'filter':'id > 0'" : ROWS).replace('\'', '"')))
               .build();
       assertThat(rest.http().send(request, HttpResponse.BodyHandlers.ofString()).body())
           .contains("1100", "idempotency-key");
@@ -316,6 +359,51 @@ class RequestOptionsIT {
                 .getStatus()
                 .getCode())
         .isZero();
+  }
+
+  private static Status listSegmentsAs(String sdkType) {
+    long identifier =
+        grpc.connect(proto(ConnectRequest.class, "client_info {sdk_type: '" + sdkType + "'}"))
+            .getIdentifier();
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("identifier", Metadata.ASCII_STRING_MARSHALLER), Long.toString(identifier));
+    return grpc.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .getPersistentSegmentInfo(
+            proto(GetPersistentSegmentInfoRequest.class, "collectionName: 'c'"))
+        .getStatus();
+  }
+
+  @Test
+  void turnsAwayMilvusBackupThatConnectsAsTheGoSdk() {
+    createWithRows();
+
+    assertRejected(listSegmentsAs("Golang"), "elanus backup");
+    assertThat(listSegmentsAs("GoMilvusClient").getCode()).isZero();
+  }
+
+  @Test
+  void rejectsPropertiesThatWouldNotApply() {
+    createWithRows();
+    for (String key :
+        List.of(
+            "collection.insertRate.max.mb",
+            "collection.diskProtection.diskQuota.mb",
+            "collection.ttl.seconds")) {
+      String members = "'dbName':'default','properties':{'" + key + "':1}";
+      assertRejected("databases/alter", members, "property of a collection");
+    }
+    for (String key : List.of("database.diskQuota.mb", "database.max.collections")) {
+      String members = "'properties':{'" + key + "':1}";
+      assertRejected("collections/alter_properties", members, "property of a database");
+    }
+    String idempotency = "'properties':{'collection.insert.idempotency.enabled':%s}";
+    assertRejected("collections/alter_properties", idempotency.formatted(true), "deduplicated");
+    ok("collections/alter_properties", idempotency.formatted(false));
+    assertRejected(
+        "indexes/create",
+        "'indexParams':[{'fieldName':'id','params':{'json_cast_function':'STRING_TO_DOUBLE'}}]",
+        "json_cast_function STRING_TO_DOUBLE is not supported");
   }
 
   @Test
@@ -387,10 +475,15 @@ class RequestOptionsIT {
     assertThat(rest.post("partitions/load", body("'partitionNames':['absent']")).toString())
         .contains("index not found");
 
-    // The states are a packed list, in which 4 is Flushed and 6 is Dropped.
+    // The states are a packed list of Growing (2), Flushed (4), Flushing (5) and Dropped (6).
     var segments = proto(GetPersistentSegmentInfoRequest.class, "collectionName: 'c'");
-    assertThat(grpc.getPersistentSegmentInfo(newer(segments, 4, "\4\6")).getInfosList()).hasSize(1);
-    assertThat(grpc.getPersistentSegmentInfo(newer(segments, 4, "\6")).getInfosList()).isEmpty();
+    assertThat(grpc.getPersistentSegmentInfo(newer(segments, 4, "\4\5")).getInfosList()).hasSize(1);
+    assertThat(grpc.getPersistentSegmentInfo(newer(segments, 4, "\5")).getInfosList()).isEmpty();
+    for (String states : List.of("\2", "\4\6")) {
+      assertRejected(
+          grpc.getPersistentSegmentInfo(newer(segments, 4, states)).getStatus(),
+          "cannot be listed");
+    }
   }
 
   @Test
@@ -470,6 +563,15 @@ class RequestOptionsIT {
         "cannot alter reserved");
     assertRejected(
         "collections/drop_properties", "'propertyKeys':['max_field_id']", "cannot delete reserved");
+
+    // A client sends the description back, which may be out of date.
+    ok("collections/alter_properties", "'properties':{'max_field_id':'103'}");
+    ok(
+        "collections/alter_properties",
+        "'properties':{'max_field_id':'102','timezone':'Asia/Tokyo'}");
+    assertThat(ok("collections/describe", ""))
+        .contains("\"max_field_id\",\"value\":\"103\"", "Asia/Tokyo");
+    ok("collections/drop_properties", "'propertyKeys':['max_field_id','timezone']");
   }
 
   private static String function(int model, String moreParams) {

@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 public final class CallContextInterceptor implements ServerInterceptor {
   private static final Context.Key<CallContext> CALL = Context.key("elanus-call");
   private static final Context.Key<String> DATABASE = Context.key("elanus-database");
+  private static final Context.Key<String> CONNECTION =
+      Context.keyWithDefault("elanus-connection", "");
+  private static final Metadata.Key<String> IDENTIFIER =
+      Metadata.Key.of("identifier", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> DB_NAME =
       Metadata.Key.of("dbname", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> REQUEST_ID =
@@ -82,11 +86,13 @@ public final class CallContextInterceptor implements ServerInterceptor {
             Caller.NONE);
     String database = headers.get(DB_NAME);
     Context context =
-        current
-            .withValue(CALL, callContext)
-            .withValue(
-                DATABASE,
-                database == null || database.isEmpty() ? DatabaseMeta.DEFAULT_NAME : database);
+        current.withValues(
+            CALL,
+            callContext,
+            CONNECTION,
+            headers.get(IDENTIFIER),
+            DATABASE,
+            database == null || database.isEmpty() ? DatabaseMeta.DEFAULT_NAME : database);
     ServerCall.Listener<Q> listener = Contexts.interceptCall(context, call, headers, next);
     return span.equals(Span.NONE) ? listener : new TracingListener<>(listener, span);
   }
@@ -134,6 +140,11 @@ public final class CallContextInterceptor implements ServerInterceptor {
   /// Returns a copy of the current gRPC context in which [#current] returns `context`.
   static Context with(CallContext context) {
     return Context.current().withValue(CALL, context);
+  }
+
+  /// Returns the identifier that Connect gave the client, or an empty string if it sends none.
+  public static String connectionIdentifier() {
+    return CONNECTION.get();
   }
 
   /// Resolves the database of the current call: `name` unless it is empty, then the `dbname`

@@ -7,6 +7,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.frontend.grpc.convert.UnsupportedFields;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.proto.common.CompactionState;
 import io.elanus.wire.proto.common.SegmentLevel;
@@ -30,6 +31,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +45,10 @@ final class SegmentCalls {
   /// The field `states` of GetPersistentSegmentInfoRequest, which newer clients send.
   private static final int STATES_FIELD = 4;
 
+  /// The states that Milvus lists only on request. An empty answer would claim that there are none.
+  private static final Set<Integer> UNLISTED_STATES =
+      Set.of(SegmentState.Growing_VALUE, SegmentState.Dropped_VALUE, SegmentState.Importing_VALUE);
+
   private final ProxyApi proxy;
 
   SegmentCalls(ProxyApi proxy) {
@@ -54,13 +60,19 @@ final class SegmentCalls {
       StreamObserver<GetPersistentSegmentInfoResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
+    Set<Integer> states = requestedStates(request);
     GrpcResponses.respond(
         observer,
-        () -> proxy.listSegments(context, database, request.getCollectionName()),
+        () -> {
+          BackupToolDetector.checkSegmentListing(CallContextInterceptor.connectionIdentifier());
+          if (!Collections.disjoint(states, UNLISTED_STATES)) {
+            throw UnsupportedFeature.SEGMENT_HISTORY.rejection("states");
+          }
+          return proxy.listSegments(context, database, request.getCollectionName());
+        },
         list -> {
           GetPersistentSegmentInfoResponse.Builder out =
               GetPersistentSegmentInfoResponse.newBuilder().setStatus(WireStatus.success());
-          Set<Integer> states = requestedStates(request);
           for (SegmentMeta segment : list.segments()) {
             if (!states.isEmpty() && !states.contains(segment.state().number())) {
               continue;

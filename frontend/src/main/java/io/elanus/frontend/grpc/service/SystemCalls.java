@@ -19,7 +19,6 @@ import io.elanus.wire.proto.milvus.GetVersionResponse;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
-import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -30,10 +29,6 @@ import tools.jackson.databind.json.JsonMapper;
 
 final class SystemCalls {
   private static final JsonMapper JSON = JsonMapper.builder().build();
-
-  /// The names under which the versions of milvus-backup connect.
-  private static final Set<String> BACKUP_TOOL_SDK_TYPES =
-      Set.of("BackupToolCustomSDK", "Backup Tool Custom SDK");
 
   private final ProxyApi proxy;
 
@@ -48,16 +43,17 @@ final class SystemCalls {
   void connect(ConnectRequest request, StreamObserver<ConnectResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database("");
+    String sdkType = request.getClientInfo().getSdkType();
     GrpcResponses.respond(
         observer,
         () -> {
-          rejectBackupTool(request.getClientInfo().getSdkType());
+          BackupToolDetector.checkConnect(sdkType);
           return proxy.connect(context, database);
         },
         timestamp ->
             ConnectResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setIdentifier(timestamp.value())
+                .setIdentifier(BackupToolDetector.identifier(sdkType, timestamp.value()))
                 .setServerInfo(
                     ServerInfo.newBuilder()
                         .setBuildTags(localNode.milvusVersion())
@@ -65,18 +61,6 @@ final class SystemCalls {
                         .setDeployMode(localNode.deployMode()))
                 .build(),
         status -> ConnectResponse.newBuilder().setStatus(status).build());
-  }
-
-  /// milvus-backup copies binlog files, finds none, and reports a successful backup without rows.
-  /// Its other calls are those of any client, and it ignores the failure of the REST call that
-  /// lists binlogs, so it can be stopped only here.
-  private static void rejectBackupTool(String sdkType) {
-    if (BACKUP_TOOL_SDK_TYPES.contains(sdkType)) {
-      throw DbException.invalid(
-          "milvus-backup cannot back up or restore this server, which is Elanus and stores no Milvus"
-              + " binlogs; use `elanus backup` and `elanus restore`, or `elanus migrate` to copy a"
-              + " running Milvus");
-    }
   }
 
   /// Returns the same version as Connect, although Milvus leaves this field empty.

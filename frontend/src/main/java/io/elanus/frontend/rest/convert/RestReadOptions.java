@@ -7,6 +7,7 @@ import io.elanus.common.ingest.RestValues;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.TemplateArgument;
+import io.elanus.role.proxy.validation.RequestParams;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,11 +78,25 @@ public final class RestReadOptions {
             + name);
   }
 
-  /// Returns a modifiable parameter map with the `timezone` of a request or sub-search, if any.
+  /// Returns the `filter` of a request or sub-search, which may also be named `expr` as in gRPC.
+  public static String filter(JsonNode object) {
+    String filter = JsonMembers.getString(object, "filter", "");
+    String expr = JsonMembers.getString(object, "expr", "");
+    if (!filter.isEmpty() && !expr.isEmpty() && !filter.equals(expr)) {
+      throw DbException.invalid("filter and expr are mutually exclusive");
+    }
+    return filter.isEmpty() ? expr : filter;
+  }
+
+  /// Returns a modifiable parameter map with the `timezone` and `ignoreGrowing` of a request or
+  /// sub-search, if any.
   public static Map<String, String> filterParams(JsonNode object) {
     Map<String, String> params = new TreeMap<>();
     putIfSet(
         params, PropertyKeys.TIMEZONE, JsonMembers.getString(object, PropertyKeys.TIMEZONE, ""));
+    if (JsonMembers.getBoolean(object, "ignoreGrowing", false)) {
+      params.put(RequestParams.IGNORE_GROWING, "true");
+    }
     return params;
   }
 

@@ -71,12 +71,16 @@ public final class RestSchemas {
     if (name.isEmpty()) {
       throw JsonMembers.missing("fieldName");
     }
-    String params = node.has("typeParams") ? "typeParams" : "elementTypeParams";
     return new StructSchema(
-        new FieldId(0),
-        name,
-        JsonMembers.getString(node, "description", ""),
-        JsonMembers.getProperties(node, params));
+        new FieldId(0), name, JsonMembers.getString(node, "description", ""), typeParams(node));
+  }
+
+  /// Returns the `elementTypeParams` of a field or struct, overridden by its `typeParams`.
+  private static Map<String, String> typeParams(JsonNode node) {
+    Map<String, String> params =
+        new TreeMap<>(JsonMembers.getProperties(node, "elementTypeParams"));
+    params.putAll(JsonMembers.getProperties(node, "typeParams"));
+    return params;
   }
 
   /// Reads the sub-fields of a struct array. Each inherits the struct's `max_capacity` unless it
@@ -176,7 +180,7 @@ public final class RestSchemas {
         type,
         element,
         flags,
-        JsonMembers.getProperties(node, "elementTypeParams"),
+        typeParams(node),
         readDefaultValue(type, node.get("defaultValue")));
   }
 

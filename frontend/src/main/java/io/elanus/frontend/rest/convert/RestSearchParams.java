@@ -51,41 +51,34 @@ public final class RestSearchParams {
 
   private RestSearchParams() {}
 
-  /// Adds the search parameters in member `name` to `out`. The member has the form `{"metricType":
+  /// Adds the search parameters in the members `names` to `out`. Each has the form `{"metricType":
   /// .., "params": {..}, "ef": ..}`.
-  public static void flatten(Map<String, String> out, JsonNode object, String name) {
+  public static void flatten(Map<String, String> out, JsonNode object, String... names) {
     ObjectNode inner = RestJson.NODES.objectNode();
-    @Nullable ObjectNode json = JsonMembers.getObject(object, name);
-    if (json != null) {
-      json.properties()
-          .forEach(e -> {
-            String key = e.getKey();
-            JsonNode value = e.getValue();
-            if (key.equals("params")) {
-              @Nullable ObjectNode members = JsonMembers.getObject(json, key);
-              if (members != null) {
-                inner.setAll(members);
-              }
-            } else if (key.equals("metricType")) {
-              out.put(IndexParamKeys.METRIC_TYPE, JsonMembers.asString(value));
-            } else if (key.equals("ignoreGrowing")) {
-              out.put("ignore_growing", JsonMembers.asString(value));
-            } else if (TOP_LEVEL_KEYS.contains(key)) {
-              out.put(key, JsonMembers.asString(value));
-            } else {
-              inner.set(key, value);
-            }
-          });
+    for (String name : names) {
+      @Nullable ObjectNode json = JsonMembers.getObject(object, name);
+      if (json != null) {
+        json.propertyNames().forEach(key -> put(out, inner, json, key));
+      }
     }
     out.put("params", inner.toString());
   }
 
-  /// Rejects range bounds in the obsolete top-level member `params`, which has no effect.
-  public static void rejectMisplacedRange(JsonNode search) {
-    JsonNode params = search.path("params");
-    if (params.hasNonNull("radius") || params.hasNonNull("range_filter")) {
-      throw DbException.invalid(
-          "radius and range_filter must be set in searchParams, not in params");
+  private static void put(Map<String, String> out, ObjectNode inner, ObjectNode json, String key) {
+    JsonNode value = json.get(key);
+    if (key.equals("params")) {
+      @Nullable ObjectNode members = JsonMembers.getObject(json, key);
+      if (members != null) {
+        inner.setAll(members);
+      }
+    } else if (key.equals("metricType")) {
+      out.put(IndexParamKeys.METRIC_TYPE, JsonMembers.asString(value));
+    } else if (key.equals("ignoreGrowing")) {
+      out.put("ignore_growing", JsonMembers.asString(value));
+    } else if (TOP_LEVEL_KEYS.contains(key)) {
+      out.put(key, JsonMembers.asString(value));
+    } else {
+      inner.set(key, value);
     }
   }
 

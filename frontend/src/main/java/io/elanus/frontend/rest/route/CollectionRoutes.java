@@ -51,6 +51,7 @@ final class CollectionRoutes {
         RestRoute.post("/collections/get_stats", Operation.GET_COLLECTION_STATISTICS)
             .summary("Returns the number of flushed rows")
             .required("collectionName")
+            .actsOnRows()
             .handler(this::stats),
         RestRoute.post("/collections/create", Operation.CREATE_COLLECTION)
             .summary("Creates a collection and, given indexes, loads it")
@@ -73,10 +74,12 @@ final class CollectionRoutes {
         RestRoute.post("/collections/drop", Operation.DROP_COLLECTION)
             .summary("Drops a collection")
             .required("collectionName")
+            .actsOnRows()
             .handler(ddl(proxy, CollectionRoutes::drop)),
         RestRoute.post("/collections/truncate", Operation.TRUNCATE_COLLECTION)
             .summary("Deletes all rows of a collection")
             .required("collectionName")
+            .actsOnRows()
             .handler(ddl(proxy, CollectionRoutes::truncate)),
         RestRoute.post("/collections/rename", Operation.RENAME_COLLECTION)
             .summary("Renames or moves a collection")

@@ -58,6 +58,10 @@ final class CreateCollectionHandler implements RouteHandler {
         || schemaJson.isEmpty()
         || (call.body().has("dimension")
             && JsonMembers.getObjects(schemaJson, "fields").isEmpty())) {
+      if (!JsonMembers.getObjects(call.body(), "indexParams").isEmpty()) {
+        throw DbException.invalid(
+            "indexParams requires a schema with fields; without one, set metricType instead");
+      }
       QuickSetup quick = QuickSetup.of(call, name);
       schema = quick.schema();
       // The last field is the vector field. The empty index name selects the default.

@@ -46,19 +46,16 @@ final class EntityRoutes {
             .summary("Inserts rows")
             .required("collectionName", "data")
             .optional("partitionName")
-            .rejected("partitionNames")
             .handler(withCollectionNotFoundMessage(this::insert)),
         RestRoute.post("/entities/upsert", Operation.UPSERT)
             .summary("Inserts rows or replaces them by primary key")
             .required("collectionName", "data")
             .optional("partitionName", "partialUpdate", "fieldOps")
-            .rejected("partitionNames")
             .handler(withCollectionNotFoundMessage(this::upsert)),
         RestRoute.post("/entities/delete", Operation.DELETE)
             .summary("Deletes the rows that match a filter")
             .required("collectionName", "filter")
             .optional("partitionName", "exprParams", "timezone")
-            .rejected("partitionNames", "id", "ids", "limit")
             .handler(withCollectionNotFoundMessage(this::delete)));
   }
 
@@ -137,6 +134,7 @@ final class EntityRoutes {
 
   /// Deletes the rows whose primary keys are in `id`. Only REST v1 offers this.
   CompletableFuture<ObjectNode> deleteByKeys(RestCall call) {
+    RowMembers.check("a delete by id", call.body(), List.of("id", "partitionName"));
     JsonNode ids = call.requireNode("id");
     return findSchema(proxy, call)
         .thenCompose(schema -> delete(call, RestPrimaryKeys.keyFilter(schema.primaryKey(), ids)));

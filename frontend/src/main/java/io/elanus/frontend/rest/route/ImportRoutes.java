@@ -38,6 +38,7 @@ final class ImportRoutes {
             .summary("Starts a bulk import from files")
             .required("collectionName", "files")
             .optional("partitionName", "options")
+            .actsOnRows()
             .handler(this::create),
         RestRoute.post("/jobs/import/list", Operation.LIST_IMPORTS)
             .summary("Lists the import jobs of a database or collection")

@@ -37,11 +37,13 @@ final class LoadRoutes {
         RestRoute.post("/collections/release", Operation.RELEASE_COLLECTION)
             .summary("Releases a loaded collection")
             .required("collectionName")
+            .actsOnRows()
             .handler(ddl(proxy, LoadRoutes::release)),
         RestRoute.post("/collections/get_load_state", Operation.GET_LOAD_STATE)
             .summary("Returns the load state and progress")
             .required("collectionName")
             .optional("partitionNames")
+            .actsOnRows()
             .handler(this::loadState));
   }
 

@@ -39,6 +39,7 @@ final class PartitionRoutes {
         RestRoute.post("/partitions/get_stats", Operation.GET_PARTITION_STATISTICS)
             .summary("Returns the number of flushed rows in a partition")
             .required("collectionName", "partitionName")
+            .actsOnRows()
             .handler(this::partitionStats),
         RestRoute.post("/partitions/create", Operation.CREATE_PARTITION)
             .summary("Creates a partition")
@@ -47,14 +48,17 @@ final class PartitionRoutes {
         RestRoute.post("/partitions/drop", Operation.DROP_PARTITION)
             .summary("Drops a partition")
             .required("collectionName", "partitionName")
+            .actsOnRows()
             .handler(ddl(proxy, PartitionRoutes::drop)),
         RestRoute.post("/partitions/load", Operation.LOAD_PARTITIONS)
             .summary("Loads partitions for search and query")
             .required("collectionName", "partitionNames")
+            .actsOnRows()
             .handler(ddl(proxy, PartitionRoutes::load)),
         RestRoute.post("/partitions/release", Operation.RELEASE_PARTITIONS)
             .summary("Releases loaded partitions")
             .required("collectionName", "partitionNames")
+            .actsOnRows()
             .handler(ddl(proxy, PartitionRoutes::release)));
   }
 

@@ -5,6 +5,7 @@ import static io.elanus.frontend.rest.convert.RestReadOptions.putIfSet;
 import static io.elanus.frontend.rest.route.RouteHandlers.explainableRead;
 import static io.elanus.frontend.rest.route.RouteHandlers.findSchema;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.rest.convert.JsonChunks;
 import io.elanus.frontend.rest.convert.RestCall;
@@ -44,26 +45,29 @@ final class QueryRoutes {
                 "partitionName",
                 "partitionNames",
                 "timezone",
+                "ignoreGrowing",
                 "consistencyLevel",
                 "guaranteeTimestamp")
-            .rejected("filter")
             .handler(explainableRead(clock, this::get)),
         RestRoute.post("/entities/query", Operation.QUERY)
             .summary("Returns the rows that match a filter")
             .required("collectionName")
             .optional(
                 "filter",
+                "expr",
+                "id",
                 "outputFields",
                 "limit",
                 "offset",
                 "orderByFields",
                 "groupByFields",
+                "partitionName",
                 "partitionNames",
                 "exprParams",
                 "timezone",
+                "ignoreGrowing",
                 "consistencyLevel",
                 "guaranteeTimestamp")
-            .rejected("expr")
             .handler(explainableRead(clock, this::query)));
   }
 
@@ -85,7 +89,20 @@ final class QueryRoutes {
 
   private CompletableFuture<ObjectNode> query(RestCall call) {
     call.requireString("collectionName"); // Reported before any other error.
-    ReadTarget target = RestReadOptions.target(call, call.getString("filter", ""), List.of("*"));
+    String filter = RestReadOptions.filter(call.body());
+    JsonNode ids = call.body().path("id");
+    if (ids.isMissingNode() || ids.isNull()) {
+      return query(call, filter);
+    }
+    if (!filter.isEmpty()) {
+      throw DbException.invalid("id and filter are mutually exclusive");
+    }
+    return findSchema(proxy, call)
+        .thenCompose(schema -> query(call, RestPrimaryKeys.keyFilter(schema.primaryKey(), ids)));
+  }
+
+  private CompletableFuture<ObjectNode> query(RestCall call, String filter) {
+    ReadTarget target = RestReadOptions.target(call, filter, List.of("*"));
     Map<String, String> params = RestReadOptions.filterParams(call.body());
     List<String> groups = call.getStrings("groupByFields");
     putIfSet(params, "group_by_fields", String.join(",", groups));

@@ -1,10 +1,9 @@
 package io.elanus.frontend.rest.route;
 
-import io.elanus.base.error.DbException;
 import io.elanus.wire.access.Operation;
 import java.util.ArrayList;
 import java.util.List;
-import tools.jackson.databind.JsonNode;
+import java.util.stream.Stream;
 
 /// The declaration of a REST v2 route, from which dispatch, authorization and the OpenAPI document
 /// are derived.
@@ -42,11 +41,12 @@ public record RestRoute(
     private String summary = "";
     private List<String> required = List.of();
     private List<String> optional = List.of();
-    private List<String> rejected = List.of();
+    private boolean actsOnRows;
 
     private Builder(String path, Operation operation) {
       this.path = path;
       this.operation = operation;
+      this.actsOnRows = path.startsWith("/entities/");
     }
 
     Builder summary(String summary) {
@@ -64,36 +64,22 @@ public record RestRoute(
       return this;
     }
 
-    /// Names members that select rows elsewhere. If this route ignored them like other unknown
-    /// members, it would affect other rows than the client intends.
-    Builder rejected(String... members) {
-      rejected = List.of(members);
+    /// Makes the route reject the [RowMembers] that it does not declare, as all `/entities` routes
+    /// do.
+    Builder actsOnRows() {
+      actsOnRows = true;
       return this;
     }
 
     RestRoute handler(RouteHandler handler) {
-      return new RestRoute(
-          path,
-          operation,
-          summary,
-          required,
-          optional,
+      List<String> declared = Stream.concat(required.stream(), optional.stream()).toList();
+      RouteHandler checked =
           call -> {
-            rejected.forEach(member -> rejectIfSet(member, call.body().path(member)));
+            RowMembers.check(path, call.body(), declared);
             return handler.handle(call);
-          });
-    }
-
-    private void rejectIfSet(String member, JsonNode value) {
-      boolean isUnset =
-          value.isMissingNode()
-              || value.isNull()
-              || (value.isContainer() ? value.isEmpty() : value.asString().isEmpty());
-      if (!isUnset) {
-        throw DbException.invalid(
-            "%s does not support %s; expected %s and optionally %s"
-                .formatted(path, member, required, optional));
-      }
+          };
+      return new RestRoute(
+          path, operation, summary, required, optional, actsOnRows ? checked : handler);
     }
   }
 }

@@ -150,7 +150,7 @@ public final class RestV1Routes {
 
   private CompletableFuture<ObjectNode> delete(RestCall call) {
     ObjectNode body = (ObjectNode) call.body();
-    if (!body.hasNonNull("id")) {
+    if (!body.hasNonNull("id") || !call.getString("filter", "").isEmpty()) {
       require(call, List.of("collectionName", "filter"));
       return run("/entities/delete", call, body);
     }

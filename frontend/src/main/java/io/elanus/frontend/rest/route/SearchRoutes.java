@@ -42,6 +42,22 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 final class SearchRoutes {
+  private static final List<String> SUB_SEARCH_MEMBERS =
+      List.of(
+          "data",
+          "annsField",
+          "metricType",
+          "limit",
+          "offset",
+          "filter",
+          "expr",
+          "params",
+          "searchParams",
+          "partitionNames",
+          "exprParams",
+          "timezone",
+          "ignoreGrowing");
+
   private final ProxyApi proxy;
   private final Clock clock;
 
@@ -61,21 +77,24 @@ final class SearchRoutes {
                 "annsField",
                 "limit",
                 "offset",
+                "metricType",
                 "filter",
+                "expr",
                 "groupingField",
                 "groupSize",
                 "strictGroupSize",
                 "outputFields",
                 "searchParams",
+                "partitionName",
                 "partitionNames",
                 "exprParams",
                 "timezone",
+                "ignoreGrowing",
                 "orderByFields",
                 "searchAggregation",
                 "functionScore",
                 "consistencyLevel",
                 "guaranteeTimestamp")
-            .rejected("expr")
             .handler(explainableRead(clock, this::search)),
         hybridSearchRoute(
             "/entities/hybrid_search", "Runs several searches and reranks their hits"),
@@ -84,7 +103,7 @@ final class SearchRoutes {
 
   private CompletableFuture<ObjectNode> search(RestCall call) {
     call.requireString("collectionName"); // Reported before any other error.
-    RestSearchParams.rejectMisplacedRange(call.body());
+    rejectMisplaced(call.body().path("params"), "searchParams, not in params");
     BucketRequest buckets = RestSearchAggregations.read(call);
     @Nullable JsonNode ids = nonEmptyArray(call, "ids");
     @Nullable JsonNode data = nonEmptyArray(call, "data");
@@ -106,6 +125,7 @@ final class SearchRoutes {
                   : RestSearchParams.readQueries(data, schema, call.getString("annsField", ""));
           Map<String, String> params = RestReadOptions.filterParams(call.body());
           RestSearchParams.flatten(params, call.body(), "searchParams");
+          putIfSet(params, IndexParamKeys.METRIC_TYPE, call.getString("metricType", ""));
           putIfSet(params, "anns_field", call.getString("annsField", ""));
           params.put("topk", call.getString("limit", DEFAULT_LIMIT));
           putIfSet(params, "offset", call.getString("offset", ""));
@@ -113,7 +133,7 @@ final class SearchRoutes {
           putGrouping(params, call);
           SearchRequest request =
               new SearchRequest(
-                  RestReadOptions.target(call, call.getString("filter", ""), List.of()),
+                  RestReadOptions.target(call, RestReadOptions.filter(call.body()), List.of()),
                   queries,
                   params,
                   RestReadOptions.consistency(call),
@@ -127,6 +147,17 @@ final class SearchRoutes {
             buckets == null
                 ? searchResponse(call, response)
                 : RestSearchAggregations.toResponse(response, call.int64AsNumber()));
+  }
+
+  /// Checks search parameters in a place where Milvus ignores them. Those that only tune recall
+  /// remain accepted.
+  private static void rejectMisplaced(JsonNode params, String rightPlace) {
+    for (JsonNode object : List.of(params, params.path("params"))) {
+      String member = RowMembers.findUndeclared(object, List.of());
+      if (member != null) {
+        throw DbException.invalid(member + " must be set in " + rightPlace);
+      }
+    }
   }
 
   /// Returns the array `key`, or null if it is absent, null or empty.
@@ -144,8 +175,14 @@ final class SearchRoutes {
   private CompletableFuture<ObjectNode> hybridSearch(RestCall call) {
     call.requireString("collectionName"); // Reported before any other error.
     call.requireNode("search");
-    JsonMembers.getObjects(call.body(), "search")
-        .forEach(RestSearchParams::rejectUnsupportedInSubSearch);
+    for (JsonNode sub : JsonMembers.getObjects(call.body(), "search")) {
+      RestSearchParams.rejectUnsupportedInSubSearch(sub);
+      RowMembers.check("a sub-search", sub, SUB_SEARCH_MEMBERS);
+    }
+    for (String member : List.of("params", "searchParams")) {
+      rejectMisplaced(
+          call.body().path(member), "a sub-search, not in the " + member + " of a hybrid search");
+    }
     RestSearchAggregations.rejectInHybridSearch(call.body());
     return findSchema(proxy, call)
         .thenCompose(schema -> proxy.hybridSearch(call.context(), hybrid(call, schema)))
@@ -182,8 +219,7 @@ final class SearchRoutes {
       throw JsonMembers.missing("data");
     }
     Map<String, String> params = RestReadOptions.filterParams(sub);
-    RestSearchParams.flatten(params, sub, "params");
-    putIfSet(params, "ignore_growing", JsonMembers.getString(sub, "ignoreGrowing", ""));
+    RestSearchParams.flatten(params, sub, "params", "searchParams");
     putIfSet(params, IndexParamKeys.METRIC_TYPE, JsonMembers.getString(sub, "metricType", ""));
     putIfSet(params, "anns_field", JsonMembers.getString(sub, "annsField", ""));
     String limit = JsonMembers.getString(sub, "limit", "0");
@@ -193,8 +229,8 @@ final class SearchRoutes {
         new ReadTarget(
             call.database(),
             call.collectionName(),
-            call.getStrings("partitionNames"),
-            JsonMembers.getString(sub, "filter", ""),
+            JsonMembers.getStrings(sub, "partitionNames"),
+            RestReadOptions.filter(sub),
             RestReadOptions.templates(sub),
             List.of());
     SearchRequest.Queries queries =
@@ -248,13 +284,15 @@ final class SearchRoutes {
             "groupSize",
             "strictGroupSize",
             "outputFields",
+            "searchParams",
+            "partitionName",
             "partitionNames",
             "exprParams",
             "timezone",
+            "ignoreGrowing",
             "functionScore",
             "consistencyLevel",
             "guaranteeTimestamp")
-        .rejected("filter", "expr")
         .handler(explainableRead(clock, this::hybridSearch));
   }
 }

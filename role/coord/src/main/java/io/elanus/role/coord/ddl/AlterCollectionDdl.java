@@ -91,13 +91,8 @@ final class AlterCollectionDdl {
   private DdlPlan checkCollection(AlterCollection request) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     PropertyKeys.checkTimezone(request.set());
-    if (request.set().containsKey(PropertyKeys.MAX_FIELD_ID)
-        || request.deleteKeys().contains(PropertyKeys.MAX_FIELD_ID)) {
-      throw DbException.invalid(
-          "cannot %s reserved collection property %s"
-              .formatted(request.set().isEmpty() ? "delete" : "alter", PropertyKeys.MAX_FIELD_ID));
-    }
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
+    checkMaxFieldId(meta, request);
     TtlValidator.check(meta.schema(), meta.options().properties(), request.set());
     if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {
       throw DbException.invalid(
@@ -115,6 +110,20 @@ final class AlterCollectionDdl {
     return changeProperties(meta, request);
   }
 
+  /// Rejects a request whose only purpose is to change the read-only property. Together with other
+  /// properties, it has been copied from a description and is skipped.
+  private static void checkMaxFieldId(CollectionMeta meta, AlterCollection request) {
+    String key = PropertyKeys.MAX_FIELD_ID;
+    boolean isAltered =
+        request.set().keySet().equals(Set.of(key))
+            && !meta.describedProperties().entrySet().containsAll(request.set().entrySet());
+    if (isAltered || request.deleteKeys().equals(List.of(key))) {
+      throw DbException.invalid(
+          "cannot %s reserved collection property %s"
+              .formatted(isAltered ? "alter" : "delete", key));
+    }
+  }
+
   /// Plans the property changes. The description and consistency level arrive as properties but are
   /// stored separately.
   private DdlPlan changeProperties(CollectionMeta meta, AlterCollection request) {
@@ -127,6 +136,7 @@ final class AlterCollectionDdl {
         case DdlPropertyRules.DESCRIPTION -> schema = schema.withDescription(value);
         case DdlPropertyRules.CONSISTENCY ->
             consistency = DdlPropertyRules.parseConsistencyLevel(value);
+        case PropertyKeys.MAX_FIELD_ID -> {}
         default -> properties.put(property.getKey(), value);
       }
     }

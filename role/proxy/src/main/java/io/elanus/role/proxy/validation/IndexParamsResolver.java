@@ -81,6 +81,7 @@ public final class IndexParamsResolver {
         field.type().isVector()
             ? resolveVectorIndex(field, params)
             : resolveScalarIndex(field, params);
+    rejectCastFunction(params);
     Map<String, String> userParams = resolved.userParams();
     if (inner == null || AUTOINDEX.equals(userParams.get(IndexParamKeys.INDEX_TYPE))) {
       return resolved;
@@ -412,14 +413,18 @@ public final class IndexParamsResolver {
               ? "JSON field with ngram index only supports VARCHAR cast type, got: " + cast
               : "json_cast_type " + cast + " is not supported for index " + type);
     }
+  }
+
+  /// In Milvus, the cast applies only once a row is indexed, so a filter changes its meaning.
+  private static void rejectCastFunction(Map<String, String> params) {
     String function = params.get("json_cast_function");
     if (function != null) {
-      // In Milvus, the cast applies only once a row is indexed, so a filter changes its meaning.
+      String cast = params.get(IndexParamKeys.JSON_CAST_TYPE);
       throw DbException.invalid(
           "json_cast_function "
               + function
-              + " is not supported for json_cast_type "
-              + cast
+              + " is not supported"
+              + (cast == null ? "" : " for json_cast_type " + cast.strip().toUpperCase(Locale.ROOT))
               + ": an index does not change which rows match a filter; store the values as numbers");
     }
   }

@@ -29,6 +29,9 @@ public enum UnsupportedFeature {
   ROW_LEVEL_SECURITY(
       "row-level security is not supported; keep the rows in separate collections and grant"
           + " privileges on those"),
+  SEGMENT_HISTORY(
+      "growing, importing and dropped segments cannot be listed; flush the collection and list its"
+          + " persistent segments"),
   TIME_TRAVEL("time travel is not supported; omit the timestamp, or keep past states as snapshots");
 
   private final String reason;

@@ -28,6 +28,7 @@ public final class UnsupportedOptionValidator {
           entry("namespace.", UnsupportedFeature.NAMESPACES),
           entry("replicate.", UnsupportedFeature.REPLICATION_TARGET),
           entry("rls.", UnsupportedFeature.ROW_LEVEL_SECURITY),
+          entry("collection.insert.idempotency.enabled", UnsupportedFeature.IDEMPOTENT_WRITES),
           entry("collection.external_source", UnsupportedFeature.EXTERNAL_COLLECTIONS),
           entry("collection.external_spec", UnsupportedFeature.EXTERNAL_COLLECTIONS),
           entry(PropertyKeys.PRESERVE_FIELD_IDS, UnsupportedFeature.PRESERVED_FIELD_IDS),
@@ -68,6 +69,26 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.COLLECTION_DISK_QUOTA,
           PropertyKeys.PARTITION_DISK_QUOTA,
           "database.max.collections");
+
+  /// The limits, protections and placement that only a database has.
+  private static final Set<String> DATABASE_KEYS =
+      Set.of(
+          PropertyKeys.DATABASE_DISK_QUOTA,
+          "database.max.collections",
+          "database.replica.number",
+          "database.resource_groups");
+
+  /// The same for a collection, which does not inherit them from its database.
+  private static final Set<String> COLLECTION_KEYS =
+      keysOf(
+          RateClass::rateProperty,
+          PropertyKeys.COLLECTION_DISK_QUOTA,
+          PropertyKeys.PARTITION_DISK_QUOTA,
+          PropertyKeys.TTL_SECONDS,
+          PropertyKeys.TTL_FIELD,
+          PropertyKeys.PARTITION_KEY_ISOLATION,
+          "collection.replica.number",
+          "collection.resource_groups");
 
   private UnsupportedOptionValidator() {}
 
@@ -122,7 +143,7 @@ public final class UnsupportedOptionValidator {
       String reason =
           normalized.startsWith(PropertyKeys.FORCE_DENY_PREFIX)
               ? whyNotDenied(key, value, ofDatabase)
-              : whyMalformed(key, value);
+              : whyIgnored(key, value, ofDatabase);
       if (reason != null) {
         throw UnsupportedFeature.rejection(key, reason);
       }
@@ -157,10 +178,13 @@ public final class UnsupportedOptionValidator {
     return ofDatabase ? null : "it is a property of a database";
   }
 
-  /// Returns why the value of a switch or limit would count as absent, or null if it is valid.
-  private static @Nullable String whyMalformed(String key, String value) {
+  /// Returns why a switch or limit would count as absent, or null if it takes effect.
+  private static @Nullable String whyIgnored(String key, String value, boolean ofDatabase) {
     if (value.equals("null") || value.equals("None")) {
       return null; // How pymilvus sends an option that is None.
+    }
+    if ((ofDatabase ? COLLECTION_KEYS : DATABASE_KEYS).contains(key)) {
+      return "it is a property of a " + (ofDatabase ? "collection" : "database");
     }
     if (BOOLEAN_KEYS.contains(key) && Booleans.parse(value) == null) {
       return "expected true or false";
