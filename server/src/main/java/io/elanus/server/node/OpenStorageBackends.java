@@ -72,7 +72,7 @@ public record OpenStorageBackends(MetaStore meta, WalBackend wal, ObjectStore ob
           .join();
     } catch (CompletionException e) {
       Throwable cause = Futures.unwrap(e);
-      throw new StartupException("stored data can't be recovered: " + cause.getMessage(), cause);
+      throw new StartupException("stored data can't be opened: " + cause.getMessage(), cause);
     }
   }
 

@@ -194,7 +194,7 @@ public final class StandaloneNode implements AutoCloseable {
       roles.start().get(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw new StartupException("stored data can't be recovered: " + cause.getMessage(), cause);
+      throw new StartupException("stored data can't be opened: " + cause.getMessage(), cause);
     } catch (TimeoutException e) {
       throw new StartupException(
           "stored data was not recovered within " + STARTUP_TIMEOUT_SECONDS + " s; see the log", e);

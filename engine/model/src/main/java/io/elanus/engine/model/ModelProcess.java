@@ -246,7 +246,7 @@ final class ModelProcess {
   /// Kills the process and fails its calls with `reason`. Idempotent.
   void end(DbException reason) {
     if (ended.complete(reason)) {
-      log.atInfo()
+      (reason.code() == ErrorCode.SERVICE_UNAVAILABLE ? log.atInfo() : log.atWarn())
           .addKeyValue("model", name)
           .addKeyValue("reason", reason.getMessage())
           .log("model unloaded");

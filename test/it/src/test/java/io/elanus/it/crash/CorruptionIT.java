@@ -309,7 +309,7 @@ class CorruptionIT {
   private void assertStartupFails(String... fragments) {
     assertThatThrownBy(() -> Elanus.start(directory).close())
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("stored data can't be recovered: ")
+        .hasMessageContaining("stored data can't be opened: ")
         .hasMessageContainingAll(fragments)
         .satisfies(e -> assertThat(e.getMessage()).doesNotContain("\n"));
   }
