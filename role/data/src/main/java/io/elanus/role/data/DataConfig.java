@@ -19,7 +19,7 @@ public record DataConfig(
             max = "1024",
             defaultValue = "4",
             doc =
-                "Maximum number of concurrent compactions. A further one starts only for another collection, while the running ones take long.")
+                "Maximum number of concurrent compactions. Additional ones start only for other collections, when the running ones are slow.")
         int compactionThreads,
     @Key(
             value = "dataNode.queueLength",
