@@ -1,14 +1,12 @@
 package io.elanus.dist;
 
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.server.node.TrainingRun;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /// Starts, exercises and restarts a temporary server. The build runs this once to record the AOT
 /// cache that speeds up startup and warm-up.
@@ -35,15 +33,7 @@ final class TrainCommand {
         TrainingRun.resume(node);
       }
     } finally {
-      delete(directory);
-    }
-  }
-
-  private static void delete(Path directory) throws IOException {
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+      LocalDirectory.deleteTree(directory);
     }
   }
 }

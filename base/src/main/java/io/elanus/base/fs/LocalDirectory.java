@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -41,6 +42,17 @@ public final class LocalDirectory implements FileDirectory {
       createDirectories(root);
     }
     return new LocalDirectory(root, health);
+  }
+
+  /// Deletes `directory` with its content, if it exists. Symbolic links are not followed.
+  public static void deleteTree(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      try (Stream<Path> paths = Files.walk(directory)) {
+        for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(path);
+        }
+      }
+    }
   }
 
   /// Checks that a file can be created, written and synced in `directory`, and leaves none behind.

@@ -1,5 +1,6 @@
 package io.elanus.dist.local;
 
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.server.config.StartupException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,13 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /// The single Kafka broker of a local cluster. It has the version of the Kafka client and runs from
 /// jars that Maven downloads once into the user's cache, or from those in `$ELANUS_KAFKA_LIBS`.
@@ -128,11 +127,7 @@ final class LocalKafka {
         throw e;
       }
     } finally {
-      try (Stream<Path> files = Files.walk(work)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
-      }
+      LocalDirectory.deleteTree(work);
     }
   }
 

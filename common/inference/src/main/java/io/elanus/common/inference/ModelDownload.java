@@ -2,6 +2,7 @@ package io.elanus.common.inference;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.model.LocalModels;
@@ -20,7 +21,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -76,14 +76,14 @@ final class ModelDownload {
     Timers.Cancellable watchdog =
         threads.timers().every(TIMEOUT, Runnable::run, this::cancelIfStalled);
     try {
-      deleteTree(temporary);
+      LocalDirectory.deleteTree(temporary);
       try {
         fetchAll(temporary);
         // An installed model is never downloaded again.
         models.check(temporary, name);
         Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE);
       } finally {
-        deleteTree(temporary);
+        LocalDirectory.deleteTree(temporary);
       }
     } catch (IOException | IllegalArgumentException e) {
       throw DbException.withMessageSuffix(
@@ -194,16 +194,6 @@ final class ModelDownload {
       throw DbException.invalid(
           "model [%s] is larger than %d MB, which is the limit of 2 GB or what the disk can spare"
               .formatted(name, Math.max(0, limit >> 20)));
-    }
-  }
-
-  private static void deleteTree(Path directory) throws IOException {
-    if (Files.exists(directory)) {
-      try (Stream<Path> paths = Files.walk(directory)) {
-        for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(path);
-        }
-      }
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.bench.scale;
 
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.server.capacity.CapacityModel;
 import io.elanus.server.capacity.CapacityModel.CpuCosts;
 import io.elanus.server.capacity.CapacityModel.Line;
@@ -12,10 +13,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
 
 /// Measures the constants of the [CapacityModel] on small clusters, and checks its predictions on
 /// one of 1,000 nodes, 10,000 collections and 100,000 segments (rule R-30).
@@ -251,11 +250,7 @@ public final class CapacityBench {
       standby.close();
       cluster.close();
       etcd.close();
-      try (Stream<Path> files = Files.walk(directory)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
-      }
+      LocalDirectory.deleteTree(directory);
     }
   }
 }

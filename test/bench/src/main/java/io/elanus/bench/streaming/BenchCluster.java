@@ -1,6 +1,7 @@
 package io.elanus.bench.streaming;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.random.Rng;
@@ -21,11 +22,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /// A cluster that runs every role in this JVM, on real storage backends in a temporary directory.
 final class BenchCluster implements AutoCloseable {
@@ -126,19 +125,11 @@ final class BenchCluster implements AutoCloseable {
         Objects.requireNonNull(process.services().get(StreamingService.class));
   }
 
-  static void deleteRecursively(Path directory) throws IOException {
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
-  }
-
   @Override
   public void close() throws IOException {
     process.close();
     stores.close();
     threads.close();
-    deleteRecursively(directory);
+    LocalDirectory.deleteTree(directory);
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.bench.streaming;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
@@ -79,7 +80,7 @@ public final class TailBench {
       BenchReport.printAtMost("append to delivery, p50", BenchReport.quantile(ms, 0.5), "ms", 0.5);
       BenchReport.print("append to delivery, p99", BenchReport.quantile(ms, 0.99), "ms");
     } finally {
-      BenchCluster.deleteRecursively(directory);
+      LocalDirectory.deleteTree(directory);
     }
   }
 

@@ -2,6 +2,7 @@ package io.elanus.bench.streaming;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
@@ -74,7 +75,7 @@ public final class TombstoneBench {
         }
       }
     } finally {
-      BenchCluster.deleteRecursively(directory);
+      LocalDirectory.deleteTree(directory);
     }
   }
 

@@ -94,7 +94,7 @@ public final class WalBench {
       double warm = BenchReport.quantile(Arrays.copyOfRange(replays, REPLAYS / 2, REPLAYS), 0.5);
       BenchReport.printAtLeast("replay from a warm cache", warm, "GB/s", 1);
     } finally {
-      BenchCluster.deleteRecursively(directory);
+      LocalDirectory.deleteTree(directory);
     }
   }
 

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.ContainsMode;
 import io.elanus.engine.expr.tree.Expr;
@@ -13,7 +14,6 @@ import io.elanus.engine.expr.tree.LikePattern;
 import io.elanus.engine.expr.tree.MatchMode;
 import io.elanus.engine.expr.tree.TimeShift;
 import io.elanus.engine.expr.tree.Value;
-import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,7 +145,7 @@ final class FunctionParser {
     if (field.type() != DataType.VARCHAR && field.type() != DataType.STRING) {
       throw ParseFailure.planError(matchKind + " match operation on non-string is unsupported");
     }
-    String enabled = field.field().typeParams().getOrDefault(FieldAnalyzer.ENABLE_MATCH, "false");
+    String enabled = field.field().typeParams().getOrDefault(TypeParamKeys.ENABLE_MATCH, "false");
     if (!Booleans.isTrue(enabled)) {
       throw ParseFailure.parameterError(
           "field \"" + parser.textSince(from) + "\" does not enable match");

@@ -22,9 +22,6 @@ public final class FieldAnalyzer {
   /// The type parameter that enables text analysis for a field.
   public static final String ENABLE_ANALYZER = "enable_analyzer";
 
-  /// The type parameter that enables text match filters on a field.
-  public static final String ENABLE_MATCH = TypeParamKeys.ENABLE_MATCH;
-
   /// The type parameter with the JSON definition of a single analyzer.
   public static final String PARAMS = "analyzer_params";
 
@@ -59,7 +56,7 @@ public final class FieldAnalyzer {
 
   /// Returns whether the field has `enable_match` set, which text match filters require.
   public static boolean isMatchEnabled(FieldSchema field) {
-    return Booleans.isTrue(field.typeParams().get(ENABLE_MATCH));
+    return Booleans.isTrue(field.typeParams().get(TypeParamKeys.ENABLE_MATCH));
   }
 
   /// Returns the configuration defined by the field's type parameters.

@@ -208,7 +208,7 @@ public final class HybridSearchTask {
     }
     // SDKs send `false` with every sub-search, so that does not count as a choice.
     if (RequestParams.ignoresGrowing(request.rankParams())) {
-      params.put("ignore_growing", "true");
+      params.put(RequestParams.IGNORE_GROWING, "true");
     }
     params.putIfAbsent(
         SearchPlan.ANALYZER_NAME,
