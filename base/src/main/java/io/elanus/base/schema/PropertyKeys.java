@@ -81,6 +81,24 @@ public final class PropertyKeys {
   /// The maximum size of the flushed segments of each partition of a collection, in MiB.
   public static final String PARTITION_DISK_QUOTA = "partition.diskProtection.diskQuota.mb";
 
+  /// Whether a collection is compacted automatically.
+  public static final String AUTO_COMPACTION = "collection.autocompaction.enabled";
+
+  /// The maximum number of collections in a database.
+  public static final String MAX_COLLECTIONS = "database.max.collections";
+
+  /// The number of replicas of a load that specifies none.
+  public static final String COLLECTION_REPLICAS = "collection.replica.number";
+
+  /// The comma-separated resource groups of a load that specifies none.
+  public static final String COLLECTION_RESOURCE_GROUPS = "collection.resource_groups";
+
+  /// A database's default for [#COLLECTION_REPLICAS].
+  public static final String DATABASE_REPLICAS = "database.replica.number";
+
+  /// A database's default for [#COLLECTION_RESOURCE_GROUPS].
+  public static final String DATABASE_RESOURCE_GROUPS = "database.resource_groups";
+
   private PropertyKeys() {}
 
   /// Returns the [#TIMEZONE] of validated properties, or UTC if it is not set.

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.catalog;
 
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -28,10 +29,12 @@ public record ReplicaProperties(int replicas, List<String> groups) {
     Map<String, String> inherited = database == null ? Map.of() : database.properties();
     String replicas =
         own.getOrDefault(
-            "collection.replica.number", inherited.getOrDefault("database.replica.number", ""));
+            PropertyKeys.COLLECTION_REPLICAS,
+            inherited.getOrDefault(PropertyKeys.DATABASE_REPLICAS, ""));
     String groups =
         own.getOrDefault(
-            "collection.resource_groups", inherited.getOrDefault("database.resource_groups", ""));
+            PropertyKeys.COLLECTION_RESOURCE_GROUPS,
+            inherited.getOrDefault(PropertyKeys.DATABASE_RESOURCE_GROUPS, ""));
     return new ReplicaProperties(
         parseCount(replicas),
         groups.isBlank() ? List.of() : List.of(groups.strip().split("\\s*,\\s*")));

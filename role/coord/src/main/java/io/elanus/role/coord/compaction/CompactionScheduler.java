@@ -9,6 +9,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
@@ -199,7 +200,7 @@ public final class CompactionScheduler {
       }
       if (collection == null
           || Booleans.isFalse(
-              collection.options().properties().get("collection.autocompaction.enabled"))) {
+              collection.options().properties().get(PropertyKeys.AUTO_COMPACTION))) {
         continue;
       }
       HybridTs retained =

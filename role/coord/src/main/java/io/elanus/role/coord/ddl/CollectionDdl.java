@@ -47,8 +47,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: validation and reservations are confined to the broadcaster's event loop.
 final class CollectionDdl {
-  private static final String MAX_COLLECTIONS = "database.max.collections";
-
   /// The default number of partitions of a collection with a partition key.
   private static final int DEFAULT_KEY_PARTITIONS = 16;
 
@@ -230,7 +228,7 @@ final class CollectionDdl {
   }
 
   private static int maxCollectionsOf(DatabaseMeta database, int defaultLimit) {
-    String value = database.properties().get(MAX_COLLECTIONS);
+    String value = database.properties().get(PropertyKeys.MAX_COLLECTIONS);
     if (value == null) {
       return defaultLimit;
     }
@@ -239,7 +237,10 @@ final class CollectionDdl {
     } catch (NumberFormatException e) {
       throw DbException.withMessageSuffix(
               ErrorCode.SERVICE_INTERNAL,
-              "parse value of property fail, key:" + MAX_COLLECTIONS + ", value:" + value)
+              "parse value of property fail, key:"
+                  + PropertyKeys.MAX_COLLECTIONS
+                  + ", value:"
+                  + value)
           .causedBy(e);
     }
   }

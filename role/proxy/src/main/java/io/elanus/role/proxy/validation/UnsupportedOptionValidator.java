@@ -4,6 +4,9 @@ import static java.util.Map.entry;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.access.RateClass;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
@@ -54,10 +57,10 @@ public final class UnsupportedOptionValidator {
   private static final Set<String> BOOLEAN_KEYS =
       Set.of(
           PropertyKeys.ALLOW_INSERT_AUTO_ID,
-          "collection.autocompaction.enabled",
-          "collection.function.allowInsertNonBM25FunctionOutputs",
-          "enable_analyzer",
-          "enable_match");
+          PropertyKeys.AUTO_COMPACTION,
+          RowAssembler.ALLOW_FUNCTION_OUTPUTS,
+          FieldAnalyzer.ENABLE_ANALYZER,
+          TypeParamKeys.ENABLE_MATCH);
 
   private static final Set<String> DENY_KEYS =
       keysOf(RateClass::denyProperty, PropertyKeys.FORCE_DENY_DDL);
@@ -68,15 +71,15 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.DATABASE_DISK_QUOTA,
           PropertyKeys.COLLECTION_DISK_QUOTA,
           PropertyKeys.PARTITION_DISK_QUOTA,
-          "database.max.collections");
+          PropertyKeys.MAX_COLLECTIONS);
 
   /// The limits, protections and placement that only a database has.
   private static final Set<String> DATABASE_KEYS =
       Set.of(
           PropertyKeys.DATABASE_DISK_QUOTA,
-          "database.max.collections",
-          "database.replica.number",
-          "database.resource_groups");
+          PropertyKeys.MAX_COLLECTIONS,
+          PropertyKeys.DATABASE_REPLICAS,
+          PropertyKeys.DATABASE_RESOURCE_GROUPS);
 
   /// The same for a collection, which does not inherit them from its database.
   private static final Set<String> COLLECTION_KEYS =
@@ -87,8 +90,8 @@ public final class UnsupportedOptionValidator {
           PropertyKeys.TTL_SECONDS,
           PropertyKeys.TTL_FIELD,
           PropertyKeys.PARTITION_KEY_ISOLATION,
-          "collection.replica.number",
-          "collection.resource_groups");
+          PropertyKeys.COLLECTION_REPLICAS,
+          PropertyKeys.COLLECTION_RESOURCE_GROUPS);
 
   private UnsupportedOptionValidator() {}
 
