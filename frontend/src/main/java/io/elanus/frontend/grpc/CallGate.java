@@ -20,14 +20,11 @@ public interface CallGate {
 
         @Override
         public void admit(String user) {}
-
-        @Override
-        public void deny(Runnable rejection) {}
       };
 
   Context.Key<CallGate> KEY = Context.keyWithDefault("elanus-gate", NONE);
 
-  /// Leaves the request unread until [#admit] or [#deny]. Must be called while the call starts.
+  /// Leaves the request unread until [#admit]. Must be called while the call starts.
   void hold();
 
   /// Accounts for a pending `check`, which retains the call even if its client cancels it.
@@ -37,11 +34,6 @@ public interface CallGate {
   ///
   /// @param user empty if clients are not authenticated; the address then identifies the caller
   void admit(String user);
-
-  /// Delivers the request only if it is small, so that the rejection can name its database.
-  ///
-  /// @param rejection closes the call; runs if the request is not delivered
-  void deny(Runnable rejection);
 
   /// Returns the gate of the current call.
   static CallGate current() {

@@ -143,9 +143,7 @@ public final class RestHandler implements HttpHandler.Admitting {
         .authenticate(head)
         .thenCompose(user -> admit(head, handler, user))
         .exceptionally(failure ->
-            new HttpAdmission(
-                /* user= */ null,
-                /* readsBody= */ false,
+            HttpAdmission.unread(
                 call -> serve(call, (_, _) -> CompletableFuture.failedFuture(failure))));
   }
 
@@ -158,31 +156,24 @@ public final class RestHandler implements HttpHandler.Admitting {
       return CompletableFuture.completedFuture(admitted);
     }
     Operation operation = findOperation(head.method(), head.path());
-    return precheck(toRestCall(head, NODES.objectNode(), user).withOperation(operation))
-        .handle((_, failure) ->
-            failure == null
-                ? admitted
-                : HttpAdmission.anonymous(call ->
-                    serve(call, (traced, entry) -> deny(traced, user, operation, entry, failure))));
+    RestCall bodiless = toRestCall(head, NODES.objectNode(), user);
+    return precheck(bodiless.withOperation(operation))
+        .handle((_, failure) -> failure == null ? admitted : denial(bodiless, failure));
+  }
+
+  /// Rejects a request unread, and logs it with its user.
+  private HttpAdmission denial(RestCall bodiless, Throwable failure) {
+    return HttpAdmission.unread(call ->
+        serve(
+            call,
+            (_, logEntry) -> {
+              logEntry.captureFields(bodiless);
+              return CompletableFuture.failedFuture(failure);
+            }));
   }
 
   private CompletableFuture<?> precheck(RestCall call) {
     return proxy.precheck(call.context(), call.database());
-  }
-
-  /// Fails with `denial`, repeated for the database that the body names if it was small enough to
-  /// be read.
-  private CompletableFuture<ObjectNode> deny(
-      HttpCall call,
-      String user,
-      Operation operation,
-      RestAccessLogEntry logEntry,
-      Throwable denial) {
-    RouteHandler recheck =
-        parsed -> precheck(parsed.withOperation(operation)).thenApply(_ -> NODES.objectNode());
-    return run(recheck, call, user, logEntry)
-        .handle((_, failure) -> PermissionDenied.isCauseOf(failure) ? failure : denial)
-        .thenCompose(CompletableFuture::failedFuture);
   }
 
   private static CompletableFuture<HttpAdmission> reply(HttpReply reply) {

@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.rest.RestAuthenticator;
@@ -17,16 +18,10 @@ import java.util.concurrent.CompletableFuture;
 /// precedes this handler.
 ///
 /// Thread-safe.
-public final class ManagementAuthentication implements HttpHandler {
-  private static final Set<String> OPEN_PATHS =
-      Set.of(
-          "/healthz",
-          "/livez",
-          "/readyz",
-          "/api/v1/health",
-          "/management/check/ready",
-          "/metrics",
-          "/metrics_default");
+public final class ManagementAuthentication implements HttpHandler.Admitting {
+  private static final Set<String> HEALTH_PATHS =
+      Set.of("/healthz", "/livez", "/readyz", "/api/v1/health", "/management/check/ready");
+  private static final Set<String> METRICS_PATHS = Set.of("/metrics", "/metrics_default");
 
   /// The challenge makes a browser prompt for a user name and password.
   private static final HttpReply UNAUTHENTICATED =
@@ -51,26 +46,25 @@ public final class ManagementAuthentication implements HttpHandler {
   }
 
   @Override
-  public CompletableFuture<HttpReply> handle(HttpCall call) {
-    if (!authenticator.isAuthenticationRequired() || OPEN_PATHS.contains(call.path())) {
-      return next.handle(call);
+  public CompletableFuture<HttpAdmission> admit(HttpCall head) {
+    if (HEALTH_PATHS.contains(head.path())) {
+      return CompletableFuture.completedFuture(HttpAdmission.unread(next));
     }
+    HttpAdmission admitted = HttpAdmission.anonymous(next);
+    if (!authenticator.isAuthenticationRequired() || METRICS_PATHS.contains(head.path())) {
+      return CompletableFuture.completedFuture(admitted);
+    }
+    boolean isRead = head.method().equals("GET") || head.method().equals("HEAD");
     return restAuthenticator
-        .authenticate(call)
-        .thenCompose(user -> authenticator.managementAccess(call.context(), user))
-        .handle((access, failure) -> {
-          if (failure != null) {
-            return CompletableFuture.completedFuture(rejection(WireStatus.classify(failure)));
-          }
-          boolean isRead = call.method().equals("GET") || call.method().equals("HEAD");
-          return switch (access) {
-            case NONE -> CompletableFuture.completedFuture(FORBIDDEN);
-            case MONITOR ->
-                isRead ? next.handle(call) : CompletableFuture.completedFuture(ADMIN_REQUIRED);
-            case ADMIN -> next.handle(call);
-          };
-        })
-        .thenCompose(response -> response);
+        .authenticate(head)
+        .thenCompose(user -> authenticator.managementAccess(head.context(), user))
+        .thenApply(access ->
+            switch (access) {
+              case NONE -> HttpAdmission.reply(FORBIDDEN);
+              case MONITOR -> isRead ? admitted : HttpAdmission.reply(ADMIN_REQUIRED);
+              case ADMIN -> admitted;
+            })
+        .exceptionally(failure -> HttpAdmission.reply(rejection(WireStatus.classify(failure))));
   }
 
   private static HttpReply rejection(DbException error) {

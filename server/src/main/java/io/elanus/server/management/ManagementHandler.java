@@ -1,5 +1,6 @@
 package io.elanus.server.management;
 
+import java.util.concurrent.Semaphore;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.server.management.NodeState.Broadcast;
 import io.elanus.server.management.NodeState.Channel;
@@ -105,6 +106,9 @@ public final class ManagementHandler implements HttpHandler {
 
   private static final String VIEWS = "/api/v1/_console/views/";
 
+  private static final int MAX_RENDERED_PAGES = 16;
+
+  private final Semaphore renderPermits = new Semaphore(MAX_RENDERED_PAGES);
   private final Sources sources;
   private final MetricsExporter metrics;
   private final Executor blocking;
@@ -133,12 +137,7 @@ public final class ManagementHandler implements HttpHandler {
       return completed(() -> HttpReply.text(405, "method not allowed"));
     }
     if (call.path().startsWith(VIEWS)) {
-      return sources
-          .inspect(call.path().substring(VIEWS.length()))
-          .handle((json, failure) ->
-              failure == null
-                  ? HttpReply.json(200, json.getBytes(StandardCharsets.UTF_8))
-                  : Console.error(WireStatus.classify(failure)));
+      return limited(() -> view(call.path().substring(VIEWS.length())));
     }
     return switch (call.path()) {
       case "/healthz" -> completed(() -> health(call));
@@ -149,8 +148,7 @@ public final class ManagementHandler implements HttpHandler {
       case "/api/v1/_cluster/slow_query" ->
           completed(() -> HttpReply.json(200, WireJson.write(sources.slowQueries())));
       case "/api/v1/_cluster/info" -> infoPage.get();
-      case "/api/v1/_cluster/nodes" ->
-          sources.nodes().thenApply(nodes -> HttpReply.json(200, WireJson.write(nodes)));
+      case "/api/v1/_cluster/nodes" -> json(sources::nodes);
       case "/api/v1/_cluster/broadcasts" -> cluster(Cluster::broadcasts);
       case "/api/v1/_cluster/locks" -> cluster(Cluster::locks);
       case "/api/v1/_cluster/channels" -> cluster(Cluster::channels);
@@ -164,7 +162,33 @@ public final class ManagementHandler implements HttpHandler {
     Cluster cluster = sources.cluster();
     return cluster == null
         ? completed(() -> HttpReply.text(503, NOT_LEADER))
-        : query.apply(cluster).thenApply(value -> HttpReply.json(200, WireJson.write(value)));
+        : json(() -> query.apply(cluster));
+  }
+
+  private CompletableFuture<HttpReply> view(String name) {
+    return sources
+        .inspect(name)
+        .handle((json, failure) ->
+            failure == null
+                ? HttpReply.json(200, json.getBytes(StandardCharsets.UTF_8))
+                : Console.error(WireStatus.classify(failure)));
+  }
+
+  private <T> CompletableFuture<HttpReply> json(Supplier<CompletableFuture<T>> query) {
+    return limited(() -> query.get().thenApply(value -> HttpReply.json(200, WireJson.write(value))));
+  }
+
+  /// Renders a page unless too many are in progress. Each takes memory in proportion to the catalog
+  /// and a place in the coordinator's mailbox.
+  private CompletableFuture<HttpReply> limited(Supplier<CompletableFuture<HttpReply>> page) {
+    if (!renderPermits.tryAcquire()) {
+      return completed(() ->
+          HttpReply.text(503, "too many concurrent requests for the cluster's state")
+              .withHeaders(Map.of("Retry-After", "1")));
+    }
+    return CompletableFuture.completedFuture(page)
+        .thenCompose(Supplier::get)
+        .whenComplete((_, _) -> renderPermits.release());
   }
 
   private static CompletableFuture<HttpReply> completed(Supplier<HttpReply> response) {

@@ -2,6 +2,7 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.netty.util.ReferenceCountUtil;
 import io.elanus.base.memory.Reservation;
 import io.elanus.role.proxy.api.Peer;
 import io.netty.buffer.ByteBuf;
@@ -10,7 +11,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -21,12 +22,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// Bounds what a connection holds apart from its requests, whatever protocol it speaks: its read
-/// buffer, the output that its client does not read, and the time that it stays open without an
-/// identity. It is the first handler of the pipeline, so it sees the bytes after encryption.
+/// Bounds what a connection takes apart from its requests, whatever protocol it speaks: its read
+/// buffer, its share of the event loop, the output that its client does not read, and the time that
+/// it stays open without an identity. It is the first handler of the pipeline, so it sees the bytes
+/// after encryption.
 ///
 /// Confined to its channel's event loop, except for the methods that [ConnectionLimiter] calls.
-final class ClientConnection extends ChannelOutboundHandlerAdapter {
+final class ClientConnection extends ChannelDuplexHandler {
   /// The time for the TLS handshake and the head of the first request.
   static final Duration FIRST_REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
@@ -39,6 +41,10 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
 
   /// A decoder retains the whole read buffer while it waits for the rest of a frame.
   private static final int SMALL_READ_BYTES = 8 * 1024;
+
+  /// The input of an anonymous connection that is processed in one turn. A whole read buffer can
+  /// hold hundreds of calls, and a new client must wait for one turn of every other address.
+  private static final int ANONYMOUS_TURN_BYTES = 1024;
 
   /// The objects that one queued write takes: its entry, buffer, promise and listeners.
   private static final int WRITE_BYTES = 384;
@@ -62,6 +68,7 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
   private final ConnectionLimiter limiter;
   private final String host;
   private final Address address;
+  private final LoopScheduler.Lane lane;
   private @Nullable ChannelHandlerContext context;
   private @Nullable ScheduledFuture<?> timer;
 
@@ -73,6 +80,7 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
 
   private volatile boolean isProtected;
   private boolean hasLargeBuffer;
+  private int pauses;
   private int openRequests;
   private boolean usedSinceCheck;
 
@@ -90,6 +98,7 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
             ? remote.getAddress().getHostAddress()
             : "";
     this.address = new Address(new Peer(host, /* connection= */ null).network());
+    this.lane = limiter.scheduler(channel.eventLoop()).open(address);
   }
 
   @Override
@@ -101,6 +110,7 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
         .closeFuture()
         .addListener(_ -> {
           requireNonNull(timer).cancel(false);
+          lane.close();
           if (hasLargeBuffer) {
             limiter.largeBuffers().release();
           }
@@ -167,6 +177,7 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
   Object identify(String user) {
     Object admitted = user.isEmpty() ? address : user;
     identity = admitted;
+    lane.assignTo(admitted);
     if (!isProtected && channel.isActive()) {
       limiter.protect(this, admitted);
     }
@@ -208,6 +219,51 @@ final class ClientConnection extends ChannelOutboundHandlerAdapter {
   /// Runs `task` when the socket has accepted everything written so far, or has closed.
   void afterDrain(Runnable task) {
     requireNonNull(context).writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> task.run());
+  }
+
+  /// Runs `task` within the client's share of the event loop, or when the connection has closed.
+  void runInTurn(Runnable task) {
+    lane.run(task);
+  }
+
+  /// Stops reading from the socket until each call has been matched by [#resumeReading].
+  void pauseReading() {
+    channel.config().setAutoRead(++pauses == 0);
+  }
+
+  void resumeReading() {
+    channel.config().setAutoRead(--pauses == 0);
+  }
+
+  /// The HTTP/2 and TLS handlers request more input even while automatic reading is off.
+  @Override
+  public void read(ChannelHandlerContext ctx) {
+    if (pauses == 0) {
+      ctx.read();
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object data) {
+    if (lane.mustWait()) {
+      pauseReading();
+      lane.run(() -> deliverQueued(ctx, (ByteBuf) data));
+    } else {
+      lane.run(() -> ctx.fireChannelRead(data));
+    }
+  }
+
+  private void deliverQueued(ChannelHandlerContext ctx, ByteBuf data) {
+    if (!channel.isActive()) {
+      data.release();
+    } else if (identity == null && data.readableBytes() > ANONYMOUS_TURN_BYTES) {
+      ByteBuf part = data.readRetainedSlice(ANONYMOUS_TURN_BYTES);
+      lane.continueWith(() -> deliverQueued(ctx, data));
+      ctx.fireChannelRead(part).fireChannelReadComplete();
+    } else {
+      ctx.fireChannelRead(data).fireChannelReadComplete();
+      resumeReading();
+    }
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.elanus.server.transport;
 
+import io.netty.channel.EventLoop;
+import java.util.concurrent.ConcurrentHashMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
@@ -45,6 +47,7 @@ final class ConnectionLimiter {
   private final int connectionBytes;
   private final long maxConnections;
   private final Semaphore largeBuffers;
+  private final Map<EventLoop, LoopScheduler> schedulers = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
   private final Groups evictable = new Groups();
@@ -113,6 +116,10 @@ final class ConnectionLimiter {
   /// Returns the permits for large read buffers, which a connection holds until it closes.
   Semaphore largeBuffers() {
     return largeBuffers;
+  }
+
+  LoopScheduler scheduler(EventLoop loop) {
+    return schedulers.computeIfAbsent(loop, LoopScheduler::new);
   }
 
   /// Puts a [ClientConnection] at the head of the channel's pipeline and counts it until it closes.

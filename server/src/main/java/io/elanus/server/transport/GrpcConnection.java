@@ -2,6 +2,7 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.List;
 import io.elanus.base.memory.Reservation;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
@@ -68,14 +69,18 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
   /// thread while the stream's headers are being read.
   private static final ThreadLocal<@Nullable GrpcStream> OPENING_STREAM = new ThreadLocal<>();
 
-  /// grpc-java logs a warning with a stack trace for each invalid frame, on the event loop, so any
-  /// client could fill the disk. The field keeps the logger and its level from being collected.
-  private static final Logger GRPC_LOG = Logger.getLogger("io.grpc.netty.NettyServerHandler");
+  /// grpc-java logs a stack trace for each invalid frame and each failed connection, on the event
+  /// loop, so any client could fill the disk. The field keeps the loggers and their levels from
+  /// being collected.
+  private static final List<Logger> GRPC_LOGS =
+      List.of(
+          Logger.getLogger("io.grpc.netty.NettyServerHandler"),
+          Logger.getLogger("io.grpc.netty.NettyServerTransport"));
 
   static {
-    if (GRPC_LOG.getLevel() == null) {
-      GRPC_LOG.setLevel(Level.SEVERE);
-    }
+    GRPC_LOGS.stream()
+        .filter(logger -> logger.getLevel() == null)
+        .forEach(logger -> logger.setLevel(Level.SEVERE));
   }
 
   private final GrpcHttp2ConnectionHandler handler;
@@ -85,7 +90,6 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
   private final Map<Integer, GrpcStream> streams = new HashMap<>();
   private boolean windowEnlarged;
   private int headerTableChanges;
-  private int pauses;
 
   private GrpcConnection(
       GrpcHttp2ConnectionHandler handler, ClientConnection client, PortContext port) {
@@ -160,15 +164,6 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
 
   PortContext port() {
     return port;
-  }
-
-  /// Stops reading from the socket until each call has been matched by [#resumeReading].
-  void pauseReading() {
-    client.channel().config().setAutoRead(++pauses == 0);
-  }
-
-  void resumeReading() {
-    client.channel().config().setAutoRead(--pauses == 0);
   }
 
   /// Resets a stream for which there is no memory. Clients may retry such a call.

@@ -164,10 +164,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   }
 
   private int maxMessageBytes() {
-    if (scope.isIdentified()) {
-      return stream.port().maxBodyBytes();
-    }
-    return stream.denial() == null ? ANONYMOUS_BYTES : InboundBody.SMALL_BYTES;
+    return scope.isIdentified() ? stream.port().maxBodyBytes() : ANONYMOUS_BYTES;
   }
 
   private RuntimeException tooLarge() {
@@ -250,13 +247,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
         granted.isDone() ? Runnable::run : scope::offload);
   }
 
-  /// A caller who lacks the privilege learns only that, whatever else is wrong with the request.
   private void fail(Throwable error) {
-    Runnable denial = stream.denial();
-    if (denial != null) {
-      denial.run();
-      return;
-    }
     Status status = Status.fromThrowable(error);
     if (status.getCode() != Status.Code.UNKNOWN) {
       close(status, new Metadata());

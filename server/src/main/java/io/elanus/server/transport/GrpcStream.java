@@ -53,7 +53,6 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
   private final Http2Stream stream;
   private @Nullable RequestScope scope;
   private @Nullable Receiver receiver;
-  private @Nullable Runnable denial;
   private boolean held;
 
   /// The data that arrived while the stream was held. The client sends it unasked.
@@ -124,11 +123,6 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
     return held;
   }
 
-  /// Returns what closes the call if its caller lacks the privilege, or null.
-  @Nullable Runnable denial() {
-    return denial;
-  }
-
   @Override
   public void hold() {
     held = true;
@@ -152,16 +146,6 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
             scope().allowance().shrink(overheadBytes);
           }
           resume();
-        });
-  }
-
-  @Override
-  public void deny(Runnable rejection) {
-    scope()
-        .executeNow(() -> {
-          denial = rejection;
-          // The rejection must not run before the call has started.
-          scope().execute(this::resume);
         });
   }
 
@@ -252,7 +236,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
         && !pausesConnection
         && allowance.ownerBytes() > allowance.pool().availableBytes()) {
       pausesConnection = true;
-      connection.pauseReading();
+      connection.client().pauseReading();
     }
   }
 
@@ -264,7 +248,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
     }
     if (pausesConnection) {
       pausesConnection = false;
-      connection.resumeReading();
+      connection.client().resumeReading();
     }
   }
 

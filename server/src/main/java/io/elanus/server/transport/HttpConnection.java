@@ -50,6 +50,7 @@ final class HttpConnection extends ChannelDuplexHandler {
 
   private @Nullable HttpExchange current;
   private boolean closesAfterExchange;
+  private boolean isPaused;
 
   private HttpConnection(ClientConnection client, PortContext port, HttpHandler handler) {
     this.client = client;
@@ -159,10 +160,15 @@ final class HttpConnection extends ChannelDuplexHandler {
     if (pipelined.isEmpty()) {
       releasePipelinedMemory();
     }
-    context
-        .channel()
-        .config()
-        .setAutoRead(pipelined.isEmpty() && (current == null || !current.isPaused()));
+    boolean pause = !pipelined.isEmpty() || (current != null && current.isPaused());
+    if (pause != isPaused) {
+      isPaused = pause;
+      if (pause) {
+        client.pauseReading();
+      } else {
+        client.resumeReading();
+      }
+    }
   }
 
   /// Lets the running exchange finish when the port shuts down. Handlers close the connection

@@ -59,6 +59,8 @@ final class HttpExchange implements RequestScope.Carrier {
   /// checks need no free memory.
   private static final int UNRESERVED_BYTES = 8 * 1024;
 
+  private static final int ANONYMOUS_BODY_BYTES = 16 * 1024;
+
   /// The objects of a closed connection and its exchange.
   private static final int PENDING_BYTES = 4096;
 
@@ -169,14 +171,18 @@ final class HttpExchange implements RequestScope.Carrier {
     if (decision.isDone()) {
       onAdmission(call, decision.join());
     } else {
-      // A pending decision retains the whole connection, even after it has been closed.
-      client.reserveLogin(HttpConnection.sizeOf(head) + PENDING_BYTES, decision);
+      client.reserveLogin(pendingBytes(), decision);
       decision.thenAccept(admission ->
           scope.execute(() -> {
             onAdmission(call, admission);
             stateChanged.run();
           }));
     }
+  }
+
+  /// A pending decision or handler retains the whole connection, even after it has been closed.
+  private long pendingBytes() {
+    return HttpConnection.sizeOf(head) + PENDING_BYTES;
   }
 
   private void onAdmission(HttpCall call, HttpAdmission admission) {
@@ -192,6 +198,8 @@ final class HttpExchange implements RequestScope.Carrier {
     handler = content -> admission.handler().handle(withBody(call, content));
     if (declaredLength > port.maxBodyBytes()) {
       replyWithoutBody(tooLarge());
+    } else if (user == null && admission.readsBody() && !scope.allowance().tryGrow(pendingBytes())) {
+      replyWithoutBody(overloaded());
     } else if (!admission.readsBody() || declaredLength > maxBodyBytes()) {
       handleWithoutBody();
     } else {
@@ -205,7 +213,7 @@ final class HttpExchange implements RequestScope.Carrier {
   }
 
   private int maxBodyBytes() {
-    return scope.isIdentified() ? port.maxBodyBytes() : InboundBody.SMALL_BYTES;
+    return scope.isIdentified() ? port.maxBodyBytes() : ANONYMOUS_BODY_BYTES;
   }
 
   /// Takes a chunk of the body. Does not retain `part`.
@@ -338,7 +346,11 @@ final class HttpExchange implements RequestScope.Carrier {
     CompletableFuture.completedFuture(content)
         .thenCompose(handler)
         .exceptionally(HttpExchange::internalError)
-        .thenAccept(reply -> scope.execute(() -> respond(reserve(reply))));
+        .thenAccept(reply -> scope.execute(() -> respondInTurn(reserve(reply))));
+  }
+
+  private void respondInTurn(HttpReply reply) {
+    client.runInTurn(() -> respond(reply));
   }
 
   private HttpCall toCall() {
@@ -444,9 +456,8 @@ final class HttpExchange implements RequestScope.Carrier {
             finish();
           } else {
             // Unlike execute(), schedule() lets the loop poll its other connections first.
-            channel
-                .executor()
-                .schedule(() -> write(chunk, remainingChunks), 0, TimeUnit.NANOSECONDS);
+            Runnable next = () -> write(chunk, remainingChunks);
+            channel.executor().schedule(() -> client.runInTurn(next), 0, TimeUnit.NANOSECONDS);
           }
         });
   }

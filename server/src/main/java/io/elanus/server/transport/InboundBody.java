@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class InboundBody {
   static final int UNKNOWN_LENGTH = -1;
 
-  /// The largest body that is read from a client who is not permitted to send a large one.
-  static final int SMALL_BYTES = 16 * 1024;
-
   /// A client must send this much before it can claim memory by declaring a length.
   private static final int STAGED_BYTES = 32 * 1024;
 

@@ -1,5 +1,6 @@
 package io.elanus.server.transport;
 
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.elanus.wire.http.HttpHandler;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -26,6 +27,9 @@ public final class PortServer implements AutoCloseable {
 
   /// Bounds the calls to an internal port that lack the secret.
   private static final Duration INTERNAL_ANONYMOUS_TIMEOUT = Duration.ofSeconds(10);
+
+  /// The listen queue is first come, first served, so a busy loop must work it off quickly.
+  private static final int ACCEPTS_PER_POLL = 64;
 
   private static final Map<String, String> CLOSE = Map.of("connection", "close");
 
@@ -68,6 +72,9 @@ public final class PortServer implements AutoCloseable {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelType(NioServerSocketChannel.class)
+            .withOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(ACCEPTS_PER_POLL))
             .directExecutor()
             .maxInboundMessageSize(config.maxReceiveBytes())
             .flowControlWindow(GrpcConnection.STREAM_WINDOW_BYTES)

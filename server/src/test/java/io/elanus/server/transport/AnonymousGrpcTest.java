@@ -130,13 +130,13 @@ class AnonymousGrpcTest {
   }
 
   @Test
-  void deniesLargeMessageUnread() throws Exception {
+  void deniesMessageUnread() throws Exception {
     start(Duration.ofMinutes(1));
     var stub = MilvusServiceGrpc.newFutureStub(channel);
     for (var sender : List.of(stub, stub.withCompression("gzip"))) {
       Future<QueryResults> response = sender.query(query(MB));
       HeldCall call = held.take();
-      call.gate().deny(() -> call.call().close(Status.PERMISSION_DENIED, new Metadata()));
+      call.call().close(Status.PERMISSION_DENIED, new Metadata());
 
       assertThatThrownBy(response::get).hasMessageContaining("PERMISSION_DENIED");
     }

@@ -2,6 +2,8 @@ package io.elanus.server.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
+import java.util.concurrent.atomic.AtomicInteger;
 import io.elanus.base.memory.MemoryBudget;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -122,6 +124,34 @@ class ClientConnectionTest {
     assertThat(connect("10.0.0.2").mayLogIn()).isTrue();
     check.complete(null);
     assertThat(connect("10.0.0.1").mayLogIn()).isTrue();
+  }
+
+  @Test
+  void readsNothingMoreWhileInputWaitsForItsTurn() {
+    ClientConnection connection = connect("10.0.0.1");
+    EmbeddedChannel channel = (EmbeddedChannel) connection.channel();
+    AtomicInteger reads = new AtomicInteger();
+    channel
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void read(ChannelHandlerContext context) {
+                reads.incrementAndGet();
+              }
+            });
+    connection.runInTurn(() -> channel.advanceTimeBy(1, TimeUnit.SECONDS));
+
+    ByteBuf input = Unpooled.buffer().writeZero(1500);
+    channel.pipeline().fireChannelRead(input);
+    channel.pipeline().read(); // As the HTTP/2 handler does after each read.
+    assertThat(channel.inboundMessages()).isEmpty();
+    assertThat(reads).hasValue(0);
+
+    channel.runPendingTasks();
+    assertThat(channel.inboundMessages())
+        .extracting(part -> ((ByteBuf) part).readableBytes()).containsExactly(1024, 476);
+    assertThat(reads).hasPositiveValue();
   }
 
   @Test

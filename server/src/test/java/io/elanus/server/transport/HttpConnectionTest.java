@@ -335,6 +335,23 @@ class HttpConnectionTest {
   }
 
   @Test
+  void limitsAnonymousHandlersThatOutlastTheirConnections() {
+    FakePort port = new FakePort();
+    port.router = _ -> CompletableFuture.completedFuture(HttpAdmission.anonymous(port::handle));
+    for (int i = 0; i < 700; i++) {
+      EmbeddedChannel connection = port.connect();
+      sendHeaders(connection, 0);
+      connection.unsafe().close(connection.voidPromise());
+      connection.runPendingTasks();
+    }
+    assertThat(port.calls).hasSizeLessThan(700);
+
+    port.responses.forEach(response -> response.complete(HttpReply.text(200, "fine")));
+    port.channels.forEach(EmbeddedChannel::runPendingTasks);
+    assertThat(port.connections.allowance().reservedBytes()).isZero();
+  }
+
+  @Test
   void deadlineEndsUploadInProgress() {
     FakePort port = new FakePort();
     EmbeddedChannel connection = port.connect();

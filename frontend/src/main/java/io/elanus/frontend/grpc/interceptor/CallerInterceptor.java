@@ -55,27 +55,8 @@ public final class CallerInterceptor implements ServerInterceptor {
                 gate.admit(caller.user());
                 return Contexts.interceptCall(scope, call, headers, next);
               }
-              if (!PermissionDenied.isCauseOf(failure)
-                  || !call.getMethodDescriptor().getType().clientSendsOneMessage()) {
-                return GuardedListener.close(call, toGrpcStatus(failure));
-              }
-              gate.deny(() -> call.close(toGrpcStatus(failure), new Metadata()));
-              return denying(call, context, failure);
+              return GuardedListener.close(call, toGrpcStatus(failure));
             }));
-  }
-
-  /// Returns a listener that repeats `denial` for the database that the request names.
-  private <Q> ServerCall.Listener<Q> denying(
-      ServerCall<Q, ?> call, CallContext context, Throwable denial) {
-    return new ServerCall.Listener<>() {
-      @Override
-      public void onMessage(Q request) {
-        proxy
-            .precheck(context, database(request, context.caller()))
-            .whenComplete((_, failure) ->
-                call.close(toGrpcStatus(failure == null ? denial : failure), new Metadata()));
-      }
-    };
   }
 
   /// Maps a failed privilege check to a gRPC status: PERMISSION_DENIED for a denial, and the
@@ -84,13 +65,5 @@ public final class CallerInterceptor implements ServerInterceptor {
     return PermissionDenied.isCauseOf(failure)
         ? Status.PERMISSION_DENIED.withDescription(WireStatus.classify(failure).getMessage())
         : Status.UNAVAILABLE.withDescription("privileges can't be checked: " + failure);
-  }
-
-  private static String database(Object request, Caller caller) {
-    Message message = (Message) (request instanceof BulkRequest<?> bulk ? bulk.message() : request);
-    var field = message.getDescriptorForType().findFieldByName("db_name");
-    return field != null && message.getField(field) instanceof String name && !name.isEmpty()
-        ? name
-        : caller.database();
   }
 }

@@ -80,16 +80,20 @@ class PortSecurityIT {
   /// The body is never sent, so the response proves that the server did not wait for it.
   @ParameterizedTest
   @CsvSource({
-    "/v2/vectordb/entities/insert, root:wrong, 401",
-    "/v2/vectordb/entities/insert, nobody:secret, 403",
-    "/v1/vector/insert, nobody:secret, 403",
-    "/nothing, root:Milvus, 404"
+    "/v2/vectordb/entities/insert, root:wrong, 50000000, 401",
+    "/v2/vectordb/entities/insert, nobody:secret, 50000000, 403",
+    "/v2/vectordb/entities/insert, nobody:secret, 2, 403",
+    "/v1/vector/insert, nobody:secret, 50000000, 403",
+    "/nothing, root:Milvus, 50000000, 404",
+    "/log/level, root:wrong, 2, 401",
+    "/log/level, nobody:secret, 2, 403"
   })
-  void rejectsRequestBeforeItsBody(String path, String login, int status) throws Exception {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+  void rejectsRequestBeforeItsBody(String path, String login, int bytes, int status) throws Exception {
+    int port = path.startsWith("/log") ? node.managementPort() : node.port();
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       String head =
-          "POST %s HTTP/1.1\r\nAuthorization: Bearer %s\r\nContent-Length: 50000000\r\n\r\n"
-              .formatted(path, login);
+          "POST %s HTTP/1.1\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n"
+              .formatted(path, login, bytes);
       socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
 
       assertThat(new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8))

@@ -25,10 +25,15 @@ public record HttpAdmission(@Nullable String user, boolean readsBody, HttpHandle
     return new HttpAdmission(/* user= */ null, /* readsBody= */ true, handler);
   }
 
+  /// Admits a request without reading its body. It takes no memory, so `handler` must respond at
+  /// once.
+  public static HttpAdmission unread(HttpHandler handler) {
+    return new HttpAdmission(/* user= */ null, /* readsBody= */ false, handler);
+  }
+
   /// Responds without reading the body.
   public static HttpAdmission reply(HttpReply reply) {
-    return new HttpAdmission(
-        /* user= */ null, /* readsBody= */ false, _ -> CompletableFuture.completedFuture(reply));
+    return unread(_ -> CompletableFuture.completedFuture(reply));
   }
 
   /// Returns this decision with `change` applied to the response.

@@ -49,6 +49,12 @@ final class LoginThrottle {
     return true;
   }
 
+  /// Returns the time that the source's network needs to regain the tokens of its pending and
+  /// failed attempts.
+  long networkDebtNanos(Source source) {
+    return limits.getLast().debtNanos(source, clock.nanoTime());
+  }
+
   /// Refunds the tokens of [#tryAcquire] after a successful login.
   void release(Source source) {
     limits.forEach(limit -> limit.take(source, -1));

@@ -1,5 +1,8 @@
 package io.elanus.role.proxy.access;
 
+import io.elanus.base.time.Clock;
+import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -34,6 +37,12 @@ final class PasswordVerifier implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 16_384;
   private static final int MAX_WAITING = 256;
 
+  /// Makes the delay for a network without tokens longer than a full queue takes.
+  private static final int DEBT_WEIGHT = 16;
+
+  /// A network with more debt than this cannot take the last quarter of the queue.
+  private static final long SMALL_DEBT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   /// Verified in place of a missing or cheap hash, so that all rejections take equally long. The
   /// salt and checksum of a bcrypt hash take 53 characters.
   private static final String DECOY_HASH = "$2a$" + Bcrypt.COST + "$" + ".".repeat(53);
@@ -42,6 +51,18 @@ final class PasswordVerifier implements AutoCloseable {
 
   /// Includes the source, so that a client cannot detect which passwords others have tried.
   private record Attempt(Source source, ByteBuffer digest) {}
+
+  /// A password that waits for bcrypt.
+  ///
+  /// @param dueNanos the time of its arrival plus a multiple of its network's debt, so that networks with few
+  ///   failures go first
+  private record Check(long dueNanos, Supplier<Boolean> work, CompletableFuture<Boolean> result) {}
+
+  private final Clock clock;
+
+  @GuardedBy("this")
+  private final PriorityQueue<Check> waiting =
+      new PriorityQueue<>((a, b) -> Long.signum(a.dueNanos() - b.dueNanos()));
 
   /// One thread, so that guessing cannot take more than one core.
   private final WorkPool verifierPool;
@@ -73,6 +94,7 @@ final class PasswordVerifier implements AutoCloseable {
   private final LruMap<Attempt, CompletableFuture<Boolean>> attempts = new LruMap<>(MAX_CACHED);
 
   PasswordVerifier(Threads threads, MeterRegistry metrics) {
+    this.clock = threads.clock();
     this.verifierPool = threads.pool("proxy/passwords", /* threads= */ 1, MAX_WAITING);
     this.hasherPool = threads.pool("proxy/password-hashing", /* threads= */ 1, MAX_WAITING);
     this.throttle = new LoginThrottle(threads.clock());
@@ -81,7 +103,11 @@ final class PasswordVerifier implements AutoCloseable {
   }
 
   CompletableFuture<String> hash(String password) {
-    return submit(hasherPool, () -> Bcrypt.hash(password, Bcrypt.COST));
+    try {
+      return CompletableFuture.supplyAsync(() -> Bcrypt.hash(password, Bcrypt.COST), hasherPool);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.
@@ -139,9 +165,33 @@ final class PasswordVerifier implements AutoCloseable {
       throttle.release(source);
       return CompletableFuture.completedFuture(true);
     }
-    CompletableFuture<Boolean> check = submit(verifierPool, () -> matches(credentials, hash));
+    CompletableFuture<Boolean> check = enqueue(source, () -> matches(credentials, hash));
     attempts.put(attempt, check);
     return check.whenComplete((matches, _) -> finish(attempt, matches));
+  }
+
+  private synchronized CompletableFuture<Boolean> enqueue(Source source, Supplier<Boolean> work) {
+    long debtNanos = throttle.networkDebtNanos(source);
+    if (debtNanos > SMALL_DEBT_NANOS && waiting.size() >= MAX_WAITING * 3 / 4) {
+      return CompletableFuture.failedFuture(tooManyFailures());
+    }
+    Check check = new Check(clock.nanoTime() + DEBT_WEIGHT * debtNanos, work, new CompletableFuture<>());
+    waiting.add(check);
+    try {
+      verifierPool.execute(this::runNextCheck);
+    } catch (RejectedExecutionException e) {
+      waiting.remove(check);
+      check.result().completeExceptionally(e);
+    }
+    return check.result();
+  }
+
+  private void runNextCheck() {
+    Check next;
+    synchronized (this) {
+      next = waiting.remove();
+    }
+    next.result().completeAsync(next.work(), Runnable::run);
   }
 
   /// A wrong password gets the same error as any throttled attempt. A different one would reveal
@@ -154,9 +204,12 @@ final class PasswordVerifier implements AutoCloseable {
       throttle.releaseReserve(source);
       return CompletableFuture.completedFuture(true);
     }
-    return CompletableFuture.failedFuture(
-        DbException.withMessageSuffix(
-            ErrorCode.RATE_LIMIT, "too many failed login attempts, try again later"));
+    return CompletableFuture.failedFuture(tooManyFailures());
+  }
+
+  private static DbException tooManyFailures() {
+    return DbException.withMessageSuffix(
+        ErrorCode.RATE_LIMIT, "too many failed login attempts, try again later");
   }
 
   /// Settles an attempt. `matches` is null if the queue was full; the tokens are not refunded then,
@@ -184,14 +237,6 @@ final class PasswordVerifier implements AutoCloseable {
       Bcrypt.matches(credentials.password(), DECOY_HASH);
     }
     return false;
-  }
-
-  private static <T> CompletableFuture<T> submit(WorkPool pool, Supplier<T> work) {
-    try {
-      return CompletableFuture.supplyAsync(work, pool);
-    } catch (RejectedExecutionException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 
   private static byte[] digest(String password, String hash) {

@@ -96,6 +96,22 @@ class PasswordVerifierTest {
   }
 
   @Test
+  void guessingFromManyAddressesDoesNotDelayAFirstLogin() {
+    for (int address = 0; address < 5; address++) {
+      Peer guesser = new Peer("10.1.0." + address, "1");
+      admitted(i -> verify("user" + i, "guess", guesser));
+    }
+    UserMeta bob = new UserMeta("bob", ANN.passwordHash(), "");
+
+    CompletableFuture<Boolean> login = passwords.verify(new Credentials("bob", "secret"), bob, CLIENT);
+
+    for (int checks = 0; checks < 6 && !login.isDone(); checks++) {
+      threads.step();
+    }
+    assertThat(login).isCompletedWithValue(true);
+  }
+
+  @Test
   void passwordChangesCannotFillTheQueueOfLogins() {
     for (int i = 0; i < 1000; i++) {
       passwords.hash("password" + i);
