@@ -1,10 +1,10 @@
 package io.elanus.server.management;
 
-import io.elanus.wire.http.HttpAdmission;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.rest.RestAuthenticator;
 import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.wire.http.HttpAdmission;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;

@@ -1,6 +1,5 @@
 package io.elanus.server.management;
 
-import java.util.concurrent.Semaphore;
 import io.elanus.role.proxy.api.SlowQuery;
 import io.elanus.server.management.NodeState.Broadcast;
 import io.elanus.server.management.NodeState.Channel;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -175,7 +175,8 @@ public final class ManagementHandler implements HttpHandler {
   }
 
   private <T> CompletableFuture<HttpReply> json(Supplier<CompletableFuture<T>> query) {
-    return limited(() -> query.get().thenApply(value -> HttpReply.json(200, WireJson.write(value))));
+    return limited(
+        () -> query.get().thenApply(value -> HttpReply.json(200, WireJson.write(value))));
   }
 
   /// Renders a page unless too many are in progress. Each takes memory in proportion to the catalog

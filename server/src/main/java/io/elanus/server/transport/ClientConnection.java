@@ -2,16 +2,15 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
-import io.netty.util.ReferenceCountUtil;
 import io.elanus.base.memory.Reservation;
 import io.elanus.role.proxy.api.Peer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
-import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -52,7 +51,8 @@ final class ClientConnection extends ChannelDuplexHandler {
   /// The overhead of queued writes that needs no reservation. One large response stays below it.
   private static final int FREE_BACKLOG_BYTES = 8 * 1024;
 
-  /// The free allowance that a new connection needs to start authentication.
+  /// The free allowance that a new connection needs to start authentication. An address that holds
+  /// less may overdraw the allowance, because a dozen others suffice to fill it.
   private static final int LOGIN_BYTES = 32 * 1024;
 
   /// The identity of clients that are not authenticated.
@@ -151,7 +151,8 @@ final class ClientConnection extends ChannelDuplexHandler {
       return unreservedLogins.get() == 0;
     }
     try (Reservation probe = openLogin()) {
-      return probe.tryGrow(LOGIN_BYTES);
+      return (probe.ownerBytes() < LOGIN_BYTES && !limiter.isOverdrawn())
+          || probe.tryGrow(LOGIN_BYTES);
     }
   }
 
@@ -160,6 +161,7 @@ final class ClientConnection extends ChannelDuplexHandler {
   void reserveLogin(long bytes, CompletableFuture<?> check) {
     Reservation memory = openLogin();
     int unreserved = memory.tryGrow(bytes) ? 0 : 1;
+    memory.force(unreserved * bytes);
     unreservedLogins.addAndGet(unreserved);
     check.whenComplete((_, _) -> {
       memory.close();
@@ -192,14 +194,19 @@ final class ClientConnection extends ChannelDuplexHandler {
     openRequests++;
   }
 
+  boolean hasSingleRequest() {
+    return openRequests == 1;
+  }
+
   void onRequestClosed() {
     openRequests--;
     usedSinceCheck = true;
   }
 
-  /// Opens a reservation in the port's allowance for buffers of the connection itself.
+  /// Opens a reservation for buffers of the connection itself.
   Reservation openBuffers(String purpose) {
-    Reservation buffers = limiter.allowance().open(purpose);
+    Reservation buffers =
+        (identity == null ? limiter.allowance() : limiter.identifiedBuffers()).open(purpose);
     buffers.assignTo(new Buffers(identity == null ? address : identity));
     return buffers;
   }

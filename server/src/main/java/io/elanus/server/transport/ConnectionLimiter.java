@@ -1,13 +1,12 @@
 package io.elanus.server.transport;
 
-import io.netty.channel.EventLoop;
-import java.util.concurrent.ConcurrentHashMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +43,7 @@ final class ConnectionLimiter {
   private static final long MIN_ALLOWANCE_BUDGET_BYTES = 4 << 20;
 
   private final MemoryPool allowance;
+  private final MemoryPool identifiedBuffers;
   private final Reservation memory;
   private final int connectionBytes;
   private final long maxConnections;
@@ -102,6 +103,8 @@ final class ConnectionLimiter {
     long allowanceBytes =
         Math.max(MIN_ALLOWANCE_BUDGET_BYTES, budget.pool(MemoryUse.REQUESTS).guaranteedBytes() / 3);
     allowance = new MemoryBudget(allowanceBytes, /* offHeapBytes= */ 0).pool(MemoryUse.REQUESTS);
+    identifiedBuffers =
+        new MemoryBudget(allowanceBytes, /* offHeapBytes= */ 0).pool(MemoryUse.REQUESTS);
     memory = budget.pool(MemoryUse.NETWORK).open("the connections of a port");
     connectionBytes = tls ? 2 * CONNECTION_BYTES : CONNECTION_BYTES;
     maxConnections = Math.max(2, maxBytes / connectionBytes);
@@ -111,6 +114,17 @@ final class ConnectionLimiter {
 
   MemoryPool allowance() {
     return allowance;
+  }
+
+  /// Returns the pool for the queued input and output of identified connections, which anonymous
+  /// clients must not be able to fill.
+  MemoryPool identifiedBuffers() {
+    return identifiedBuffers;
+  }
+
+  /// Returns whether the allowance holds twice its size, beyond which nothing may overdraw it.
+  boolean isOverdrawn() {
+    return allowance.reservedBytes() > 2 * allowance.limitBytes();
   }
 
   /// Returns the permits for large read buffers, which a connection holds until it closes.

@@ -2,7 +2,6 @@ package io.elanus.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.List;
 import io.elanus.base.memory.Reservation;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
@@ -23,6 +22,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -175,7 +175,7 @@ final class GrpcConnection extends Http2FrameListenerDecorator {
     queued.force(bytes);
     stream.reset(Http2Error.REFUSED_STREAM);
     client.channel().eventLoop().execute(queued::close);
-    if (queued.pool().reservedBytes() > 2 * queued.pool().limitBytes()) {
+    if (client.limiter().isOverdrawn()) {
       client.abort();
     }
   }

@@ -178,20 +178,29 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
       overheadBytes = rejectedBytes;
       released = true;
     }
-    if (scope().isIdentified() && scope().tryReserve(overheadBytes)) {
-      return;
+    if (!scope().isIdentified()) {
+      scope().remainAnonymous(/* login= */ held);
     }
-    scope().remainAnonymous(/* login= */ held);
+    if (scope().tryReserve(overheadBytes)) {
+      pauseIfCrowded();
+    } else if (scope().isIdentified()) {
+      rejectForMemory();
+    } else {
+      connection.refuse(this, overheadBytes);
+    }
+  }
+
+  /// Sends the retriable error, unless the allowance has no room for the stream either.
+  private void rejectForMemory() {
+    scope().remainAnonymous(/* login= */ false);
     if (!scope().allowance().tryGrow(overheadBytes)) {
       connection.refuse(this, overheadBytes);
-    } else if (scope().isIdentified()) {
-      try {
-        scope().heap().grow(overheadBytes);
-      } catch (DbException e) {
-        requireNonNull(receiver).onOverload(e);
-      }
-    } else {
-      pauseIfCrowded();
+      return;
+    }
+    try {
+      scope().heap().grow(overheadBytes);
+    } catch (DbException e) {
+      requireNonNull(receiver).onOverload(e);
     }
   }
 
@@ -217,7 +226,7 @@ final class GrpcStream implements CallGate, RequestScope.Carrier {
     int needed = buffer.readableBytes() + data.readableBytes();
     if (needed > buffer.capacity()) {
       int capacity = context.alloc().calculateNewCapacity(needed, Integer.MAX_VALUE);
-      if (!scope().allowance().tryGrow(capacity - buffer.capacity())) {
+      if (!scope().tryReserve(capacity - buffer.capacity())) {
         connection.refuse(this, 0);
         return;
       }

@@ -38,6 +38,10 @@ final class HttpConnection extends ChannelDuplexHandler {
   /// The objects of one header or query parameter, in the decoder's form and the handler's.
   private static final long ENTRY_BYTES = 256;
 
+  /// The start of a body that arrives with its head needs no reservation while the head is being
+  /// authenticated. It is part of the connection's read buffer.
+  private static final long UNRESERVED_PIPELINED_BYTES = 10 * 1024;
+
   private final ClientConnection client;
   private final PortContext port;
   private final HttpHandler handler;
@@ -45,7 +49,9 @@ final class HttpConnection extends ChannelDuplexHandler {
   /// Parts that were decoded before their exchange could take them.
   private final ArrayDeque<HttpObject> pipelined = new ArrayDeque<>();
 
-  /// Null while nothing is queued.
+  /// The size of the parts that were queued since the queue was last empty.
+  private long pipelinedBytes;
+
   private @Nullable Reservation pipelinedMemory;
 
   private @Nullable HttpExchange current;
@@ -78,7 +84,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     }
     if (pipelined.isEmpty() && acceptsInput()) {
       consume(context, part);
-    } else if (pipelinedMemory().tryGrow(sizeOf(part))) {
+    } else if (reservePipelined(sizeOf(part))) {
       pipelined.add(part);
     } else {
       ReferenceCountUtil.release(part);
@@ -87,14 +93,19 @@ final class HttpConnection extends ChannelDuplexHandler {
     advance(context);
   }
 
-  private Reservation pipelinedMemory() {
+  private boolean reservePipelined(long bytes) {
+    pipelinedBytes += bytes;
+    if (pipelinedBytes <= UNRESERVED_PIPELINED_BYTES) {
+      return true;
+    }
     if (pipelinedMemory == null) {
       pipelinedMemory = client.openBuffers("pipelining");
     }
-    return pipelinedMemory;
+    return pipelinedMemory.tryGrow(bytes);
   }
 
   private void releasePipelinedMemory() {
+    pipelinedBytes = 0;
     if (pipelinedMemory != null) {
       pipelinedMemory.close();
       pipelinedMemory = null;
@@ -153,9 +164,7 @@ final class HttpConnection extends ChannelDuplexHandler {
       }
     }
     while (!pipelined.isEmpty() && acceptsInput() && context.channel().isActive()) {
-      HttpObject part = pipelined.remove();
-      pipelinedMemory().shrink(sizeOf(part));
-      consume(context, part);
+      consume(context, pipelined.remove());
     }
     if (pipelined.isEmpty()) {
       releasePipelinedMemory();

@@ -198,7 +198,9 @@ final class HttpExchange implements RequestScope.Carrier {
     handler = content -> admission.handler().handle(withBody(call, content));
     if (declaredLength > port.maxBodyBytes()) {
       replyWithoutBody(tooLarge());
-    } else if (user == null && admission.readsBody() && !scope.allowance().tryGrow(pendingBytes())) {
+    } else if (user == null
+        && admission.readsBody()
+        && !scope.allowance().tryGrow(pendingBytes())) {
       replyWithoutBody(overloaded());
     } else if (!admission.readsBody() || declaredLength > maxBodyBytes()) {
       handleWithoutBody();

@@ -1,11 +1,11 @@
 package io.elanus.server.transport;
 
-import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.elanus.wire.http.HttpHandler;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;

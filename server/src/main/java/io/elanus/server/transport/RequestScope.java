@@ -46,6 +46,10 @@ final class RequestScope {
   /// The largest reservation of an internal call that overdraws a full pool.
   private static final int MAX_URGENT_BYTES = 1 << 20;
 
+  /// The part of an anonymous request that counts as memory of its connection, if that has no other
+  /// request. It lets health checks and first logins pass while others have filled the allowance.
+  private static final int UNRESERVED_BYTES = 8 * 1024;
+
   private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// The stream or connection that carries a request.
@@ -81,6 +85,7 @@ final class RequestScope {
   private boolean sampled;
 
   private long sampledPosition;
+  private long unreservedBytes;
   private int idleChecks;
   private int overdueChecks;
   private boolean expired;
@@ -168,13 +173,22 @@ final class RequestScope {
 
   /// Reserves heap as soon as it is free.
   CompletableFuture<Void> reserve(long bytes) {
-    return overdraw(bytes)
+    return isExempt(bytes) || overdraw(bytes)
         ? CompletableFuture.completedFuture(null)
         : heap().growWhenFree(bytes, cancellation);
   }
 
   boolean tryReserve(long bytes) {
-    return overdraw(bytes) || heap().tryGrow(bytes);
+    return isExempt(bytes) || overdraw(bytes) || heap().tryGrow(bytes);
+  }
+
+  private boolean isExempt(long bytes) {
+    boolean exempt =
+        !identified && connection.hasSingleRequest() && bytes <= UNRESERVED_BYTES - unreservedBytes;
+    if (exempt) {
+      unreservedBytes += bytes;
+    }
+    return exempt;
   }
 
   /// Small internal calls keep the cluster running, so they do not depend on the memory that reads

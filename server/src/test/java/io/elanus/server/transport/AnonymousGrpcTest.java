@@ -190,6 +190,20 @@ class AnonymousGrpcTest {
   }
 
   @Test
+  void answersHealthCheckOfAnAddressThatHasFilledItsShare() throws IOException {
+    start(Duration.ofMinutes(1));
+    try (RawClient client = new RawClient(INITIAL_WINDOW_SIZE, 0)) {
+      for (int i = 0; i < 1000; i++) {
+        client.call(":path", "/grpc.health.v1.Health/Watch", "content-type", "application/grpc");
+      }
+      assertThat(client.next(RST_STREAM)).isEqualTo("00000007"); // REFUSED_STREAM
+
+      assertThat(HealthGrpc.newBlockingStub(channel).check(service("")).getStatus())
+          .isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
+    }
+  }
+
+  @Test
   void keepsHeaderTableSmall() throws IOException {
     start(Duration.ofMinutes(1));
     try (RawClient client = new RawClient(HEADER_TABLE_SIZE, Integer.MAX_VALUE)) {
@@ -226,10 +240,11 @@ class AnonymousGrpcTest {
       socket.getOutputStream().write(frame.array());
     }
 
-    /// Calls an unknown method with further headers: names and values of less than 127 bytes.
+    /// Starts a call with further headers: names and values of less than 127 bytes.
     void call(String... headers) throws IOException {
       ByteArrayOutputStream block = new ByteArrayOutputStream();
-      block.writeBytes(HexFormat.of().parseHex("838684")); // POST, http and the path "/".
+      // POST, http, and the path "/" unless another is given.
+      block.writeBytes(HexFormat.of().parseHex(headers[0].equals(":path") ? "8386" : "838684"));
       for (int i = 0; i < headers.length; i++) {
         if (i % 2 == 0) {
           block.write(0); // A literal header that is not indexed.

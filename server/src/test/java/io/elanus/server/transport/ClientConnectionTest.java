@@ -2,9 +2,8 @@ package io.elanus.server.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.ByteBuf;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.elanus.base.memory.MemoryBudget;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /// Tests how a port divides its connections, and what each of them may hold.
@@ -127,6 +127,17 @@ class ClientConnectionTest {
   }
 
   @Test
+  void fullAllowanceNeitherPreventsLoginsNorClosesIdentifiedConnections() {
+    limiter.allowance().open("the flood").force(limiter.allowance().limitBytes() * 3 / 2);
+    assertThat(connect("10.0.0.1").mayLogIn()).isTrue();
+
+    EmbeddedChannel user = (EmbeddedChannel) connect(1, "10.0.0.1", "ann").getFirst().channel();
+    stopReading(user);
+    user.writeAndFlush(Unpooled.buffer(16 * 1024).writeByte(0));
+    assertThat(user.isOpen()).isTrue();
+  }
+
+  @Test
   void readsNothingMoreWhileInputWaitsForItsTurn() {
     ClientConnection connection = connect("10.0.0.1");
     EmbeddedChannel channel = (EmbeddedChannel) connection.channel();
@@ -150,7 +161,8 @@ class ClientConnectionTest {
 
     channel.runPendingTasks();
     assertThat(channel.inboundMessages())
-        .extracting(part -> ((ByteBuf) part).readableBytes()).containsExactly(1024, 476);
+        .extracting(part -> ((ByteBuf) part).readableBytes())
+        .containsExactly(1024, 476);
     assertThat(reads).hasPositiveValue();
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
 import io.elanus.server.rpc.LoopbackNetwork;
@@ -349,6 +350,22 @@ class HttpConnectionTest {
     port.responses.forEach(response -> response.complete(HttpReply.text(200, "fine")));
     port.channels.forEach(EmbeddedChannel::runPendingTasks);
     assertThat(port.connections.allowance().reservedBytes()).isZero();
+  }
+
+  @Test
+  void keepsBodyOfPendingLoginWhileTheAllowanceIsFull() {
+    FakePort port = new FakePort();
+    MemoryPool allowance = port.connections.allowance();
+    allowance.open("the flood").force(allowance.limitBytes() * 3 / 2);
+    CompletableFuture<HttpAdmission> login = new CompletableFuture<>();
+    port.router = _ -> login;
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 5000);
+    sendBody(connection, 5000);
+
+    login.complete(HttpAdmission.of("ann", port::handle));
+    connection.runPendingTasks();
+    assertThat(port.calls.getLast().body()).hasSize(5000);
   }
 
   @Test

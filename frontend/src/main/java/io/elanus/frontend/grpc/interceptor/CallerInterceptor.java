@@ -1,8 +1,6 @@
 package io.elanus.frontend.grpc.interceptor;
 
-import com.google.protobuf.Message;
 import io.elanus.frontend.grpc.CallGate;
-import io.elanus.frontend.grpc.convert.BulkRequest;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Caller;

@@ -88,7 +88,8 @@ class PortSecurityIT {
     "/log/level, root:wrong, 2, 401",
     "/log/level, nobody:secret, 2, 403"
   })
-  void rejectsRequestBeforeItsBody(String path, String login, int bytes, int status) throws Exception {
+  void rejectsRequestBeforeItsBody(String path, String login, int bytes, int status)
+      throws Exception {
     int port = path.startsWith("/log") ? node.managementPort() : node.port();
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       String head =

@@ -1,14 +1,12 @@
 package io.elanus.role.proxy.access;
 
-import io.elanus.base.time.Clock;
-import java.util.PriorityQueue;
-import java.util.concurrent.TimeUnit;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.secret.Bcrypt;
+import io.elanus.base.time.Clock;
 import io.elanus.role.proxy.access.LoginThrottle.Source;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
@@ -18,8 +16,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +54,8 @@ final class PasswordVerifier implements AutoCloseable {
 
   /// A password that waits for bcrypt.
   ///
-  /// @param dueNanos the time of its arrival plus a multiple of its network's debt, so that networks with few
-  ///   failures go first
+  /// @param dueNanos the time of its arrival plus a multiple of its network's debt, so that
+  ///   networks with few failures go first
   private record Check(long dueNanos, Supplier<Boolean> work, CompletableFuture<Boolean> result) {}
 
   private final Clock clock;
@@ -175,7 +175,8 @@ final class PasswordVerifier implements AutoCloseable {
     if (debtNanos > SMALL_DEBT_NANOS && waiting.size() >= MAX_WAITING * 3 / 4) {
       return CompletableFuture.failedFuture(tooManyFailures());
     }
-    Check check = new Check(clock.nanoTime() + DEBT_WEIGHT * debtNanos, work, new CompletableFuture<>());
+    Check check =
+        new Check(clock.nanoTime() + DEBT_WEIGHT * debtNanos, work, new CompletableFuture<>());
     waiting.add(check);
     try {
       verifierPool.execute(this::runNextCheck);

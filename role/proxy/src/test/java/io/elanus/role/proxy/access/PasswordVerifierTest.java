@@ -103,7 +103,8 @@ class PasswordVerifierTest {
     }
     UserMeta bob = new UserMeta("bob", ANN.passwordHash(), "");
 
-    CompletableFuture<Boolean> login = passwords.verify(new Credentials("bob", "secret"), bob, CLIENT);
+    CompletableFuture<Boolean> login =
+        passwords.verify(new Credentials("bob", "secret"), bob, CLIENT);
 
     for (int checks = 0; checks < 6 && !login.isDone(); checks++) {
       threads.step();
