@@ -6,6 +6,7 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
@@ -188,8 +189,15 @@ public final class RestHandler implements HttpHandler.Admitting {
     RestAccessLogEntry logEntry = new RestAccessLogEntry(accessLog, clock, traced);
     return span.endAfter(
         work.apply(traced, logEntry)
-            .handle((members, failure) -> {
-              ObjectNode body = failure == null ? successBody(members) : errorBody(traced, failure);
+            .thenApply(members -> {
+              ObjectNode body = successBody(members);
+              HttpReply reply = toHttpReply(body);
+              reserveIfStreamed(traced, body, reply);
+              logEntry.finish(reply, /* failure= */ null, body);
+              return reply;
+            })
+            .exceptionally(failure -> {
+              ObjectNode body = errorBody(traced, failure);
               HttpReply reply =
                   PermissionDenied.isCauseOf(failure)
                       ? json(403, JSON.writeValueAsBytes(body))
@@ -197,6 +205,18 @@ public final class RestHandler implements HttpHandler.Admitting {
               logEntry.finish(reply, failure, body);
               return reply;
             }));
+  }
+
+  /// A streamed response stays in memory until its client has read it. Descriptions and listings
+  /// can be far larger than what their requests have reserved. Unlike a write, they can be rejected
+  /// and retried.
+  private static void reserveIfStreamed(HttpCall call, ObjectNode body, HttpReply reply) {
+    if (reply.remainingChunks().hasNext()
+        && !call.path().endsWith("/insert")
+        && !call.path().endsWith("/upsert")) {
+      Reservation memory = call.context().memory();
+      memory.grow(Math.max(0, JsonChunks.retainedBytes(body) - memory.bytes()));
+    }
   }
 
   /// Wraps `handler` so that the context carries the user and `operation` for the proxy to

@@ -51,7 +51,7 @@ class RestAuthenticatorTest {
   private final RestHandler handler =
       new RestHandler(proxy, Tracer.NONE, new TestThreads().clock(), Runnable::run);
 
-  private static <T> T stub(Class<T> type, BiFunction<String, Object[], Object> behavior) {
+  static <T> T stub(Class<T> type, BiFunction<String, Object[], Object> behavior) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),

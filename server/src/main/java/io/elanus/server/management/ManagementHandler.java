@@ -106,7 +106,7 @@ public final class ManagementHandler implements HttpHandler {
 
   private static final String VIEWS = "/api/v1/_console/views/";
 
-  private static final int MAX_RENDERED_PAGES = 16;
+  static final int MAX_RENDERED_PAGES = 16;
 
   private final Semaphore renderPermits = new Semaphore(MAX_RENDERED_PAGES);
   private final Sources sources;

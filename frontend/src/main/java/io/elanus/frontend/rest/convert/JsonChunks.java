@@ -18,6 +18,9 @@ import tools.jackson.databind.node.POJONode;
 public final class JsonChunks implements Iterator<byte[]> {
   static final int CHUNK_BYTES = 64 * 1024;
 
+  /// A node and its entry in its container.
+  private static final int NODE_BYTES = 64;
+
   private record LazyArray(int size, IntFunction<? extends JsonNode> element) {}
 
   /// Writes the next member or element of an open container, or closes it if there is none.
@@ -41,6 +44,21 @@ public final class JsonChunks implements Iterator<byte[]> {
   /// @param element creates the element at an index; called on the thread that requests the chunk
   public static JsonNode lazyArray(int size, IntFunction<? extends JsonNode> element) {
     return new POJONode(new LazyArray(size, element));
+  }
+
+  /// Estimates the heap that `root` and the buffers take while it is being serialized, without the
+  /// sources of its lazy arrays.
+  public static long retainedBytes(ObjectNode root) {
+    return 2L * CHUNK_BYTES + treeBytes(root);
+  }
+
+  /// A string counts three times, because it is never split: the buffer grows to hold it.
+  private static long treeBytes(JsonNode node) {
+    long bytes = NODE_BYTES + (node.isString() ? 3L * node.stringValue().length() : 0);
+    for (JsonNode child : node) {
+      bytes += treeBytes(child);
+    }
+    return bytes;
   }
 
   @Override
