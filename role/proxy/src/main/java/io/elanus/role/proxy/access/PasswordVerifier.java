@@ -16,7 +16,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.PriorityQueue;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -53,16 +54,13 @@ final class PasswordVerifier implements AutoCloseable {
   private record Attempt(Source source, ByteBuffer digest) {}
 
   /// A password that waits for bcrypt.
-  ///
-  /// @param dueNanos the time of its arrival plus a multiple of its network's debt, so that
-  ///   networks with few failures go first
-  private record Check(long dueNanos, Supplier<Boolean> work, CompletableFuture<Boolean> result) {}
+  private record Check(
+      Source source, long queuedNanos, Supplier<Boolean> work, CompletableFuture<Boolean> result) {}
 
   private final Clock clock;
 
   @GuardedBy("this")
-  private final PriorityQueue<Check> waiting =
-      new PriorityQueue<>((a, b) -> Long.signum(a.dueNanos() - b.dueNanos()));
+  private final List<Check> waiting = new ArrayList<>();
 
   /// One thread, so that guessing cannot take more than one core.
   private final WorkPool verifierPool;
@@ -171,12 +169,11 @@ final class PasswordVerifier implements AutoCloseable {
   }
 
   private synchronized CompletableFuture<Boolean> enqueue(Source source, Supplier<Boolean> work) {
-    long debtNanos = throttle.networkDebtNanos(source);
-    if (debtNanos > SMALL_DEBT_NANOS && waiting.size() >= MAX_WAITING * 3 / 4) {
+    if (throttle.networkDebtNanos(source) > SMALL_DEBT_NANOS
+        && waiting.size() >= MAX_WAITING * 3 / 4) {
       return CompletableFuture.failedFuture(tooManyFailures());
     }
-    Check check =
-        new Check(clock.nanoTime() + DEBT_WEIGHT * debtNanos, work, new CompletableFuture<>());
+    Check check = new Check(source, clock.nanoTime(), work, new CompletableFuture<>());
     waiting.add(check);
     try {
       verifierPool.execute(this::runNextCheck);
@@ -188,11 +185,25 @@ final class PasswordVerifier implements AutoCloseable {
   }
 
   private void runNextCheck() {
-    Check next;
-    synchronized (this) {
-      next = waiting.remove();
-    }
+    Check next = takeNextCheck();
     next.result().completeAsync(next.work(), Runnable::run);
+  }
+
+  /// Prefers networks with few failed or pending attempts, and then checks that have waited long.
+  private synchronized Check takeNextCheck() {
+    long now = clock.nanoTime();
+    int next = 0;
+    long lowestRank = Long.MAX_VALUE;
+    for (int i = 0; i < waiting.size(); i++) {
+      Check check = waiting.get(i);
+      long rank =
+          DEBT_WEIGHT * throttle.networkDebtNanos(check.source()) - (now - check.queuedNanos());
+      if (rank < lowestRank) {
+        lowestRank = rank;
+        next = i;
+      }
+    }
+    return waiting.remove(next);
   }
 
   /// A wrong password gets the same error as any throttled attempt. A different one would reveal

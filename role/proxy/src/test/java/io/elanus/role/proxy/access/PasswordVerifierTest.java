@@ -106,9 +106,7 @@ class PasswordVerifierTest {
     CompletableFuture<Boolean> login =
         passwords.verify(new Credentials("bob", "secret"), bob, CLIENT);
 
-    for (int checks = 0; checks < 6 && !login.isDone(); checks++) {
-      threads.step();
-    }
+    threads.step();
     assertThat(login).isCompletedWithValue(true);
   }
 
