@@ -17,29 +17,32 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Work runs at once until it has taken a [slice][#SLICE_NANOS]. Further work is queued, and the
 /// loop alternates between polling its sockets and running one slice of it, starting with the owner
-/// that has used the least time. The loop is never idle while work is queued.
+/// that has used the least time. Addresses are cheap, so all anonymous owners together get only as
+/// much time as all identified ones. The loop is never idle while work is queued.
 ///
 /// Confined to the event loop.
 final class LoopScheduler {
   static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /// The time of an anonymous owner counts this many times, because addresses are cheap.
-  private static final int ANONYMOUS_WEIGHT = 8;
-
   private static final int MAX_IDLE_ACCOUNTS = 4096;
 
+  /// The anonymous owners, or the identified ones.
+  private static final class Tier {
+    final PriorityQueue<Account> ready =
+        new PriorityQueue<>(Comparator.comparingLong(account -> account.usedNanos));
+
+    /// The used time of the account that was served last. An idle owner cannot fall behind it.
+    long virtualNanos;
+  }
+
   private static final class Account {
-    final int weight;
+    final Tier tier;
     final SequencedSet<Lane> waiting = new LinkedHashSet<>();
-
-    /// The weighted time used, on the scale of the scheduler's `virtualNanos`.
     long usedNanos;
-
     boolean isReady;
 
-    Account(int weight, long usedNanos) {
-      this.weight = weight;
-      this.usedNanos = usedNanos;
+    Account(Tier tier) {
+      this.tier = tier;
     }
   }
 
@@ -50,11 +53,11 @@ final class LoopScheduler {
   /// The owners that have had queued work since the queue was last empty.
   private final Map<Object, Account> accounts = new HashMap<>();
 
-  private final PriorityQueue<Account> ready =
-      new PriorityQueue<>(Comparator.comparingLong(account -> account.usedNanos));
+  private final Tier anonymous = new Tier();
+  private final Tier identified = new Tier();
 
-  /// The used time of the account that was served last. An idle owner cannot fall behind it.
-  private long virtualNanos;
+  /// How much longer the anonymous owners have run than the identified ones while both had work.
+  private long anonymousLeadNanos;
 
   private long sliceUsedNanos;
   private boolean isScheduled;
@@ -124,18 +127,19 @@ final class LoopScheduler {
     return new Lane(address);
   }
 
-  /// An anonymous owner starts late, so that a series of new addresses cannot hold up the users.
   private Account openAccount(Object owner) {
-    return owner instanceof Anonymous
-        ? new Account(ANONYMOUS_WEIGHT, virtualNanos + SLICE_NANOS)
-        : new Account(/* weight= */ 1, virtualNanos);
+    return new Account(owner instanceof Anonymous ? anonymous : identified);
+  }
+
+  private int readyAccounts() {
+    return anonymous.ready.size() + identified.ready.size();
   }
 
   private void markReady(Account account) {
     if (!account.isReady && !account.waiting.isEmpty()) {
       account.isReady = true;
-      account.usedNanos = Math.max(account.usedNanos, virtualNanos);
-      ready.add(account);
+      account.usedNanos = Math.max(account.usedNanos, account.tier.virtualNanos);
+      account.tier.ready.add(account);
     }
   }
 
@@ -160,34 +164,46 @@ final class LoopScheduler {
   private void runSlice() {
     sliceUsedNanos = 0;
     try {
-      while (!ready.isEmpty() && sliceUsedNanos < SLICE_NANOS) {
-        serve(ready.remove());
+      while (readyAccounts() > 0 && sliceUsedNanos < SLICE_NANOS) {
+        serveNext();
       }
     } finally {
-      if (ready.isEmpty()) {
+      if (readyAccounts() == 0) {
         isScheduled = false;
         sliceUsedNanos = 0;
+        anonymousLeadNanos = 0;
         accounts.clear();
       } else {
         scheduleSlice();
-        if (accounts.size() > ready.size() + MAX_IDLE_ACCOUNTS) {
+        if (accounts.size() > readyAccounts() + MAX_IDLE_ACCOUNTS) {
           accounts.values().removeIf(account -> !account.isReady);
         }
       }
     }
   }
 
+  private void serveNext() {
+    if (anonymous.ready.isEmpty() || identified.ready.isEmpty()) {
+      serve((anonymous.ready.isEmpty() ? identified : anonymous).ready.remove());
+      return;
+    }
+    boolean isAnonymous = anonymousLeadNanos < 0;
+    long before = sliceUsedNanos;
+    serve((isAnonymous ? anonymous : identified).ready.remove());
+    anonymousLeadNanos += (isAnonymous ? 1 : -1) * (sliceUsedNanos - before);
+  }
+
   /// Runs one task. The account counts as ready meanwhile, because its position in the queue is
   /// known only afterwards.
   private void serve(Account account) {
-    virtualNanos = account.usedNanos;
+    account.tier.virtualNanos = account.usedNanos;
     try {
       if (!account.waiting.isEmpty()) {
         Lane lane = account.waiting.removeFirst();
         Runnable task = lane.tasks.remove();
         lane.queuedIn = null;
         lane.enqueue();
-        account.usedNanos += account.weight * measure(task);
+        account.usedNanos += measure(task);
       }
     } finally {
       account.isReady = false;

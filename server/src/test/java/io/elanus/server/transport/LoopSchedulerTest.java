@@ -58,7 +58,7 @@ class LoopSchedulerTest {
   }
 
   @Test
-  void usersPrecedeNewAddressesWithoutStarvingThem() {
+  void anonymousAddressesTogetherGetAsMuchAsTheUsers() {
     for (int i = 0; i < 100; i++) {
       submit("10.0.0." + i, "");
     }
@@ -68,8 +68,8 @@ class LoopSchedulerTest {
 
     runSlices(1);
     assertThat(executed).endsWith("ann");
-    runSlices(101);
-    assertThat(executed).filteredOn(owner -> !owner.equals("ann")).hasSize(100);
+    runSlices(99);
+    assertThat(executed).filteredOn("ann"::equals).hasSize(50);
   }
 
   @Test
