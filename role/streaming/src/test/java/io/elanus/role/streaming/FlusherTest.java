@@ -494,6 +494,29 @@ final class FlusherTest {
   }
 
   @Test
+  void growingSegmentsSpanAtMostTwoVersionsOfTheCollection() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      WalMessage alter =
+          WalMessage.of(
+              vchannel(1),
+              new Message.AlterCollection(
+                  StreamingFixtures.collection(1), "c1", /* schemaChanged= */ false));
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(alter);
+      harness.appendOne(alter);
+      harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, /* version= */ 1, 3, 4));
+      harness.threads.pump();
+      assertThat(harness.coord.segments).isEmpty();
+
+      harness.appendOne(alter);
+      harness.threads.pump();
+
+      assertThat(harness.coord.segments).hasSize(2);
+    }
+  }
+
+  @Test
   void segmentsAreSealedBySizeIdlenessAndAge() {
     try (StreamingHarness harness =
         new StreamingHarness()

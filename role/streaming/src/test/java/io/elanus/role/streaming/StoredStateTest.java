@@ -13,8 +13,11 @@ import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +63,27 @@ class StoredStateTest {
         .extracting(KeyValue::value)
         .allSatisfy(value -> assertThat(value).hasSizeLessThan(ETCD_LIMIT));
     assertThat(threads.await(store.claim()).state()).isEqualTo(state);
+  }
+
+  @Test
+  void sequencerStateOmitsWhatClientsCanMakeLarge() {
+    CollectionMeta plain = StreamingFixtures.collection(1);
+    String large = "x".repeat(10_000);
+    CollectionMeta described =
+        plain
+            .withSchema(plain.schema().withDescription(large))
+            .withOptions(
+                new CollectionMeta.Options(plain.options().consistency(), Map.of("k", large)));
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.appendOne(StreamingFixtures.create(described));
+      harness.threads.advance(Duration.ofMinutes(1));
+
+      RecoveryStore next =
+          new RecoveryStore(harness.meta, StreamingFixtures.PCHANNEL, /* term= */ 9);
+      ChannelState.Snapshot state = harness.threads.await(next.claim()).state();
+      assertThat(state.shards()).hasSize(1);
+      assertThat(WireJson.write(state)).hasSizeLessThan(large.length());
+    }
   }
 
   @Test

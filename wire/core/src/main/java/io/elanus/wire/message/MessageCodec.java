@@ -160,7 +160,9 @@ public final class MessageCodec {
     }
     MessageHeader header =
         new MessageHeader(vchannel, tick, confirmed, txnId, broadcast, replicate, properties);
-    return new WalMessage(header, decodeBody(type, in, from));
+    return Message.Broadcast.class.isAssignableFrom(type.body())
+        ? WalMessage.ofJson(header, type, in.blob())
+        : new WalMessage(header, decodeBody(type, in, from));
   }
 
   private static int layoutOf(int version) {

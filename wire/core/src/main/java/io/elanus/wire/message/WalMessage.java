@@ -16,6 +16,15 @@ public final class WalMessage {
   private static final int HEADER_HEAP_BYTES = 256;
   private static final int DEFAULT_BODY_HEAP_BYTES = 1024;
 
+  /// Covers a character in the cached JSON and in a UTF-16 string.
+  private static final int JSON_EXPANSION = 3;
+
+  /// Covers the objects of a JSON member or element, such as a map entry with two strings.
+  private static final int JSON_VALUE_BYTES = 112;
+
+  /// The values of a typical body, most of which are fields without an object of their own.
+  private static final int FIXED_JSON_VALUES = 64;
+
   private final MessageHeader header;
   private final Message body;
   private final JsonCache json;
@@ -23,6 +32,9 @@ public final class WalMessage {
   private static final class JsonCache {
     volatile byte @Nullable [] body;
     volatile @Nullable EncodedHeader broadcast;
+
+    /// The estimated heap size of the body, or 0 if that is not known yet.
+    volatile long bodyHeapBytes;
   }
 
   private record EncodedHeader(BroadcastHeader header, byte[] json) {}
@@ -35,6 +47,22 @@ public final class WalMessage {
     this.header = header;
     this.body = body;
     this.json = json;
+  }
+
+  /// Returns a message whose body is read from `bodyJson`.
+  static WalMessage ofJson(MessageHeader header, MessageType type, byte[] bodyJson) {
+    WalMessage message = new WalMessage(header, WireJson.read(bodyJson, type.body()));
+    message.json.bodyHeapBytes = heapBytesOf(bodyJson);
+    return message;
+  }
+
+  private static long heapBytesOf(byte[] bodyJson) {
+    long values = 0;
+    for (byte each : bodyJson) {
+      values += each == ',' ? 1 : 0;
+    }
+    return Math.max(DEFAULT_BODY_HEAP_BYTES, (long) JSON_EXPANSION * bodyJson.length)
+        + JSON_VALUE_BYTES * Math.max(0, values - FIXED_JSON_VALUES);
   }
 
   public MessageHeader header() {
@@ -90,6 +118,12 @@ public final class WalMessage {
           case Message.Insert insert -> insert.rows().heapBytes();
           case Message.Delete delete -> delete.keys().heapBytes();
           case Message.Flush _, Message.CreateSegment _ -> 0;
+          case Message.Broadcast _ -> {
+            if (json.bodyHeapBytes == 0) {
+              json.bodyHeapBytes = heapBytesOf(bodyJson());
+            }
+            yield json.bodyHeapBytes;
+          }
           default -> DEFAULT_BODY_HEAP_BYTES;
         };
   }

@@ -28,6 +28,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,18 @@ class MessageCodecTest {
     assertThat(read.segmentId()).isEqualTo(new SegmentId(9));
     Column column = Objects.requireNonNull(read.rows().column(new FieldId(100)));
     assertThat(column.longAt(1)).isEqualTo(-6);
+  }
+
+  @Test
+  void heapEstimateOfADdlMessageGrowsWithItsBody() {
+    List<List<String>> files = Collections.nCopies(10_000, List.of("a.json"));
+    WalMessage message =
+        WalMessage.of(
+            VCHANNEL,
+            new Message.Import(1, new CollectionId(7), new PartitionId(8), files, Map.of()));
+
+    assertThat(message.heapBytes()).isGreaterThan(64L * files.size());
+    assertThat(roundTrip(message).heapBytes()).isEqualTo(message.heapBytes());
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.TxnSplitter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;

@@ -334,8 +334,8 @@ public final class Flusher {
     return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
   }
 
-  /// Keeps the pending rows and deletes during a wait only if there is memory for them; otherwise
-  /// they are read again. Returns the bytes reserved.
+  /// Keeps the pending messages during a wait only if there is memory for them; otherwise they are
+  /// read again. Returns the bytes reserved.
   private long cachePending() {
     long bytes = pending.stream().mapToLong(item -> item.message().heapBytes()).sum();
     if (memory.tryCache(bytes)) {
@@ -343,10 +343,11 @@ public final class Flusher {
     }
     for (PendingMessage item : pending) {
       MessageId from = item.unit().first();
-      boolean isData =
+      boolean canBeLarge =
           item.message().body() instanceof Message.Insert
-              || item.message().body() instanceof Message.Delete;
-      if (isData && cursor != null && item.id().equals(item.unit().ids().getFirst())) {
+              || item.message().body() instanceof Message.Delete
+              || item.message().body() instanceof Message.Broadcast;
+      if (canBeLarge && cursor != null && item.id().equals(item.unit().ids().getFirst())) {
         cursor.rewind(from);
         pendingNext = from;
         pendingTick = HybridTs.ZERO;

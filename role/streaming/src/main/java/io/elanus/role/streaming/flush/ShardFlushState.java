@@ -5,6 +5,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.growing.GrowingRows;
 import io.elanus.role.streaming.memory.WalMemory;
@@ -14,6 +15,8 @@ import io.elanus.wire.meta.CollectionMeta;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +71,7 @@ final class ShardFlushState {
     this.savedTick = tick;
     this.memory = memory;
     this.deltaTick = ahead.deltaTick();
-    versions.add(new Version(MessageId.NONE, collection));
+    versions.add(new Version(MessageId.NONE, trimmed(collection)));
     ahead.segments().forEach(id -> flushedSegments.put(id, MessageId.NONE));
   }
 
@@ -138,8 +141,26 @@ final class ShardFlushState {
     }
   }
 
+  /// Adds a version and forgets those at which no flush point can lie, so that a single unflushed
+  /// row cannot retain every later version.
   void alter(MessageId id, CollectionMeta after) {
-    versions.add(new Version(id, after));
+    Set<MessageId> needed = new TreeSet<>();
+    buffers.values().forEach(buffer -> needed.add(versionAt(buffer.firstPosition()).position()));
+    if (!deltas.isEmpty()) {
+      needed.add(versionAt(deltas.firstPosition()).position());
+    }
+    versions.removeIf(version -> !needed.contains(version.position()));
+    versions.add(new Version(id, trimmed(after)));
+  }
+
+  /// Removes the partitions and the properties that the flusher does not use. Every shard has a
+  /// copy of the rest, in memory and in its flush point.
+  private static CollectionMeta trimmed(CollectionMeta collection) {
+    Map<String, String> properties = new TreeMap<>(collection.options().properties());
+    properties.keySet().retainAll(Set.of(PropertyKeys.TTL_SECONDS, PropertyKeys.TTL_FIELD));
+    return collection
+        .withPartitions(List.of())
+        .withOptions(new CollectionMeta.Options(collection.options().consistency(), properties));
   }
 
   @Nullable SegmentBuffer buffer(SegmentId id) {
@@ -227,15 +248,15 @@ final class ShardFlushState {
         vchannel,
         position,
         tick,
-        collectionAt(position),
+        versionAt(position).collection(),
         new FlushPoint.Ahead(List.copyOf(ahead), deltaTick));
   }
 
-  private CollectionMeta collectionAt(MessageId position) {
-    CollectionMeta found = versions.getFirst().collection();
+  private Version versionAt(MessageId position) {
+    Version found = versions.getFirst();
     for (Version version : versions) {
       if (position.isAfter(version.position())) {
-        found = version.collection();
+        found = version;
       }
     }
     return found;

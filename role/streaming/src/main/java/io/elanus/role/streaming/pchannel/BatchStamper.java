@@ -134,7 +134,9 @@ final class BatchStamper {
       stampSystemMessages(vchannel, assigner.sealAll(shard));
       return filled;
     }
-    if (body instanceof Message.AlterCollection alter && alter.schemaChanged()) {
+    // Each growing segment retains the schema that it began with, so their variety is bounded too.
+    if (body instanceof Message.AlterCollection alter
+        && (alter.schemaChanged() || shard.growsUnderSeveralVersions())) {
       stampSystemMessages(vchannel, assigner.sealAll(shard));
     }
     return body;

@@ -4,11 +4,13 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.engine.storage.meta.Compare;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.TxnSplitter;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.wire.codec.WireJson;
 import java.io.ByteArrayInputStream;
@@ -16,7 +18,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,9 +37,6 @@ import java.util.zip.GZIPOutputStream;
 /// Thread-safe.
 public final class RecoveryStore {
   private static final int CLAIM_ATTEMPTS = 8;
-
-  /// Maximum puts, and maximum deletes, per metadata store transaction; etcd allows 128 operations.
-  private static final int POINTS_PER_TXN = 50;
 
   private final MetaStore meta;
   private final PChannel pchannel;
@@ -116,12 +114,12 @@ public final class RecoveryStore {
 
   /// Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> checkOwnership() {
-    return write(Txn.builder());
+    return write(Txn.builder().build());
   }
 
   /// Persists the sequencer's state. Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> saveState(ChannelState.Snapshot state) {
-    return write(Txn.builder().put(prefix + "state", compress(WireJson.write(state))));
+    return write(Txn.put(prefix + "state", compress(WireJson.write(state))));
   }
 
   /// Compresses a snapshot. With thousands of collections the JSON exceeds etcd's 1.5 MB limit, but
@@ -153,26 +151,22 @@ public final class RecoveryStore {
   /// Persists flush points and deletes those of dropped VChannels, possibly in several
   /// transactions. Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> saveFlushPoints(List<FlushPoint> points, List<VChannel> dropped) {
-    List<CompletableFuture<Void>> parts = new ArrayList<>();
-    for (int from = 0; from < Math.max(points.size(), dropped.size()); from += POINTS_PER_TXN) {
-      Txn.Builder txn = Txn.builder();
-      for (FlushPoint point : slice(points, from)) {
-        txn.put(prefix + "flush/" + point.vchannel().name(), WireJson.write(point));
-      }
-      for (VChannel vchannel : slice(dropped, from)) {
-        txn.delete(prefix + "flush/" + vchannel.name());
-      }
-      parts.add(write(txn));
-    }
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new));
+    Txn.Builder all = Txn.builder();
+    points.forEach(point -> all.put(flushKey(point.vchannel()), WireJson.write(point)));
+    dropped.forEach(vchannel -> all.delete(flushKey(vchannel)));
+    return CompletableFuture.allOf(
+        TxnSplitter.split(all.build(), Txn.builder().build()).stream()
+            .map(this::write)
+            .toArray(CompletableFuture[]::new));
   }
 
-  private static <T> List<T> slice(List<T> all, int from) {
-    return all.subList(Math.min(from, all.size()), Math.min(from + POINTS_PER_TXN, all.size()));
+  private String flushKey(VChannel vchannel) {
+    return prefix + "flush/" + vchannel.name();
   }
 
-  private CompletableFuture<Void> write(Txn.Builder txn) {
-    return meta.txn(txn.ifValue(prefix + "owner", owner).build())
+  private CompletableFuture<Void> write(Txn changes) {
+    List<Compare> isOwner = List.of(new Compare.Value(prefix + "owner", owner));
+    return meta.txn(new Txn(isOwner, changes.puts(), changes.deletes()))
         .thenAccept(result -> {
           if (!result.succeeded()) {
             throw fenced("another term owns it");

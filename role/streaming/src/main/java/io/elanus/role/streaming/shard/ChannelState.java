@@ -347,7 +347,7 @@ public final class ChannelState {
           shard.create(
               create, message.timeTick(), new GrowingSegmentState.Origin(id, channelBytes));
       case Message.Flush flush -> shard.seal(flush.segmentId());
-      case Message.AlterCollection alter -> shard.alter(alter.after());
+      case Message.AlterCollection alter -> shard.alter(alter.after(), message.timeTick());
       case Message.CreatePartition create -> shard.addPartition(create.partition());
       case Message.DropPartition drop -> shard.dropPartition(drop.partitionId());
       case Message.TruncateCollection _ -> shard.truncate();

@@ -7,12 +7,15 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +33,43 @@ public final class ShardState {
   private final TreeMap<PartitionId, SegmentId> activeSegments = new TreeMap<>();
   private long growingBytes;
 
+  /// The time tick of the last AlterCollection message. Not persisted.
+  private HybridTs alteredTick = HybridTs.ZERO;
+
   ShardState(VChannel vchannel, MessageId createdAt, CollectionMeta collection) {
     this.vchannel = vchannel;
     this.createdAt = createdAt;
-    this.collection = collection;
+    this.collection = trimmed(collection);
     for (PartitionMeta partition : collection.partitions()) {
       partitions.add(partition.id());
     }
+  }
+
+  /// Keeps only what the sequencer uses. All shards of a channel are persisted in one value, whose
+  /// size must not depend on the descriptions, parameters and properties that clients choose.
+  private static CollectionMeta trimmed(CollectionMeta collection) {
+    CollectionSchema schema = collection.schema();
+    FieldSchema key = schema.primaryKey();
+    FieldSchema bareKey =
+        new FieldSchema(
+            key.id(),
+            key.name(),
+            /* description= */ "",
+            key.type(),
+            /* elementType= */ null,
+            key.flags(),
+            Map.of(),
+            /* defaultValue= */ null);
+    return collection
+        .withSchema(
+            new CollectionSchema(
+                schema.name(),
+                /* description= */ "",
+                /* dynamicFieldEnabled= */ false,
+                schema.version(),
+                List.of(bareKey)))
+        .withPartitions(List.of())
+        .withOptions(new CollectionMeta.Options(collection.options().consistency(), Map.of()));
   }
 
   /// The persisted form of the state.
@@ -70,6 +103,7 @@ public final class ShardState {
     return createdAt;
   }
 
+  /// Returns the collection, without its partitions, its properties and all fields but the key.
   public CollectionMeta collection() {
     return collection;
   }
@@ -152,8 +186,17 @@ public final class ShardState {
     activeSegments.remove(sealed.partitionId(), id);
   }
 
-  void alter(CollectionMeta after) {
-    collection = after;
+  void alter(CollectionMeta after, HybridTs tick) {
+    collection = trimmed(after);
+    alteredTick = tick;
+  }
+
+  /// Returns whether some growing segments were created before the last alteration of the
+  /// collection, and others after it.
+  public boolean growsUnderSeveralVersions() {
+    long older =
+        growing.values().stream().filter(each -> alteredTick.isAfter(each.createdTick())).count();
+    return older > 0 && older < growing.size();
   }
 
   void addPartition(PartitionMeta partition) {

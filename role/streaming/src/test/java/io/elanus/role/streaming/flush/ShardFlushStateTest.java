@@ -1,10 +1,12 @@
 package io.elanus.role.streaming.flush;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.growing.GrowingRowStore;
 import io.elanus.role.streaming.StreamingFixtures;
@@ -13,6 +15,7 @@ import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ShardFlushStateTest {
@@ -61,5 +64,28 @@ class ShardFlushStateTest {
     replayInsert(10);
 
     assertThat(saveAt(REPLAY_END.value() + 1).ahead().segments()).isEmpty();
+  }
+
+  @Test
+  void unflushedRowRetainsOnlyItsOwnVersionOfTheCollection() {
+    shard.alter(new MessageId(11), described("pinned"));
+    replayInsert(12);
+    for (int i = 13; i < 100; i++) {
+      shard.alter(new MessageId(i), described("version " + i));
+    }
+
+    assertThat(shard).extracting("versions").asInstanceOf(LIST).hasSize(2);
+    assertThat(saveAt(100).collection().schema().description()).isEqualTo("pinned");
+    shard.discard();
+    CollectionMeta latest = saveAt(100).collection();
+    assertThat(latest.schema().description()).isEqualTo("version 99");
+    assertThat(latest.options().properties()).containsOnlyKeys(PropertyKeys.TTL_SECONDS);
+  }
+
+  private CollectionMeta described(String description) {
+    Map<String, String> properties = Map.of(PropertyKeys.TTL_SECONDS, "1", "other", "unused");
+    return collection
+        .withSchema(collection.schema().withDescription(description))
+        .withOptions(new CollectionMeta.Options(collection.options().consistency(), properties));
   }
 }

@@ -1,16 +1,14 @@
-package io.elanus.role.coord.context;
+package io.elanus.engine.storage.meta;
 
-import io.elanus.engine.storage.meta.Delete;
-import io.elanus.engine.storage.meta.Put;
-import io.elanus.engine.storage.meta.Txn;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Splits a change into transactions within etcd's default limits of 128 operations and 1.5 MiB.
 ///
 /// Not thread-safe.
-final class TxnSplitter {
+public final class TxnSplitter {
   private static final int MAX_OPERATIONS = 100;
+  private static final int MAX_BYTES = 1 << 20;
 
   private final List<Txn> txns = new ArrayList<>();
   private final List<Put> puts = new ArrayList<>();
@@ -21,7 +19,7 @@ final class TxnSplitter {
 
   /// Returns transactions with the puts of `bulk`, then its deletes, then `last`, which is never
   /// split.
-  static List<Txn> split(Txn bulk, Txn last) {
+  public static List<Txn> split(Txn bulk, Txn last) {
     TxnSplitter splitter = new TxnSplitter();
     bulk.puts().forEach(put -> splitter.add(List.of(put), List.of()));
     bulk.deletes().forEach(delete -> splitter.add(List.of(), List.of(delete)));
@@ -35,7 +33,7 @@ final class TxnSplitter {
     long addedBytes = morePuts.stream().mapToLong(put -> put.value().length).sum();
     if (operations > 0
         && (operations + morePuts.size() + moreDeletes.size() > MAX_OPERATIONS
-            || bytes + addedBytes > FencedStore.MAX_VALUE_BYTES)) {
+            || bytes + addedBytes > MAX_BYTES)) {
       finishTxn();
     }
     puts.addAll(morePuts);
