@@ -66,12 +66,17 @@ public final class Analyzer implements Tokenizer {
     tokenizer.tokenize(text, chain);
   }
 
-  /// Returns an equivalent analyzer whose memory can be reclaimed, unless rebuilding it would read
-  /// files.
+  /// Returns an equivalent analyzer whose memory, including that of its files, can be reclaimed.
   Analyzer reclaimable(Supplier<Analyzer> factory) {
-    return files.isEmpty()
-        ? new Analyzer(new ReclaimableAnalyzer(this, factory), List.of(), files)
-        : this;
+    ReclaimableAnalyzer held = new ReclaimableAnalyzer(this, factory);
+    List<FileResourceRef> references = new ArrayList<>();
+    for (FileResourceRef file : files) {
+      int index = references.size();
+      references.add(
+          new FileResourceRef(
+              file.resource(), file.file(), () -> held.get().files.get(index).loader().run()));
+    }
+    return new Analyzer(held, List.of(), references);
   }
 
   /// Like [#tokenize], but stops at the expansion limit instead of failing. Writes reject such

@@ -9,6 +9,8 @@ import io.elanus.engine.text.regex.Regex;
 import io.elanus.engine.text.token.Token;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,7 +30,11 @@ final class AnalyzerBuildContext {
   private static final int MAX_FILTERS = 512;
   private static final int MAX_BUILT_IN_STOP_WORDS = 50_000;
 
+  /// Each distinct use of a file builds a dictionary of its own, many times the file's size.
+  private static final int MAX_USES_PER_FILE = 8;
+
   private final Map<String, String> paths;
+  private final Map<String, Set<AnalyzerParams>> usesByResource = new HashMap<>();
   private final List<FileResourceRef> files = new ArrayList<>();
   private long regexBytes;
   private int filters;
@@ -119,6 +125,14 @@ final class AnalyzerBuildContext {
     String resource =
         file.string("resource_name", "resource name of remote file `" + label + "` must be set");
     String name = file.string("file_name", "file name of remote file `" + label + "` must be set");
+    Set<AnalyzerParams> uses = usesByResource.computeIfAbsent(resource, _ -> new HashSet<>());
+    if (uses.add(params) && uses.size() > MAX_USES_PER_FILE) {
+      throw DbException.outOfRange(
+          "number of distinct uses of file resource " + resource,
+          uses.size(),
+          0,
+          MAX_USES_PER_FILE);
+    }
     String path = paths.get(resource);
     Lazy<T> component =
         new Lazy<>(() -> {

@@ -59,6 +59,7 @@ public final class Analyzers {
         throw DbException.invalid("unknown analyzer option key: " + key);
       }
     }
+    int firstFile = context.files().size();
     Tokenizer tokenizer = Tokenizers.of(params.get("tokenizer"), context);
     List<TokenFilter> filters = new ArrayList<>();
     if (params.has("filter")) {
@@ -74,7 +75,8 @@ public final class Analyzers {
         filters.add(TokenFilters.of(filter, context));
       }
     }
-    return new Analyzer(tokenizer, filters, context.files());
+    List<FileResourceRef> files = context.files().subList(firstFile, context.files().size());
+    return new Analyzer(tokenizer, filters, files);
   }
 
   private static Analyzer builtIn(

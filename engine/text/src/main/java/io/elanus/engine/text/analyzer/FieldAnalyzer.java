@@ -78,8 +78,9 @@ public final class FieldAnalyzer {
           "analyzer params of %d characters, the limit is %d; use a file resource"
               .formatted(json.length(), MAX_PARAM_CHARS));
     }
+    Map<String, String> paths = field.files();
     if (multiParams == null) {
-      Analyzer analyzer = Analyzers.of(json, field.files()).reclaimable(() -> Analyzers.of(json));
+      Analyzer analyzer = Analyzers.of(json, paths).reclaimable(() -> Analyzers.of(json, paths));
       return new FieldAnalyzer(null, Map.of(DEFAULT, analyzer), Map.of());
     }
     AnalyzerParams params = AnalyzerParams.parse(multiParams);
@@ -87,7 +88,7 @@ public final class FieldAnalyzer {
         params.string("by_field", "multi analyzer params must set by_field to a string");
     AnalyzerParams configured =
         params.object("analyzers", "multi analyzer params must set analyzers");
-    AnalyzerBuildContext context = new AnalyzerBuildContext(field.files());
+    AnalyzerBuildContext context = new AnalyzerBuildContext(paths);
     Map<String, Analyzer> analyzers = new TreeMap<>();
     for (String name : configured.values().keySet()) {
       String message = "params of analyzer " + name + " must be a json map";
@@ -97,7 +98,7 @@ public final class FieldAnalyzer {
               .reclaimable(() ->
                   Analyzers.of(
                       AnalyzerParams.parse(json).object("analyzers", message).object(name, message),
-                      new AnalyzerBuildContext(Map.of()))));
+                      new AnalyzerBuildContext(paths))));
     }
     if (!analyzers.containsKey(DEFAULT)) {
       throw DbException.invalid("multi analyzer must have default analyzer");

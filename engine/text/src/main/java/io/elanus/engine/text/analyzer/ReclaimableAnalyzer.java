@@ -30,8 +30,12 @@ final class ReclaimableAnalyzer implements Tokenizer {
 
   @Override
   public void tokenize(String text, Consumer<Token> out) {
+    get().tokenizeReserved(text, out);
+  }
+
+  Analyzer get() {
     Analyzer analyzer = built.get();
-    (analyzer == null ? rebuild() : analyzer).tokenizeReserved(text, out);
+    return analyzer == null ? rebuild() : analyzer;
   }
 
   private synchronized Analyzer rebuild() {

@@ -11,10 +11,14 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.engine.text.token.Token;
+import java.lang.ref.SoftReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -93,6 +97,38 @@ class AnalyzerFileResourcesTest {
     assertThatThrownBy(() -> terms(params, "向量 many", "向量"))
         .hasMessageContaining(
             "file resource words: jieba dictionary: frequency many is not a number");
+  }
+
+  @Test
+  void limitsTheDictionariesBuiltFromOneFile() {
+    String stop = "\"type\":\"stop\",\"stop_words\":[\"%d\"]," + file("stop_words_file");
+    IntFunction<String> withDistinct =
+        count ->
+            filter(
+                IntStream.range(0, 20)
+                    .mapToObj(i -> stop.formatted(i % count))
+                    .collect(Collectors.joining("},{")));
+
+    assertThat(terms(withDistinct.apply(8), "a", "a 7 8")).containsExactly("8");
+    assertThatThrownBy(() -> Analyzers.of(withDistinct.apply(9), resource("a")))
+        .hasMessageContaining("distinct uses of file resource words");
+  }
+
+  @Test
+  void reclaimedAnalyzerReadsItsFilesAgain() {
+    String params = filter("\"type\":\"stop\"," + file("stop_words_file"));
+    FieldSchema field =
+        FieldSchema.of(100, "t", DataType.VARCHAR)
+            .withTypeParams(Map.of(FieldAnalyzer.PARAMS, params))
+            .withFiles(resource("reclaimed"));
+    FieldAnalyzer analyzer = FieldAnalyzer.of(field);
+    analyzer.loadFiles();
+
+    assertThat(analyzer.defaultAnalyzer())
+        .extracting("tokenizer.built")
+        .satisfies(built -> ((SoftReference<?>) built).clear());
+
+    assertThat(terms(analyzer.defaultAnalyzer(), "reclaimed words")).containsExactly("words");
   }
 
   @Test
