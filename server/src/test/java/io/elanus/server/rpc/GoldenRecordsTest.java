@@ -38,6 +38,7 @@ class GoldenRecordsTest {
   private static final String STORED =
       """
       balance/channel role.coord.balance.ChannelAssignment
+      broadcast/watermarks role.coord.broadcast.TombstoneKeeper$Watermarks
       catalog/alias wire.meta.AliasMeta
       catalog/collection wire.meta.CollectionMeta
       catalog/database wire.meta.DatabaseMeta

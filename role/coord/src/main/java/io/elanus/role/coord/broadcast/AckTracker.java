@@ -11,8 +11,8 @@ import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.Done;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Records which copies of each broadcast are acknowledged (rules B-13, B-31). A *copy* is the
@@ -28,7 +28,7 @@ final class AckTracker {
   private final FencedStore store;
   private final Loop loop;
   private final BroadcastTaskTable tasks;
-  private final Predicate<BroadcastId> isReplicatedTombstone;
+  private final BiPredicate<BroadcastId, WalMessage> isFinishedReplica;
   private final Consumer<BroadcastTask> onProgress;
 
   /// Creates a tracker that calls `onProgress` whenever a task may have new acknowledgements.
@@ -36,12 +36,12 @@ final class AckTracker {
       FencedStore store,
       Loop loop,
       BroadcastTaskTable tasks,
-      Predicate<BroadcastId> isReplicatedTombstone,
+      BiPredicate<BroadcastId, WalMessage> isFinishedReplica,
       Consumer<BroadcastTask> onProgress) {
     this.store = store;
     this.loop = loop;
     this.tasks = tasks;
-    this.isReplicatedTombstone = isReplicatedTombstone;
+    this.isFinishedReplica = isFinishedReplica;
     this.onProgress = onProgress;
   }
 
@@ -59,7 +59,9 @@ final class AckTracker {
   /// @throws IllegalArgumentException if the broadcast does not target the message's VChannel
   CompletableFuture<Done> ack(BroadcastId id, WalMessage message, MessageId position) {
     BroadcastTask task = tasks.get(id);
-    if (task == null && message.header().replicate() != null && !isReplicatedTombstone.test(id)) {
+    if (task == null
+        && message.header().replicate() != null
+        && !isFinishedReplica.test(id, message)) {
       task = BroadcastTask.replicated(message);
       tasks.add(task);
     }

@@ -3,6 +3,7 @@ package io.elanus.role.coord.broadcast;
 import io.elanus.base.loop.Loop;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.role.coord.context.FencedStore;
+import io.elanus.wire.codec.WireJson;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -62,7 +63,16 @@ final class BroadcastRecovery {
 
   /// Reads all stored tasks, then calls `resume` on the event loop. May be called from any thread.
   CompletableFuture<Void> run(Consumer<Backlog> resume) {
-    return readPages(KeyRange.prefix(BroadcastTaskCodec.PREFIX), resume);
+    return store
+        .get(BroadcastTaskCodec.WATERMARKS_KEY)
+        .thenComposeAsync(
+            stored -> {
+              stored.ifPresent(entry ->
+                  tombstones.recover(
+                      WireJson.read(entry.value(), TombstoneKeeper.Watermarks.class)));
+              return readPages(KeyRange.prefix(BroadcastTaskCodec.PREFIX), resume);
+            },
+            loop);
   }
 
   private CompletableFuture<Void> readPages(KeyRange range, Consumer<Backlog> resume) {
@@ -94,7 +104,8 @@ final class BroadcastRecovery {
         if (key != null) {
           idempotency.addTombstone(key, tombstone.id());
         }
-        tombstones.add(tombstone.id(), tombstone.kind(), key, /* messageBytes= */ 0);
+        tombstones.add(
+            tombstone.id(), tombstone.kind(), key, /* messageBytes= */ 0, tombstone.copies());
         recentTombstones.add(tombstone);
         if (recentTombstones.size() > MAX_RECENT_TOMBSTONES) {
           recentTombstones.remove();

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: stateless.
 final class BroadcastTaskCodec {
   static final String PREFIX = "broadcast/task/";
+  static final String WATERMARKS_KEY = "broadcast/watermarks";
   private static final String MESSAGE_PREFIX = "broadcast/message/";
   private static final int VERSION = 2;
   private static final int APPENDED = 1;

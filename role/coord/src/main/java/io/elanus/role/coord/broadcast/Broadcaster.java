@@ -95,7 +95,7 @@ public final class Broadcaster implements AutoCloseable {
     this.tasks = new BroadcastTaskTable(deps.threads().clock(), idempotency, metrics);
     this.locks = new LockAcquirer(deps.threads(), loop, deps.role(), metrics);
     this.tombstones = new TombstoneKeeper(deps, config, loop, idempotency::removeTombstone);
-    this.acks = new AckTracker(deps.store(), loop, tasks, tombstones::isReplicated, this::onAcked);
+    this.acks = new AckTracker(deps.store(), loop, tasks, tombstones::isFinished, this::onAcked);
     this.appends = new AppendScheduler(deps, loop, parallelAppends, this::onAppended);
     this.callbacks = new CallbackScheduler(deps, loop, registry, this::onFinished, this::onDeposed);
     this.promotion = new ForcePromotion(appends, callbacks, loop);
@@ -391,7 +391,7 @@ public final class Broadcaster implements AutoCloseable {
     }
     task.done.complete(new BroadcastResult(task.id(), task.positions(), /* duplicated= */ null));
     task.releaseLocks();
-    tombstones.add(task.id(), task.tombstoneKind(), key, task.storedMessageBytes);
+    tombstones.add(task.id(), task.tombstoneKind(), key, task.storedMessageBytes, task.positions());
     appends.forget(task.id(), task.header().targets());
     tasks.completePhase(task, BroadcastTimeline.Phase.TOMBSTONE);
   }

@@ -2,11 +2,14 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.LoopTimeouts;
 import io.elanus.role.coord.context.MetadataBudget;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.WalMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,8 +30,10 @@ import org.slf4j.LoggerFactory;
 /// the [MetadataBudget], the user whose tombstones take the most loses the oldest. Recovery resets
 /// a tombstone's age (rule B-25).
 ///
-/// Tombstones of replicated broadcasts are evicted by age only. A restarted consumer acknowledges
-/// old copies again, and without the tombstone these would look like a new broadcast.
+/// A restarted consumer acknowledges old copies of replicated broadcasts again, and without their
+/// tombstones these would look new. Such tombstones are therefore evicted early only beyond a share
+/// of their own, and a *watermark* per PChannel takes their place: a consumer acknowledges in log
+/// order, so it has acknowledged every copy up to the last one of a finished broadcast.
 ///
 /// Confined to the broadcaster's event loop.
 final class TombstoneKeeper {
@@ -37,7 +42,8 @@ final class TombstoneKeeper {
   /// Approximate number of deletes per transaction; etcd allows 128 operations.
   private static final int BATCH_SIZE = 100;
 
-  /// The estimated heap bytes of a keyed tombstone and its index entry, without the key.
+  /// The estimated heap bytes of a keyed or replicated tombstone and its index entry, without the
+  /// key.
   private static final int KEYED_BYTES = 160;
 
   /// The retention class of a tombstone. The numbers are persisted and must not change.
@@ -60,9 +66,11 @@ final class TombstoneKeeper {
     }
   }
 
-  /// A retained tombstone. `key` is its [IdempotencyIndex] key, or null. Only local keyed
-  /// tombstones have a `weight`.
+  /// A retained tombstone. `key` is its [IdempotencyIndex] key, or null.
   private record Tombstone(BroadcastId id, long addedNanos, @Nullable String key, int weight) {}
+
+  /// The value of [BroadcastTaskCodec#WATERMARKS_KEY]: a time tick by PChannel name.
+  record Watermarks(Map<String, HybridTs> ticks) {}
 
   private final BroadcasterDeps deps;
   private final CoordConfig.Broadcasts config;
@@ -73,6 +81,14 @@ final class TombstoneKeeper {
   private final ArrayDeque<Tombstone> replicated = new ArrayDeque<>();
   private final Set<BroadcastId> replicatedIds = new HashSet<>();
   private final ArrayDeque<Tombstone> pendingDeletes = new ArrayDeque<>();
+
+  /// The highest time tick among the copies of finished replicated broadcasts, by PChannel name.
+  private final Map<String, HybridTs> finishedTicks = new TreeMap<>();
+
+  /// The value of `finishedTicks` at the last early eviction of a replicated tombstone.
+  private Watermarks watermarks = new Watermarks(Map.of());
+
+  private long replicatedBytes;
   private Timers.@Nullable Cancellable timer;
   private final BiConsumer<String, BroadcastId> onEvicted;
   private long keyedBytes;
@@ -109,6 +125,7 @@ final class TombstoneKeeper {
     keyedByUser.clear();
     bytesByUser.clear();
     keyedBytes = 0;
+    replicatedBytes = 0;
     replicated.clear();
     pendingDeletes.clear();
   }
@@ -121,13 +138,26 @@ final class TombstoneKeeper {
     return plain.size() + keyedByUser.values().stream().mapToInt(ArrayDeque::size).sum();
   }
 
-  /// Returns whether `id` belongs to the tombstone of a replicated broadcast.
-  boolean isReplicated(BroadcastId id) {
-    return replicatedIds.contains(id);
+  /// Restores the stored watermarks. Must precede the first [#add].
+  void recover(Watermarks stored) {
+    watermarks = stored;
+    finishedTicks.putAll(stored.ticks());
+  }
+
+  /// Returns whether the replicated broadcast `id`, which has no task, has finished.
+  boolean isFinished(BroadcastId id, WalMessage copy) {
+    HybridTs watermark = watermarks.ticks().get(copy.vchannel().pchannel().name());
+    return replicatedIds.contains(id)
+        || (watermark != null && watermark.isAtLeast(copy.timeTick()));
   }
 
   /// Adds a tombstone whose stored message has `messageBytes`, or 0 if that is unknown.
-  void add(BroadcastId id, Kind kind, @Nullable String key, int messageBytes) {
+  void add(
+      BroadcastId id,
+      Kind kind,
+      @Nullable String key,
+      int messageBytes,
+      List<AckedBroadcast.Copy> copies) {
     ArrayDeque<Tombstone> queue =
         switch (kind) {
           case PLAIN -> plain;
@@ -136,16 +166,27 @@ final class TombstoneKeeper {
                   key == null ? "" : IdempotencyIndex.userOf(key), _ -> new ArrayDeque<>());
           case REPLICATED -> {
             replicatedIds.add(id);
+            copies.forEach(copy ->
+                finishedTicks.merge(copy.vchannel().pchannel().name(), copy.tick(), HybridTs::max));
             yield replicated;
           }
         };
-    int weight = 0;
-    if (kind == Kind.KEYED && key != null) {
-      weight = KEYED_BYTES + key.length() + (int) MetadataBudget.weighUnloaded(messageBytes);
+    int weight =
+        KEYED_BYTES
+            + (key == null ? 0 : key.length())
+            + (int) MetadataBudget.weighUnloaded(messageBytes);
+    if (kind == Kind.REPLICATED) {
+      replicatedBytes += weight;
+    } else if (key != null) {
       addBytes(key, weight);
     }
     queue.add(new Tombstone(id, deps.threads().clock().nanoTime(), key, weight));
-    while (keyedBytes > deps.store().budget().limitBytes(MetadataBudget.Share.TOMBSTONES)) {
+    long limitBytes = deps.store().budget().limitBytes(MetadataBudget.Share.TOMBSTONES);
+    while (replicatedBytes > limitBytes) {
+      watermarks = new Watermarks(new TreeMap<>(finishedTicks));
+      evict(replicated.remove());
+    }
+    while (keyedBytes > limitBytes) {
       String user = Collections.max(bytesByUser.entrySet(), Map.Entry.comparingByValue()).getKey();
       evict(Objects.requireNonNull(keyedByUser.get(user)).remove());
     }
@@ -181,10 +222,13 @@ final class TombstoneKeeper {
 
   private void evict(Tombstone tombstone) {
     pendingDeletes.add(tombstone);
-    replicatedIds.remove(tombstone.id());
     String key = tombstone.key();
-    if (key != null) {
+    if (replicatedIds.remove(tombstone.id())) {
+      replicatedBytes -= tombstone.weight();
+    } else if (key != null) {
       addBytes(key, -tombstone.weight());
+    }
+    if (key != null) {
       onEvicted.accept(key, tombstone.id());
     }
   }
@@ -217,6 +261,9 @@ final class TombstoneKeeper {
     deleteInFlight = true;
     List<Tombstone> batch = new ArrayList<>(BATCH_SIZE);
     Txn.Builder txn = Txn.builder();
+    if (!watermarks.ticks().isEmpty()) {
+      txn.put(BroadcastTaskCodec.WATERMARKS_KEY, WireJson.write(watermarks));
+    }
     for (int entries = 0; entries < BATCH_SIZE && !pendingDeletes.isEmpty(); entries++) {
       Tombstone tombstone = pendingDeletes.poll();
       batch.add(tombstone);

@@ -176,6 +176,27 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
+  void ignoresReplayedCopyAfterItsTombstoneIsEvictedForMemory() {
+    fixture.maxMetadataBytes = 10_000;
+    BroadcastFixture.Instance first = secondary();
+    for (int i = 0; i < 20; i++) {
+      primary.deliver(
+          first, primary.broadcast(5 + i, "a", message("1")).toArray(WalMessage[]::new));
+    }
+    primary.acknowledgeAll(first);
+    first.threads.pump();
+    assertThat(first.applied).hasSize(20);
+    assertThat(fixture.tasks()).hasSizeLessThan(10);
+
+    BroadcastFixture.Instance second = fixture.new Instance().recover();
+    primary.acknowledgeAll(second);
+    primary.deliver(second, primary.broadcast(99, "a", message("2")).toArray(WalMessage[]::new));
+    second.threads.pump();
+
+    assertThat(second.applied).containsExactly("2");
+  }
+
+  @Test
   void deposedCoordinatorRejectsAck() {
     BroadcastFixture.Instance old = secondary();
     List<WalMessage> copies = primary.broadcast(5, "a", message("1"));
