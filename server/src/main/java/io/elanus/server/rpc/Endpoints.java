@@ -119,7 +119,7 @@ final class Endpoints {
           new Endpoint<>(
               "CatalogService/exportedCollection",
               CatalogService.SnapshotExported.class,
-              CatalogService.CollectionView.class,
+              CatalogService.ExportedCollection.class,
               CatalogService::exportedCollection),
           new Endpoint<>(
               "CatalogService/restores",

@@ -180,6 +180,7 @@ public final class Coordinator implements AutoCloseable {
     rootCoord.addListener(queryCoord);
     rootCoord.addListener(importCoord);
     rootCoord.addListener(replicator);
+    dataCoord.segmentCatalog().onFull(rootCoord::announceWriteDenial);
     channels.onOwnersChanged(queryCoord::ownersChanged);
   }
 

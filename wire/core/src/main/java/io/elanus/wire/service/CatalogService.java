@@ -11,6 +11,7 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.RbacMeta;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.meta.ResourceGroupMeta;
@@ -84,7 +85,7 @@ public interface CatalogService {
 
   /// Reads the definition of the collection in an exported snapshot. Fails with
   /// `SNAPSHOT_NOT_FOUND` if there is no such export.
-  CompletableFuture<CollectionView> exportedCollection(
+  CompletableFuture<ExportedCollection> exportedCollection(
       CallContext context, SnapshotExported export);
 
   /// Returns the status of snapshot restore jobs, which run as import jobs and are selected like
@@ -129,14 +130,22 @@ public interface CatalogService {
     }
   }
 
+  /// The definitions in an exported snapshot.
+  record ExportedCollection(CollectionMeta meta, List<IndexMeta> indexes) {}
+
   /// A collection as a proxy needs to know it.
   ///
   /// @param meta its catalog record
   /// @param aliases the aliases that resolve to it
   /// @param databaseQuotas the force-deny and disk quota properties of its database; null is read
   ///   as none
+  /// @param writeDenial why the coordinator has no room for more of its segments, or null. Caches
+  ///   are invalidated when it appears, but not when it ends.
   record CollectionView(
-      CollectionMeta meta, List<String> aliases, @Nullable Map<String, String> databaseQuotas) {
+      CollectionMeta meta,
+      List<String> aliases,
+      @Nullable Map<String, String> databaseQuotas,
+      @Nullable String writeDenial) {
     public CollectionView {
       aliases = List.copyOf(aliases);
       databaseQuotas =
@@ -145,7 +154,7 @@ public interface CatalogService {
 
     /// Describes a collection whose database has no quotas.
     public CollectionView(CollectionMeta meta, List<String> aliases) {
-      this(meta, aliases, Map.of());
+      this(meta, aliases, Map.of(), /* writeDenial= */ null);
     }
 
     @Override

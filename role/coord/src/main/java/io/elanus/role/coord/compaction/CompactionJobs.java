@@ -255,7 +255,7 @@ public final class CompactionJobs {
   private void prune() {
     for (CompactionJob job : List.copyOf(jobs.values())) {
       if (jobs.size() <= MAX_FINISHED
-          && !store.budget().isExceeded(MetadataBudget.Share.COMPACTIONS)) {
+          && store.budget().hasRoom(MetadataBudget.Share.COMPACTIONS, /* ownedBytes= */ 0)) {
         return;
       }
       if (job.count(CompactionJob.State.EXECUTING) == 0) {

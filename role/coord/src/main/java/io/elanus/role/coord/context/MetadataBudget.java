@@ -3,6 +3,7 @@ package io.elanus.role.coord.context;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.engine.storage.meta.Delete;
@@ -13,10 +14,12 @@ import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Limits the heap that the records of the metadata store take once they are loaded, because a
 /// store that outgrew the heap would also fail every restart.
@@ -24,6 +27,10 @@ import java.util.TreeMap;
 /// The [FencedStore] reports every record that it loads or writes, so a new kind of record is
 /// counted by default. A write is never rejected: it may complete a flush or a committed broadcast.
 /// Instead, a client's change is [admitted][#admit] before its commit point.
+///
+/// The third component of a key names the record's *owner*, usually a collection. A share that has
+/// reached its limit still has a *reserve* for owners that hold little, so that one tenant cannot
+/// block the others.
 ///
 /// Thread-safe.
 public final class MetadataBudget {
@@ -43,36 +50,50 @@ public final class MetadataBudget {
   /// store too.
   private static final long UNLOADED_DIVISOR = 16;
 
-  /// The parts of the limit. They are separate, so that records which wait for a timer or for
-  /// another client cannot block DDL.
+  /// An owner may use the reserve while this many times as much as it holds remains free.
+  private static final long RESERVE_FACTOR = 4;
+
+  /// The kinds of records, with their limits and reserves in percent. They are separate, so that
+  /// records which wait for a timer or for another client cannot block DDL.
   public enum Share {
-    /// The catalog, the segments and every record that no other share covers.
-    CATALOG(50, "the catalog", "drop collections or other objects"),
-    /// Unfinished import and restore jobs. New jobs are admitted only to half of the share, because
-    /// their records grow as they run.
-    IMPORTS(25, "the unfinished import jobs", "wait for jobs to finish, abort them"),
-    /// Finished import and restore jobs, whose owner counts and evicts them.
-    FINISHED_IMPORTS(7, "the finished import jobs", "wait"),
-    /// Tombstones with an idempotency key, whose owner counts and evicts them.
-    TOMBSTONES(8, "the idempotency keys", "wait"),
-    /// Manual compactions, whose owner evicts the finished ones.
-    COMPACTIONS(5, "the compaction jobs", "wait");
+    /// The catalog and every record that no other share covers.
+    CATALOG(50, 20, "the catalog", "drop collections or other objects"),
+    /// Segments, delta logs and checkpoints. A collection without room accepts no writes.
+    SEGMENTS(50, 30, "the segment records", "flush less often, compact or drop data"),
+    /// Unfinished import and restore jobs, each of which is an owner.
+    IMPORTS(25, 10, "the unfinished import jobs", "wait for jobs to finish, abort them"),
+    /// Finished import and restore jobs, which are counted and evicted where they are kept.
+    FINISHED_IMPORTS(7, 0, "the finished import jobs", "wait"),
+    /// Tombstones with an idempotency key, which are counted and evicted where they are kept.
+    TOMBSTONES(8, 0, "the idempotency keys", "wait"),
+    /// Manual compactions, of which the finished ones are evicted.
+    COMPACTIONS(5, 0, "the compaction jobs", "wait");
 
     private final int percent;
+    private final int reservePercent;
     private final String subject;
     private final String remedy;
 
-    Share(int percent, String subject, String remedy) {
+    Share(int percent, int reservePercent, String subject, String remedy) {
       this.percent = percent;
+      this.reservePercent = reservePercent;
       this.subject = subject;
       this.remedy = remedy;
     }
 
     private static Share of(String key) {
-      if (key.startsWith("import/")) {
-        return IMPORTS;
+      if (key.startsWith("segments/")) {
+        return key.startsWith("segments/compaction/") ? COMPACTIONS : SEGMENTS;
       }
-      return key.startsWith("segments/compaction/") ? COMPACTIONS : CATALOG;
+      return key.startsWith("import/") ? IMPORTS : CATALOG;
+    }
+  }
+
+  private record Owner(Share share, String name) {
+    static Owner of(String key) {
+      int start = key.indexOf('/', key.indexOf('/') + 1) + 1;
+      int end = key.indexOf('/', start);
+      return new Owner(Share.of(key), key.substring(start, end < 0 ? key.length() : end));
     }
   }
 
@@ -85,6 +106,9 @@ public final class MetadataBudget {
   @GuardedBy("this")
   private final Map<Share, Long> used = new EnumMap<>(Share.class);
 
+  @GuardedBy("this")
+  private final Map<Owner, Long> owned = new HashMap<>();
+
   MetadataBudget(long limitBytes) {
     this.limitBytes = limitBytes;
   }
@@ -93,9 +117,31 @@ public final class MetadataBudget {
     return limitBytes / 100 * share.percent;
   }
 
-  /// Returns whether the stored records of `share` exceed its limit.
-  public synchronized boolean isExceeded(Share share) {
-    return used.getOrDefault(share, 0L) > limitBytes(share);
+  /// Returns the weight of the records of `share` and of its admitted changes.
+  public synchronized long usedBytes(Share share) {
+    return used.getOrDefault(share, 0L);
+  }
+
+  /// Returns the weight of the records whose owner is `id`, written as by [FencedStore#idInKey].
+  public synchronized long ownedBytes(Share share, long id) {
+    return owned.getOrDefault(new Owner(share, FencedStore.idInKey(id)), 0L);
+  }
+
+  /// Returns whether an owner that holds `ownedBytes` may add to `share`.
+  public boolean hasRoom(Share share, long ownedBytes) {
+    return fits(share, usedBytes(share), ownedBytes);
+  }
+
+  /// Returns why a collection may not get more segments and delta logs, or null if it may.
+  public @Nullable String segmentDenial(CollectionId collection) {
+    boolean hasRoom = hasRoom(Share.SEGMENTS, ownedBytes(Share.SEGMENTS, collection.value()));
+    return hasRoom ? null : describeLimit(Share.SEGMENTS);
+  }
+
+  private boolean fits(Share share, long usedBytes, long ownedBytes) {
+    long excess = usedBytes - limitBytes(share);
+    return excess <= 0
+        || excess + RESERVE_FACTOR * ownedBytes <= limitBytes / 100 * share.reservePercent;
   }
 
   /// Returns the weight of stored bytes that are not loaded at startup.
@@ -128,7 +174,7 @@ public final class MetadataBudget {
 
   /// Counts a record that has been loaded or written, in place of its previous value.
   public void add(String key, byte[] value) {
-    // An unfinished broadcast is covered by its admission, and a tombstone by its owner.
+    // An unfinished broadcast is covered by its admission, and a tombstone by its keeper.
     if (!key.startsWith("broadcast/")) {
       put(key, weigh(key, value));
     }
@@ -136,13 +182,23 @@ public final class MetadataBudget {
 
   private synchronized void put(String key, long weight) {
     Long previous = weights.put(key, weight);
-    used.merge(Share.of(key), weight - (previous == null ? 0 : previous), Long::sum);
+    count(key, weight - (previous == null ? 0 : previous));
+  }
+
+  @GuardedBy("this")
+  private void count(String key, long bytes) {
+    Owner owner = Owner.of(key);
+    used.merge(owner.share(), bytes, Long::sum);
+    owned.merge(owner, bytes, Long::sum);
+    owned.remove(owner, 0L);
   }
 
   /// Stops counting records that have been deleted or are no longer loaded.
   public synchronized void remove(KeyRange range) {
     SortedMap<String, Long> removed = within(range);
-    removed.forEach((key, weight) -> used.merge(Share.of(key), -weight, Long::sum));
+    for (Map.Entry<String, Long> entry : removed.entrySet()) {
+      count(entry.getKey(), -entry.getValue());
+    }
     removed.clear();
   }
 
@@ -155,7 +211,7 @@ public final class MetadataBudget {
   /// Reserves the growth that `changes` would cause. Changes that add nothing are always admitted.
   ///
   /// @return releases the reservation; run it once, when the changes are committed or abandoned
-  /// @throws DbException MEMORY_LIMIT_EXCEEDED if they would grow a share beyond its limit
+  /// @throws DbException MEMORY_LIMIT_EXCEEDED if a share has no room for them
   public Runnable admit(List<Txn> changes) {
     Map<String, Long> written = new TreeMap<>();
     for (Txn txn : changes) {
@@ -179,10 +235,14 @@ public final class MetadataBudget {
           .forEach((key, weight) -> growth.merge(Share.of(key), -weight, Long::sum));
     }
     growth.values().removeIf(bytes -> bytes <= 0);
+    List<Owner> owners = written.keySet().stream().map(Owner::of).distinct().toList();
     for (Map.Entry<Share, Long> entry : growth.entrySet()) {
       Share share = entry.getKey();
-      long limit = share == Share.IMPORTS ? limitBytes(share) / 2 : limitBytes(share);
-      if (entry.getValue() > limit - used.getOrDefault(share, 0L)) {
+      long ownedBytes = entry.getValue();
+      for (Owner owner : owners) {
+        ownedBytes += owner.share() == share ? owned.getOrDefault(owner, 0L) : 0;
+      }
+      if (!fits(share, usedBytes(share) + entry.getValue(), ownedBytes)) {
         throw exceeded(share);
       }
     }
@@ -200,9 +260,11 @@ public final class MetadataBudget {
 
   /// Returns the MEMORY_LIMIT_EXCEEDED error for a share that is full.
   public DbException exceeded(Share share) {
-    return DbException.withMessageSuffix(
-        ErrorCode.MEMORY_LIMIT_EXCEEDED,
-        "%s would exceed the limit of %d MB; %s or raise %s"
-            .formatted(share.subject, limitBytes(share) >> 20, share.remedy, MemoryBudget.SETTING));
+    return DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, describeLimit(share));
+  }
+
+  private String describeLimit(Share share) {
+    return "%s would exceed the limit of %d MB; %s or raise %s"
+        .formatted(share.subject, limitBytes(share) >> 20, share.remedy, MemoryBudget.SETTING);
   }
 }

@@ -170,7 +170,8 @@ final class CatalogServiceImpl implements CatalogService {
     return new CollectionView(
         meta,
         catalog.aliasesOf(meta.id()),
-        database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()));
+        database == null ? Map.of() : PropertyKeys.databaseQuotas(database.properties()),
+        runner.budget().segmentDenial(meta.id()));
   }
 
   @Override
@@ -231,11 +232,11 @@ final class CatalogServiceImpl implements CatalogService {
   }
 
   @Override
-  public CompletableFuture<CollectionView> exportedCollection(
+  public CompletableFuture<ExportedCollection> exportedCollection(
       CallContext context, SnapshotExported export) {
     return ifServing(() -> snapshots.readExport(export.uri()))
         .thenCompose(read -> read)
-        .thenApply(snapshot -> new CollectionView(snapshot.collection(), List.of()));
+        .thenApply(snapshot -> new ExportedCollection(snapshot.collection(), snapshot.indexes()));
   }
 
   @Override

@@ -60,9 +60,8 @@ final class DdlRunner {
     this.router = router;
   }
 
-  /// Returns the limit on the catalog's estimated heap usage.
-  long maxCatalogBytes() {
-    return budget.limitBytes(MetadataBudget.Share.CATALOG);
+  MetadataBudget budget() {
+    return budget;
   }
 
   /// Runs one operation. A retry with a known idempotency key returns the original response without

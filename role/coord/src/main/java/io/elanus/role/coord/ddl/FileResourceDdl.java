@@ -9,6 +9,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageType;
@@ -114,7 +115,8 @@ final class FileResourceDdl {
           ErrorCode.PARAMETER_TOO_LARGE,
           path + " has " + size + " bytes, but the limit for a file resource is " + MAX_BYTES);
     }
-    long memoryLimit = runner.maxCatalogBytes() / DICTIONARY_EXPANSION;
+    long memoryLimit =
+        runner.budget().limitBytes(MetadataBudget.Share.CATALOG) / DICTIONARY_EXPANSION;
     if (size > memoryLimit) {
       throw DbException.withMessageSuffix(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,

@@ -41,12 +41,13 @@ final class ImportDdl {
   }
 
   CompletableFuture<DdlResponse> start(CallContext context, Import request) {
+    CollectionMeta collection;
     try {
-      resolvePartition(
-          catalog.requireCollection(request.database(), request.collection()), request.partition());
+      collection = catalog.requireCollection(request.database(), request.collection());
+      resolvePartition(collection, request.partition());
       ImportRequestValidator.validate(
           request.files(), request.options(), imports.config().maxFiles());
-      imports.acquireAdmission();
+      imports.admission().acquire(collection.id());
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -54,7 +55,7 @@ final class ImportDdl {
     AtomicLong createdJobId = new AtomicLong();
     return run(context, request, createdJobId)
         .whenComplete((response, failure) -> {
-          imports.releaseAdmission();
+          imports.admission().release(collection.id());
           if (failure == null && response.jobId() != createdJobId.get()) {
             imports.logDuplicateRequest(response.jobId());
           }
@@ -127,8 +128,8 @@ final class ImportDdl {
   }
 
   private DdlPlan check(Import request, AtomicLong createdJobId) {
-
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    imports.admission().checkRoomForJob(meta.id());
     PartitionId partition = resolvePartition(meta, request.partition());
     return DdlPlan.change(
         /* idCount= */ 1,

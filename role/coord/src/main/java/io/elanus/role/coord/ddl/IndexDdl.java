@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: validation runs on the broadcaster's event loop.
 final class IndexDdl {
+  /// A JSON field can have any number of paths, and each index adds to every segment's record.
+  static final int MAX_INDEXES = 1024;
 
   /// Properties that AlterIndex may change. They are ignored when comparing definitions.
   private static final Set<String> ALTERABLE_PROPERTIES =
@@ -93,6 +95,9 @@ final class IndexDdl {
         throw DbException.invalid(
             "CreateIndex failed: creating multiple indexes on same field is not supported");
       }
+    }
+    if (existing.size() >= MAX_INDEXES) {
+      throw DbException.invalid("a collection has at most " + MAX_INDEXES + " indexes");
     }
     String indexName = name;
     FieldId fieldId = field.id();

@@ -1,6 +1,7 @@
 package io.elanus.role.coord.ddl;
 
 import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.secret.Bcrypt;
@@ -27,11 +28,16 @@ import io.elanus.role.coord.replication.Replicator;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
 import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +58,8 @@ public final class RootCoord {
   private final List<CatalogListener> listeners = new ArrayList<>();
   private final CompletableFuture<Void> startedServing = new CompletableFuture<>();
   private final CompletableFuture<Void> proxyCachesInvalidated = new CompletableFuture<>();
+  private final Set<CollectionId> announcing = ConcurrentHashMap.newKeySet();
+  private @Nullable ProxyInvalidator invalidator;
   private volatile boolean serving;
 
   /// Creates an instance with an empty catalog.
@@ -86,10 +94,22 @@ public final class RootCoord {
   public void register(AckCallbacks registry, Loop loop, RestoreJobs restores) {
     ProxyInvalidator proxies =
         new ProxyInvalidator(deps.nodes().proxies(), deps.runtime().threads(), loop);
+    invalidator = proxies;
     CatalogCallbacks.register(registry, catalog, placer, proxies, listeners, restores, clusterId());
     startedServing
         .thenCompose(_ -> proxies.invalidateEverything())
         .thenRun(() -> proxyCachesInvalidated.complete(null));
+  }
+
+  /// Makes the proxies look a collection up again, so that they learn that it accepts no writes.
+  /// Does nothing while an earlier call is in progress.
+  public void announceWriteDenial(CollectionId id) {
+    CollectionMeta meta = catalog.collection(id);
+    if (meta != null && announcing.add(id)) {
+      Objects.requireNonNull(invalidator)
+          .invalidate(meta.owner().databaseName(), List.of(meta.name()), id)
+          .thenRun(() -> announcing.remove(id));
+    }
   }
 
   /// Returns a future that completes when all proxies have dropped what they cached under earlier

@@ -252,6 +252,9 @@ final class SnapshotDdl {
       throw DbException.invalid(
           "the snapshot must have a shard, and partitions with distinct names");
     }
+    if (snapshot.indexes().size() > IndexDdl.MAX_INDEXES) {
+      throw DbException.outOfRange("indexes", snapshot.indexes().size(), 0, IndexDdl.MAX_INDEXES);
+    }
     if (snapshot.indexes().stream()
         .anyMatch(index -> collection.schema().field(index.fieldId()) == null)) {
       throw DbException.invalid("the snapshot has an index on a field that is not in its schema");

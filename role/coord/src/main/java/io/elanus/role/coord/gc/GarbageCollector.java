@@ -28,8 +28,10 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -65,6 +67,7 @@ public final class GarbageCollector {
   private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
   private static final int MAX_REMOVED_ORPHANS = 10_000;
+  private static final int MAX_REMOVED_COLLECTIONS = 50_000;
 
   /// The number of path components that identify a segment, index or delta log; see [ObjectPaths].
   private static final int DATA_PATH_DEPTH = 4;
@@ -100,8 +103,8 @@ public final class GarbageCollector {
   /// The dropped collections whose files are being deleted right now.
   private final TreeSet<CollectionId> deleting = new TreeSet<>();
 
-  /// The dropped collections that have been removed completely.
-  private final TreeSet<CollectionId> removed = new TreeSet<>();
+  /// The most recent dropped collections that have been removed completely, oldest first.
+  private final SequencedSet<CollectionId> removed = new LinkedHashSet<>();
 
   /// The collections that have segment records but no catalog entry, and are held like orphans.
   private final TreeSet<CollectionId> heldCollections = new TreeSet<>();
@@ -165,7 +168,8 @@ public final class GarbageCollector {
     return removedOrphans.contains(ObjectPaths.asDirectory(path));
   }
 
-  /// Returns whether the collection has been dropped. This stays true after its data is removed.
+  /// Returns whether the collection has been dropped. This stays true long after its data is
+  /// removed.
   public boolean isDropping(CollectionId collection) {
     return dropping.contains(collection);
   }
@@ -405,6 +409,9 @@ public final class GarbageCollector {
                   deleting.remove(id);
                   if (outcome instanceof CallOutcome.Success<Boolean>) {
                     removed.add(id);
+                    if (removed.size() > MAX_REMOVED_COLLECTIONS) {
+                      dropping.remove(removed.removeFirst());
+                    }
                     log.atInfo().addKeyValue("collection", id).log("dropped collection removed");
                   } else if (!closed) {
                     loop.schedule(RETRY_DELAY, () -> removeCollection(id));

@@ -49,7 +49,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -88,14 +87,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// snapshots are omitted.
   private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
 
-  /// The number of unfinished jobs plus that of admitted requests; see [#acquireAdmission].
-  private final AtomicInteger unfinished = new AtomicInteger();
-
   /// The jobs whose commit or abort has been broadcast. The first decision wins on every cluster.
   private final Set<Long> decided = new ConcurrentSkipListSet<>();
-
-  /// The ids of the unfinished jobs.
-  private final Set<Long> active = new ConcurrentSkipListSet<>();
 
   private volatile @Nullable ImportLog outcomes;
   private boolean started;
@@ -107,6 +100,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         new ImportDeps(
             dataCoord.loop(),
             new ImportJobStore(context.store()),
+            new ImportAdmission(config.maxJobs(), context.store().budget()),
             context.catalog(),
             context.tso(),
             dataCoord,
@@ -190,8 +184,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     ImportRun run = new ImportRun(deps, slots, job, this::onJobFinished);
     runs.put(job.id(), run);
     persistedJobs.add(job.id());
-    unfinished.incrementAndGet();
-    active.add(job.id());
+    admission().add(job.id(), run.collection());
     if (job.source() != null && job.source().exported() == null) {
       restoring.put(job.id(), job.source().snapshotId());
     }
@@ -365,10 +358,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   // Job completion and expiry.
 
   private void onJobFinished(ImportRun run) {
-    if (!active.remove(run.job().id())) {
+    if (!admission().remove(run.job().id())) {
       return; // A resync has discarded the job.
     }
-    unfinished.decrementAndGet();
     restoring.remove(run.job().id());
     // Registered segments belong to the collection and must not be deleted.
     if (run.job().registered() == 0) {
@@ -407,9 +399,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     persistedJobs.remove(id);
     decided.remove(id);
     restoring.remove(id);
-    if (active.remove(id)) {
-      unfinished.decrementAndGet();
-    }
+    admission().remove(id);
     return deps.store().delete(id);
   }
 
@@ -500,7 +490,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// Returns the ids of the jobs that have been neither committed nor aborted.
   public List<Long> undecidedJobs() {
-    return active.stream().filter(id -> !decided.contains(id)).toList();
+    return admission().jobs().stream().filter(id -> !decided.contains(id)).toList();
   }
 
   @Override
@@ -564,8 +554,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
     @Override
     public boolean isRegistering(CollectionId collection) {
-      return active.stream()
-          .map(runs::get)
+      return runs.values().stream()
           .anyMatch(run -> run.collection().equals(collection) && run.isRegistering());
     }
   }
@@ -595,23 +584,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   // Requests.
 
-  /// Counts a request against the job limit until [#releaseAdmission]. The job that it creates is
-  /// counted separately. This precedes the idempotency key lookup, so a retry can be rejected too
-  /// (rule B-24).
-  ///
-  /// @throws DbException IMPORT_SYSTEM_FAILED if the limit has been reached
-  public void acquireAdmission() {
-    if (unfinished.incrementAndGet() > config.maxJobs()) {
-      unfinished.decrementAndGet();
-      throw DbException.withMessagePrefix(
-          ErrorCode.IMPORT_SYSTEM_FAILED,
-          "The number of jobs has reached the limit, please try again later.");
-    }
-  }
-
-  /// Undoes [#acquireAdmission] once the request has completed, successfully or not.
-  public void releaseAdmission() {
-    unfinished.decrementAndGet();
+  public ImportAdmission admission() {
+    return deps.admission();
   }
 
   /// Logs the state of the job whose id was returned to a retry. Retries receive that id even if

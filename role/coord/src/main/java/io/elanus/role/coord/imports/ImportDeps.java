@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 record ImportDeps(
     DataLoop loop,
     ImportJobStore store,
+    ImportAdmission admission,
     CatalogView catalog,
     TsoService tso,
     DataCoord dataCoord,

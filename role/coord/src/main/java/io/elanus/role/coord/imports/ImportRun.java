@@ -5,7 +5,6 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.broadcast.AckedBroadcast;
-import io.elanus.role.coord.context.MetadataBudget;
 import io.elanus.role.coord.segment.CollectionSegments;
 import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.role.coord.task.CallOutcome;
@@ -278,11 +277,10 @@ final class ImportRun {
     if (hasExplicitPartition && collection.partition(job.request().partitionId()) == null) {
       return "the partition was dropped";
     }
-    MetadataBudget budget = deps.store().budget();
-    if (job.phase() == ImportPhase.IMPORTING && budget.isExceeded(MetadataBudget.Share.IMPORTS)) {
-      return budget.exceeded(MetadataBudget.Share.IMPORTS).getMessage();
-    }
     String failure = files.failure();
+    if (failure == null && job.phase() == ImportPhase.IMPORTING) {
+      failure = deps.admission().whyNoRoom(collection.id());
+    }
     long deadlineMs = job.request().deadlineMs();
     if (deadlineMs > 0 && failure == null) {
       long remainingMs = deadlineMs - deps.loop().wallMs();

@@ -1,13 +1,16 @@
 package io.elanus.role.coord.index;
 
+import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which indexes of a segment need a file.
@@ -53,15 +56,18 @@ public final class IndexFilePolicy {
     return isLarge && hasFile(index, collection) && builtIndex(segment, index) == null;
   }
 
-  /// Returns the segment with those of `indexes` that are built or need no file.
+  /// Returns the segment with those of `indexes` that are built or need no file. Of the latter, one
+  /// stands for all on its field, because a JSON field can have many.
   public static SegmentMeta withFinishedIndexes(
       SegmentMeta segment, List<IndexMeta> indexes, CollectionMeta collection, int minRows) {
     List<SegmentIndexMeta> finished = new ArrayList<>();
+    Set<FieldId> withoutFile = new HashSet<>();
     for (IndexMeta index : indexes) {
       SegmentIndexMeta built = builtIndex(segment, index);
       if (built != null) {
         finished.add(built);
-      } else if (!isMissing(segment, index, collection, minRows)) {
+      } else if (!isMissing(segment, index, collection, minRows)
+          && withoutFile.add(index.fieldId())) {
         finished.add(
             new SegmentIndexMeta(
                 index.id(),

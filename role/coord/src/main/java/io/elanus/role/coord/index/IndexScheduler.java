@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -70,6 +71,12 @@ public final class IndexScheduler {
 
   private static final Duration SUSPECT_GAP = Duration.ofMinutes(1);
 
+  /// Bounds a collection's queue, since it can need a build for each pair of segment and index.
+  private static final int MAX_PENDING = 1024;
+
+  /// A segment gets no more index files than this while its collection has no room for records.
+  private static final int MAX_FILES_WHEN_FULL = 64;
+
   record Task(CollectionId collection, SegmentId segment, IndexId index)
       implements Comparable<Task> {
     @Override
@@ -94,6 +101,9 @@ public final class IndexScheduler {
 
   /// Has no empty sets.
   private final TreeMap<CollectionId, TreeSet<Task>> pending = new TreeMap<>();
+
+  /// The collections that need more builds than are pending.
+  private final Set<CollectionId> backlogged = new TreeSet<>();
 
   private final TreeMap<Task, Build> running = new TreeMap<>();
 
@@ -144,14 +154,20 @@ public final class IndexScheduler {
     }
     cancelObsolete();
     List<IndexMeta> indexes = catalog.indexesToBuild(id);
+    int maxFiles = segments.isFull(id) ? MAX_FILES_WHEN_FULL : Integer.MAX_VALUE;
     for (SegmentRecord record : segments.of(id).live()) {
-      for (IndexMeta index : indexes) {
-        Task task = new Task(id, record.id(), index.id());
-        if (!running.containsKey(task)
-            && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
-          enqueue(task);
-        }
+      if (pendingCount(id) >= MAX_PENDING) {
+        backlogged.add(id);
+        break;
       }
+      indexes.stream()
+          .filter(index ->
+              IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows()))
+          .filter(index -> attempts.delayNanos(record, index.id().value()) != AttemptTracker.NEVER)
+          .limit(Math.max(0, maxFiles - record.meta().indexes().size()))
+          .map(index -> new Task(id, record.id(), index.id()))
+          .filter(task -> !running.containsKey(task))
+          .forEach(this::enqueue);
     }
     dispatch();
   }
@@ -216,6 +232,11 @@ public final class IndexScheduler {
         .ifPresent(delay -> scheduleDispatch(Duration.ofNanos(delay)));
   }
 
+  private int pendingCount(CollectionId id) {
+    TreeSet<Task> tasks = pending.get(id);
+    return tasks == null ? 0 : tasks.size();
+  }
+
   private void enqueue(Task task) {
     pending.computeIfAbsent(task.collection(), _ -> new TreeSet<>()).add(task);
   }
@@ -223,6 +244,9 @@ public final class IndexScheduler {
   private void dequeue(Task task) {
     pending.computeIfPresent(
         task.collection(), (_, tasks) -> tasks.remove(task) && tasks.isEmpty() ? null : tasks);
+    if (pendingCount(task.collection()) < MAX_PENDING / 2 && backlogged.remove(task.collection())) {
+      loop.post(() -> scheduleMissing(task.collection()));
+    }
   }
 
   /// Returns the next due build, preferring collections with fewer running builds and breaking ties

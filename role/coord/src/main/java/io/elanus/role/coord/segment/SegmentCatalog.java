@@ -45,9 +45,21 @@ public final class SegmentCatalog {
   /// running.
   private final TreeMap<CollectionId, Queue<Runnable>> queues = new TreeMap<>();
 
+  private volatile Consumer<CollectionId> onFull = _ -> {};
+
   public SegmentCatalog(FencedStore store, DataLoop loop) {
     this.store = store;
     this.loop = loop;
+  }
+
+  /// Calls `listener` after each change that leaves a collection [full][#isFull]. Thread-safe.
+  public void onFull(Consumer<CollectionId> listener) {
+    onFull = listener;
+  }
+
+  /// Returns whether the limit on stored metadata leaves no room for more records of a collection.
+  public boolean isFull(CollectionId id) {
+    return store.budget().segmentDenial(id) != null;
   }
 
   /// Loads all records from the metadata store. The future completes on the loop.
@@ -164,6 +176,8 @@ public final class SegmentCatalog {
           change.applyTo(state);
           if (state.isEmpty()) {
             collections.remove(collection);
+          } else if (isFull(collection)) {
+            onFull.accept(collection);
           }
           runNext(collection);
           response.complete(result);

@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Determines the segments and delta logs of a snapshot, and tracks which of them snapshots
 /// reference.
@@ -50,11 +51,14 @@ public final class SnapshotCapturer {
   private final SegmentCatalog segments;
   private final SegmentSealer sealer;
   private final Supplier<Set<SegmentId>> unready;
-  private final TreeMap<Long, Capture> held = new TreeMap<>();
+  private final TreeMap<CollectionId, Held> held = new TreeMap<>();
   private final TreeMap<CollectionId, List<SnapshotMeta.Contents>> pinned = new TreeMap<>();
-  private long lastCaptureId;
 
-  private record Capture(CollectionId collection, SnapshotMeta.Contents contents) {}
+  /// The objects of a collection's recent captures, each with the time in nanoseconds at which its
+  /// protection ends. Its size does not depend on the number of captures.
+  private record Held(Map<SegmentId, Long> segments, Map<Long, Long> deltas) {
+    static final Held NONE = new Held(Map.of(), Map.of());
+  }
 
   /// Creates a capturer.
   ///
@@ -153,10 +157,33 @@ public final class SnapshotCapturer {
 
   /// Protects `contents` from garbage collection for [#HOLD_TIME].
   private SnapshotMeta.Contents hold(CollectionMeta collection, SnapshotMeta.Contents contents) {
-    long id = ++lastCaptureId;
-    held.put(id, new Capture(collection.id(), contents));
-    loop.schedule(HOLD_TIME, () -> held.remove(id));
+    Held objects = held.get(collection.id());
+    if (objects == null) {
+      objects = new Held(new TreeMap<>(), new TreeMap<>());
+      held.put(collection.id(), objects);
+      loop.schedule(HOLD_TIME, () -> expireHolds(collection.id()));
+    }
+    long untilNanos = loop.nanoTime() + HOLD_TIME.toNanos();
+    for (SegmentMeta segment : contents.segments()) {
+      objects.segments().put(segment.id(), untilNanos);
+    }
+    for (DeltaLogMeta delta : contents.deltas()) {
+      objects.deltas().put(delta.id(), untilNanos);
+    }
     return contents;
+  }
+
+  private void expireHolds(CollectionId collection) {
+    Held objects = Objects.requireNonNull(held.get(collection));
+    long now = loop.nanoTime();
+    objects.segments().values().removeIf(until -> until - now <= 0);
+    objects.deltas().values().removeIf(until -> until - now <= 0);
+    Stream.concat(objects.segments().values().stream(), objects.deltas().values().stream())
+        .mapToLong(until -> until - now)
+        .min()
+        .ifPresentOrElse(
+            delay -> loop.schedule(Duration.ofNanos(delay), () -> expireHolds(collection)),
+            () -> held.remove(collection));
   }
 
   /// Selects the files that precede a sync point, and protects them until [#unpin], even if the
@@ -204,9 +231,6 @@ public final class SnapshotCapturer {
   private List<SnapshotMeta.Contents> retainedContents(CollectionId collection) {
     List<SnapshotMeta.Contents> all = new ArrayList<>(pinned.getOrDefault(collection, List.of()));
     catalog.snapshots(collection).forEach(snapshot -> all.add(snapshot.contents()));
-    held.values().stream()
-        .filter(capture -> capture.collection().equals(collection))
-        .forEach(capture -> all.add(capture.contents()));
     return all;
   }
 
@@ -215,7 +239,10 @@ public final class SnapshotCapturer {
 
   /// Returns all references of a collection, which is cheaper than testing many objects singly.
   public References references(CollectionId collection) {
-    References references = new References(new TreeSet<>(), new TreeSet<>());
+    Held recent = held.getOrDefault(collection, Held.NONE);
+    References references =
+        new References(
+            new TreeSet<>(recent.segments().keySet()), new TreeSet<>(recent.deltas().keySet()));
     for (SnapshotMeta.Contents contents : retainedContents(collection)) {
       contents.segments().forEach(segment -> references.segments().add(segment.id()));
       contents.deltas().forEach(delta -> references.deltas().add(delta.id()));
@@ -225,12 +252,14 @@ public final class SnapshotCapturer {
 
   /// Returns whether a snapshot or a recent capture references the segment.
   public boolean isReferenced(CollectionId collection, SegmentId segment) {
-    return retainedContents(collection).stream().anyMatch(contents -> contents.contains(segment));
+    return held.getOrDefault(collection, Held.NONE).segments().containsKey(segment)
+        || retainedContents(collection).stream().anyMatch(contents -> contents.contains(segment));
   }
 
   /// Returns whether a snapshot or a recent capture references the delta log.
   public boolean isReferenced(DeltaLogMeta delta) {
-    return retainedContents(delta.collectionId()).stream()
-        .anyMatch(contents -> contents.contains(delta));
+    return held.getOrDefault(delta.collectionId(), Held.NONE).deltas().containsKey(delta.id())
+        || retainedContents(delta.collectionId()).stream()
+            .anyMatch(contents -> contents.contains(delta));
   }
 }

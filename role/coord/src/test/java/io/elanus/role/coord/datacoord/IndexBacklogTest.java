@@ -1,5 +1,7 @@
 package io.elanus.role.coord.datacoord;
 
+import static io.elanus.role.coord.fixture.DataCoordFixture.COLLECTION_ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER_FIELD;
 import static io.elanus.role.coord.fixture.DataCoordFixture.PARTITION_1;
 import static io.elanus.role.coord.fixture.DataCoordFixture.SHARD_0;
 import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR_FIELD;
@@ -7,14 +9,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class IndexBacklogTest {
@@ -53,5 +58,46 @@ class IndexBacklogTest {
   @Test
   void recoveryIsLinearInTheNumberOfPendingBuilds() {
     assertThat(lookupsOfRestart(400)).isLessThan(5 * lookupsOfRestart(100));
+  }
+
+  private static DataCoordFixture withIndexes(int indexes, int segments, int rows) {
+    DataCoordFixture fixture = new DataCoordFixture(1);
+    fixture.dataNode.autoComplete = true;
+    // Segments of different partitions are not merged.
+    List<PartitionMeta> partitions =
+        IntStream.range(0, segments)
+            .mapToObj(i -> new PartitionMeta(new PartitionId(i + 1), "p" + i, HybridTs.ZERO))
+            .toList();
+    fixture.catalog.collections.put(COLLECTION_ID, fixture.collection().withPartitions(partitions));
+    partitions.forEach(each -> fixture.flush(each.id().value(), each.id(), SHARD_0, rows));
+    Map<String, String> params = Map.of("index_type", "INVERTED");
+    for (int i = 1; i <= indexes; i++) {
+      fixture.catalog.indexes.add(
+          new IndexMeta(
+              new IndexId(i),
+              COLLECTION_ID,
+              NUMBER_FIELD,
+              "i" + i,
+              params,
+              params,
+              new HybridTs(1)));
+    }
+    return fixture;
+  }
+
+  @Test
+  void finishesMoreBuildsThanItQueues() {
+    DataCoordFixture fixture = withIndexes(/* indexes= */ 30, /* segments= */ 40, /* rows= */ 2000);
+
+    fixture.restart();
+
+    assertThat(fixture.liveSegments()).hasSize(40).allMatch(each -> each.indexes().size() == 30);
+  }
+
+  @Test
+  void smallSegmentListsOneIndexPerField() {
+    DataCoordFixture fixture = withIndexes(/* indexes= */ 30, /* segments= */ 1, /* rows= */ 1);
+
+    assertThat(fixture.liveSegments().getFirst().indexes()).hasSize(1);
   }
 }

@@ -12,15 +12,20 @@ import static io.elanus.role.coord.fixture.CoordinatorFixture.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Futures;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.imports.ImportConfig;
+import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -168,6 +173,70 @@ class MetadataLimitTest {
     instance.threads.advance(Duration.ofSeconds(6));
 
     assertThat(fill(instance, _ -> importInto("b", Map.of("timeout", "5s")))).isEqualTo(admitted);
+  }
+
+  @Test
+  void uncommittedImportsOfOneCollectionLeaveRoomForOthers() {
+    Instance instance = start(LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+    instance.ddl(newCollection("b"));
+    fill(instance, _ -> importInto("a", Map.of("auto_commit", "false")));
+
+    assertThat(instance.ddl(importInto("b", Map.of())).jobId()).isPositive();
+  }
+
+  @Test
+  void jobLimitHasAReserveForOtherCollections() {
+    fixture.options =
+        new Coordinator.Options(
+            fixture.options.segments(),
+            fixture.options.loads(),
+            new ImportConfig(/* maxFiles= */ 2, /* maxJobs= */ 8, Duration.ZERO));
+    Instance instance = fixture.start();
+    Stream.of("a", "b", "c").forEach(name -> instance.ddl(newCollection(name)));
+    IntStream.range(0, 8).forEach(_ -> instance.ddl(importInto("a", Map.of())));
+
+    assertThat(instance.expectFailure(importInto("a", Map.of()))).hasMessageContaining("limit");
+    instance.ddl(importInto("b", Map.of()));
+    assertThat(instance.expectFailure(importInto("c", Map.of()))).hasMessageContaining("limit");
+  }
+
+  @Test
+  void collectionThatFillsTheCatalogLeavesRoomForOthers() {
+    Instance instance = start(2L * LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+    fill(instance, i -> partition("a", PADDING + i));
+
+    instance.ddl(newCollection("b"));
+
+    assertThat(fill(instance, i -> partition("a", PADDING + "more" + i))).isZero();
+  }
+
+  @Test
+  void segmentsOverTheirShareDenyWritesToTheirCollectionOnly() {
+    Instance instance = start(LIMIT_BYTES);
+    instance.ddl(newCollection("a"));
+    instance.ddl(newCollection("b"));
+    CollectionMeta noisy = instance.collection("a");
+    SegmentMeta.Location location =
+        new SegmentMeta.Location(
+            noisy.id(), noisy.partitions().getFirst().id(), noisy.vchannels().getFirst());
+    instance.proxies.invalidated.clear();
+
+    for (int i = 1; i < 500 && instance.proxies.invalidated.isEmpty(); i++) {
+      assertThat(instance.view("a").writeDenial()).isNull();
+      SegmentMeta segment =
+          SegmentMeta.flushed(
+              new SegmentId(i), location, "segments/" + i, DataCoordFixture.stats(i, 1));
+      instance.threads.await(instance.coordinator.dataCoord().reportFlushed(CONTEXT, segment));
+      instance.threads.pump();
+    }
+
+    assertThat(instance.proxies.invalidated.getFirst().collectionId()).isEqualTo(noisy.id());
+    assertThat(instance.view("a").writeDenial()).contains("the segment records would exceed");
+    assertThat(instance.view("b").writeDenial()).isNull();
+    instance.ddl(partition("a", "p"));
+    assertThat(start(LIMIT_BYTES).view("a").writeDenial()).isNotNull();
   }
 
   @Test

@@ -104,6 +104,25 @@ class SnapshotCapturerTest {
   }
 
   @Test
+  void holdsEachSegmentForAnHourAfterItsLastCapture() {
+    fixture.flush(1, /* rows= */ 100);
+    fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);
+    captureAndWait();
+    fixture.threads.advance(Duration.ofMinutes(30));
+    fixture.wal.lastTick = 2000;
+    fixture.truncate(SHARD_0, /* tick= */ 1500);
+    assertThat(ids(captureAndWait())).containsExactly(2L);
+    fixture.truncate(SHARD_1, /* tick= */ 3000);
+
+    fixture.threads.advance(Duration.ofMinutes(40));
+    fixture.dataCoord.snapshotDropped(fixture.collection().id());
+    fixture.threads.advance(Duration.ofMinutes(5));
+
+    assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
+    assertThat(fixture.objects.list("segments/1/11/2/")).isNotEmpty();
+  }
+
+  @Test
   void retriesAfterConcurrentTruncation() {
     fixture.flush(1, /* rows= */ 100);
     fixture.flush(2, PARTITION_1, SHARD_1, /* rows= */ 100);

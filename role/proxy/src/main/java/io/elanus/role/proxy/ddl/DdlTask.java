@@ -16,6 +16,7 @@ import io.elanus.role.proxy.validation.IndexParamsResolver;
 import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.role.proxy.validation.SchemaValidator;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -23,6 +24,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -117,9 +119,9 @@ public final class DdlTask {
                 prepared.options()));
   }
 
-  /// Validates the collection in an exported snapshot like a new one. Its models are not probed, so
-  /// that a backup can be restored before they are available. Options that are no longer accepted
-  /// are kept, as they are in stored collections.
+  /// Validates the collection and indexes in an exported snapshot like new ones. Models are not
+  /// probed, so that a backup can be restored before they are available. Options that are no longer
+  /// accepted are kept, as they are in stored collections.
   private CompletableFuture<DdlRequest> checkRestore(
       CallContext context, DdlRequest.RestoreExternalSnapshot restore) {
     DdlValidator.check(restore);
@@ -130,6 +132,10 @@ public final class DdlTask {
           DdlRequest.CreateCollection create = RestoredDefinition.of(restore, stored.meta());
           schemaValidator.checkCollection(
               create.schema(), create.shards(), create.partitions(), create.options().properties());
+          for (IndexMeta index : stored.indexes()) {
+            FieldSchema field = stored.meta().schema().field(index.fieldId());
+            IndexParamsResolver.checkStored(Objects.requireNonNull(field), index.buildParams());
+          }
           return restore;
         });
   }

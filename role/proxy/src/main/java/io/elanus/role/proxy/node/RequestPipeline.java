@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.node;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ReadTarget;
@@ -12,11 +13,13 @@ import io.elanus.role.proxy.quota.QuotaManager;
 import io.elanus.role.proxy.quota.QuotaRequest;
 import io.elanus.role.proxy.validation.UnsupportedFeature;
 import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.ReadResponse;
 import io.elanus.wire.status.WireStatus;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -107,7 +110,35 @@ final class RequestPipeline {
   /// Applies only the quota stage, for operations that resolve their collection before it.
   <T> CompletableFuture<T> admit(
       CallContext context, QuotaRequest quota, Supplier<CompletableFuture<T>> work) {
-    return quotas.runIfAdmitted(context, quota, () -> findCollection(context, quota), work);
+    return quotas.runIfAdmitted(
+        context,
+        quota,
+        () ->
+            quota.rateClass().kind() == RateClass.Kind.WRITE
+                ? findWritableCollection(context, quota)
+                : findCollection(context, quota),
+        work);
+  }
+
+  /// Fails with MEMORY_LIMIT_EXCEEDED if the coordinator has no room for more segments of the
+  /// collection. A cached denial may be outdated, so it is looked up again.
+  private CompletableFuture<CatalogService.CollectionView> findWritableCollection(
+      CallContext context, QuotaRequest quota) {
+    return findCollection(context, quota)
+        .thenCompose(cached -> {
+          if (cached.writeDenial() == null) {
+            return CompletableFuture.completedFuture(cached);
+          }
+          deps.caches().collections().invalidate(quota.database(), List.of(), cached.meta().id());
+          return findCollection(context, quota)
+              .thenApply(current -> {
+                String denial = current.writeDenial();
+                if (denial != null) {
+                  throw DbException.withMessageSuffix(ErrorCode.MEMORY_LIMIT_EXCEEDED, denial);
+                }
+                return current;
+              });
+        });
   }
 
   /// Resolves the collection of a request, retrying if the proxy has too many lookups waiting.

@@ -129,6 +129,35 @@ public final class IndexParamsResolver {
     metric = metric.toUpperCase(Locale.ROOT);
     build.put(IndexParamKeys.METRIC_TYPE, metric);
     checkMetric(field, metric);
+    if (metric.equals("BM25") && !field.flags().functionOutput()) {
+      throw DbException.invalid("only BM25 Function output field support BM25 metric type");
+    }
+    IndexParams.fillDefaults(checkVectorBuild(field, build, metric), build);
+    return new Resolved(userParams, build);
+  }
+
+  /// Validates the stored build parameters of an index on `field`, whose defaults are filled in.
+  /// What an earlier version or a later schema change can have left in them is accepted.
+  ///
+  /// @throws DbException PARAMETER_INVALID or PARAMETER_MISSING
+  public static void checkStored(FieldSchema field, Map<String, String> build) {
+    if (field.type().isVector()) {
+      String metric = build.getOrDefault(IndexParamKeys.METRIC_TYPE, "");
+      checkMetric(field, metric);
+      checkVectorBuild(field, build, metric);
+      return;
+    }
+    String type = IndexParamKeys.indexType(build);
+    if (!type.equals(defaultScalar(scalarOf(field)))) {
+      checkScalar(field, type, build);
+    }
+    if (field.type() == DataType.JSON) {
+      checkJson(type, build);
+    }
+  }
+
+  private static IndexType checkVectorBuild(
+      FieldSchema field, Map<String, String> build, String metric) {
     String name = IndexParamKeys.indexType(build);
     IndexType indexType = IndexType.ofName(name);
     if (indexType == null) {
@@ -142,8 +171,7 @@ public final class IndexParamsResolver {
     } else {
       IndexParams.validateBuild(indexType, field.type(), field.dim(), build);
     }
-    IndexParams.fillDefaults(indexType, build);
-    return new Resolved(userParams, build);
+    return indexType;
   }
 
   /// Returns null if the metric is valid. Both MAX_SIM metrics and element-level metrics are
@@ -205,9 +233,6 @@ public final class IndexParamsResolver {
             : VectorMetrics.validationError(field.type(), metric);
     if (message != null) {
       throw DbException.invalid(message, "valid index params", "invalid index params");
-    }
-    if (metric.equals("BM25") && !field.flags().functionOutput()) {
-      throw DbException.invalid("only BM25 Function output field support BM25 metric type");
     }
   }
 

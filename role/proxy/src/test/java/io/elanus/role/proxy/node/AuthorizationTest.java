@@ -116,9 +116,9 @@ final class AuthorizationTest {
     }
 
     @Override
-    public CompletableFuture<CollectionView> exportedCollection(
+    public CompletableFuture<ExportedCollection> exportedCollection(
         CallContext context, SnapshotExported export) {
-      return CompletableFuture.completedFuture(new CollectionView(GRANTED, List.of()));
+      return CompletableFuture.completedFuture(new ExportedCollection(GRANTED, List.of()));
     }
 
     @Override

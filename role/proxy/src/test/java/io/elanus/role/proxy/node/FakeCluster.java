@@ -115,6 +115,11 @@ public final class FakeCluster {
   public NodeId leader = new NodeId(1);
   public CollectionMeta meta;
   public int collectionLookups;
+  public @Nullable String writeDenial;
+
+  /// The indexes of every exported snapshot.
+  public List<IndexMeta> exportedIndexes = List.of();
+
   public int routeLookups;
   public int replicas = 1;
 
@@ -470,7 +475,14 @@ public final class FakeCluster {
                 "collection",
                 request.name()));
       }
-      return CompletableFuture.completedFuture(new CollectionView(meta, List.of()));
+      return CompletableFuture.completedFuture(
+          new CollectionView(meta, List.of(), Map.of(), writeDenial));
+    }
+
+    @Override
+    public CompletableFuture<ExportedCollection> exportedCollection(
+        CallContext context, SnapshotExported export) {
+      return CompletableFuture.completedFuture(new ExportedCollection(meta, exportedIndexes));
     }
 
     @Override
@@ -586,7 +598,7 @@ public final class FakeCluster {
     }
 
     @Override
-    public CompletableFuture<CollectionView> exportedCollection(
+    public CompletableFuture<ExportedCollection> exportedCollection(
         CallContext context, SnapshotExported export) {
       return unexpectedCall();
     }

@@ -53,4 +53,18 @@ class RequestPipelineTest {
     assertThatThrownBy(response::join).hasCauseInstanceOf(DbException.class);
     assertThat(count("ReleaseCollection", "rejected")).isEqualTo(1);
   }
+
+  @Test
+  void rejectsWritesWhileTheCoordinatorHasNoRoomForSegments() {
+    var proxy = cluster.proxy();
+    DdlRequest write =
+        new DdlRequest.Import("default", "c", "", List.of(List.of("a.json")), Map.of());
+    cluster.writeDenial = "too many segments";
+
+    assertThatThrownBy(proxy.ddl(CONTEXT, write)::join).hasMessageContaining("too many segments");
+
+    cluster.writeDenial = null; // No invalidation announces the end of a denial.
+    cluster.threads.await(proxy.ddl(CONTEXT, write));
+    assertThat(cluster.ddls).containsExactly(write);
+  }
 }

@@ -103,7 +103,8 @@ class QuotaManagerTest {
                         new CollectionView(
                             collection,
                             List.of(),
-                            PropertyKeys.databaseQuotas(databaseProperties))),
+                            PropertyKeys.databaseQuotas(databaseProperties),
+                            /* writeDenial= */ null)),
             () -> CompletableFuture.completedFuture("done"))
         .join();
   }

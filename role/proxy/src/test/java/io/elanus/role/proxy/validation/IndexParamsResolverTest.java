@@ -3,13 +3,19 @@ package io.elanus.role.proxy.validation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.index.vector.IndexType;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Tests the defaults and the validation of index parameters.
@@ -44,6 +50,47 @@ class IndexParamsResolverTest {
     assertThat(bare.buildParams()).containsEntry("metric_type", "COSINE");
     assertThat(named.userParams()).containsEntry("metric_type", "L2");
     assertThat(named.buildParams()).containsEntry("metric_type", "L2");
+  }
+
+  @Test
+  void acceptsTheStoredParametersOfEveryIndex() {
+    List<String> types =
+        Stream.concat(
+                Stream.of(IndexType.values()).map(IndexType::name),
+                Stream.of("INVERTED", "NGRAM", "RTREE"))
+            .toList();
+    Set<String> checked = new HashSet<>();
+    for (DataType dataType :
+        List.of(
+            DataType.FLOAT_VECTOR,
+            DataType.BINARY_VECTOR,
+            DataType.SPARSE_FLOAT_VECTOR,
+            DataType.VARCHAR,
+            DataType.JSON,
+            DataType.GEOMETRY)) {
+      FieldSchema field = FieldSchema.of(101, "f", dataType).withTypeParams(Map.of("dim", "64"));
+      for (String type : types) {
+        for (Map<String, String> extra :
+            List.of(
+                Map.<String, String>of(),
+                Map.of("metric_type", "ip", "m", "4"),
+                Map.of("metric_type", "HAMMING"),
+                Map.of("metric_type", "MHJACCARD"),
+                Map.of("json_cast_type", "varchar", "min_gram", "2", "max_gram", "3"))) {
+          Map<String, String> params = new TreeMap<>(extra);
+          params.put("index_type", type);
+          Map<String, String> stored;
+          try {
+            stored = IndexParamsResolver.resolve(field, params).buildParams();
+          } catch (DbException _) {
+            continue;
+          }
+          IndexParamsResolver.checkStored(field, stored);
+          checked.add(type);
+        }
+      }
+    }
+    assertThat(checked).containsAll(types);
   }
 
   @Test
