@@ -66,6 +66,11 @@ public record CallContext(
             deadline, requestId, idempotencyKey, newSpan, cancellation, memory, caller);
   }
 
+  /// Returns a copy with another deadline.
+  public CallContext withDeadline(Deadline other) {
+    return new CallContext(other, requestId, idempotencyKey, span, cancellation, memory, caller);
+  }
+
   /// Returns this context with another caller.
   public CallContext withCaller(Caller other) {
     return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, memory, other);

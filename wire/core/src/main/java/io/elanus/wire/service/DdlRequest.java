@@ -158,6 +158,12 @@ public sealed interface DdlRequest {
   record AlterFunction(String database, String collection, FunctionSchema function)
       implements Functions {}
 
+  /// Makes the inserts of a collection wait, so that its rows can be counted before a function
+  /// changes. When it returns, every earlier insert is in the WAL or will be retried. The fence
+  /// lasts until the call's deadline, or until a call with the same request id sets `lift`. Only
+  /// proxies send it, for an empty collection, whose other requests wait as well.
+  record FenceWrites(String database, String collection, boolean lift) implements DdlRequest {}
+
   /// Drops the function `name` and keeps its output fields.
   record DropFunction(String database, String collection, String name) implements Functions {}
 

@@ -40,6 +40,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final AlterCollectionDdl alterations;
   private final DropFieldDdl fieldDrops;
   private final FunctionDdl functions;
+  private final WriteFences fences;
   private final PartitionDdl partitions;
   private final AliasDdl aliases;
   private final IndexDdl indexes;
@@ -80,6 +81,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.alterations = new AlterCollectionDdl(catalog, files, loads, runner);
     this.fieldDrops = new DropFieldDdl(catalog, runner);
     this.functions = new FunctionDdl(catalog, runner);
+    this.fences = new WriteFences(catalog, runner);
     this.partitions = new PartitionDdl(catalog, runner, config);
     this.aliases = new AliasDdl(catalog, runner);
     this.indexes = new IndexDdl(catalog, runner);
@@ -119,6 +121,7 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.AddStruct r -> alterations.addStruct(context, r);
       case DdlRequest.FieldDrops r -> fieldDrops.drop(context, r);
       case DdlRequest.Functions r -> functions.alter(context, r);
+      case DdlRequest.FenceWrites r -> fences.alter(context, r);
       case DdlRequest.CreatePartition r -> partitions.create(context, r);
       case DdlRequest.DropPartition r -> partitions.drop(context, r);
       case DdlRequest.CreateAlias r -> aliases.create(context, r);
@@ -176,7 +179,13 @@ final class CatalogServiceImpl implements CatalogService {
 
   @Override
   public CompletableFuture<CollectionView> collection(CallContext context, FindCollection request) {
-    return ifServing(() -> view(find(request)));
+    return ifServing(() -> view(find(request)))
+        .thenCompose(view -> {
+          CompletableFuture<Void> fence = fences.pending(view.meta().id());
+          return fence == null
+              ? CompletableFuture.completedFuture(view)
+              : fence.thenCompose(_ -> collection(context, request));
+        });
   }
 
   private CollectionMeta find(FindCollection request) {

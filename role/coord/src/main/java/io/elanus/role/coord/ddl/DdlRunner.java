@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.broadcast.BroadcastHandle;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.broadcast.BroadcastResult;
@@ -79,8 +80,13 @@ final class DdlRunner {
     Ddl ddl = new Ddl(context, request, locks, idempotency, check);
     CompletableFuture<DdlResponse> response =
         run(ddl, /* relocks= */ 0).exceptionallyCompose(DdlRunner::translateFailure);
+    return withDeadline(context.deadline(), response);
+  }
+
+  /// Returns a future that mirrors `work` but fails with DEADLINE_EXCEEDED at the deadline.
+  <T> CompletableFuture<T> withDeadline(Deadline deadline, CompletableFuture<T> work) {
     return LoopTimeouts.withDeadline(
-        context.deadline(), threads, LoopTimeouts.unlessClosed(broadcaster.executor()), response);
+        deadline, threads, LoopTimeouts.unlessClosed(broadcaster.executor()), work);
   }
 
   /// Runs the most common kind of operation: one that locks a single collection and scopes its

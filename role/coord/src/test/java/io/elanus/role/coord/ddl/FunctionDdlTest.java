@@ -1,5 +1,6 @@
 package io.elanus.role.coord.ddl;
 
+import static io.elanus.role.coord.fixture.CoordinatorFixture.CONTEXT;
 import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
 import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
 import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
@@ -13,16 +14,23 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.CollectionView;
+import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DdlRequest.AddFunction;
 import io.elanus.wire.service.DdlRequest.AddFunctionField;
 import io.elanus.wire.service.DdlRequest.AlterFunction;
 import io.elanus.wire.service.DdlRequest.DropFunction;
+import io.elanus.wire.service.DdlRequest.FenceWrites;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /// Tests adding, altering and dropping functions.
@@ -70,6 +78,37 @@ class FunctionDdlTest {
     instance.ddl(new DropFunction(DB, "c", "f"));
     assertThat(instance.collection("c").schema().functions()).isEmpty();
     assertThat(isComputed()).isFalse();
+  }
+
+  /// Raises a fence for a second and returns a lookup that has had time to complete.
+  private CompletableFuture<CollectionView> fenceAndLookUp() {
+    CatalogService catalog = instance.coordinator.catalog();
+    Deadline deadline = Deadline.after(instance.threads.clock(), Duration.ofSeconds(1));
+    instance.threads.await(
+        catalog.ddl(CONTEXT.withDeadline(deadline), new FenceWrites(DB, "c", /* lift= */ false)));
+    var lookup = catalog.collection(CONTEXT, FindCollection.byName(DB, "c"));
+    instance.threads.pump();
+    return lookup;
+  }
+
+  @Test
+  void fenceWithholdsTheOnlyWritableSchemaUntilItIsLiftedOrExpires() {
+    instance.ddl(
+        newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), /* shards= */ 1));
+    instance.ddl(new AddFunction(DB, "c", function("f", "a")));
+
+    CompletableFuture<CollectionView> lookup = fenceAndLookUp();
+    instance.ddl(new AlterFunction(DB, "c", function("f", "b")));
+    assertThat(lookup).isNotDone();
+    instance.ddl(new FenceWrites(DB, "c", /* lift= */ true));
+    assertThat(lookup).isCompleted();
+    assertThat(lookup.join().meta().schema().functions())
+        .containsExactly(function("f", "b").withId(100));
+
+    CompletableFuture<CollectionView> abandoned = fenceAndLookUp();
+    assertThat(abandoned).isNotDone();
+    assertThat(instance.threads.await(abandoned, Duration.ofSeconds(2)).meta().schema().version())
+        .isEqualTo(lookup.join().meta().schema().version() + 1);
   }
 
   private static AddFunctionField withField(String function, String field, String index) {

@@ -41,6 +41,8 @@ public record DdlDescriptor(Operation operation, String database, @Nullable Stri
           on(Operation.ADD_COLLECTION_FUNCTION, r.database(), r.collection());
       case DdlRequest.AlterFunction r ->
           on(Operation.ALTER_COLLECTION_FUNCTION, r.database(), r.collection());
+      case DdlRequest.FenceWrites r ->
+          on(Operation.ALTER_COLLECTION_FUNCTION, r.database(), r.collection());
       case DdlRequest.DropFunction r ->
           on(Operation.DROP_COLLECTION_FUNCTION, r.database(), r.collection());
       case DdlRequest.CreatePartition r ->

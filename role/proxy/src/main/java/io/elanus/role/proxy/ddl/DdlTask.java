@@ -70,14 +70,19 @@ public final class DdlTask {
           context.idempotencyKey().length());
     }
     UnsupportedOptionValidator.check(request);
-    return prepare(context, request)
-        .thenCompose(prepared ->
-            deps.services()
-                .catalog()
-                .ddl(context, prepared)
-                .exceptionally(failure -> {
-                  throw ProxyDeps.markUnknownNameAsInput(failure);
-                }));
+    return request instanceof DdlRequest.Functions change
+        ? functionValidator.validateAndSubmit(context, change, this::submit)
+        : prepare(context, request).thenCompose(prepared -> submit(context, prepared));
+  }
+
+  private CompletableFuture<CatalogService.DdlResponse> submit(
+      CallContext context, DdlRequest prepared) {
+    return deps.services()
+        .catalog()
+        .ddl(context, prepared)
+        .exceptionally(failure -> {
+          throw ProxyDeps.markUnknownNameAsInput(failure);
+        });
   }
 
   /// Returns the validated and normalized request.
@@ -87,7 +92,6 @@ public final class DdlTask {
       case DdlRequest.AddField add -> prepareAddField(context, add);
       case DdlRequest.AddStruct add -> checkAddStruct(context, add);
       case DdlRequest.AlterField alter -> checkAlterField(context, alter);
-      case DdlRequest.Functions change -> functionValidator.prepare(context, change);
       case DdlRequest.CreateCollection create -> prepareCreateCollection(context, create);
       case DdlRequest.RestoreExternalSnapshot restore -> checkRestore(context, restore);
       case DdlRequest.Access change -> rbacValidator.prepare(context, change);

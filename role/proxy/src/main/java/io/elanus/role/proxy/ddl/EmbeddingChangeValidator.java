@@ -10,6 +10,7 @@ import io.elanus.role.proxy.context.ProxyDeps;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DdlRequest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
@@ -20,13 +21,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Rejects an embedding function whose vectors could not be compared with those that another one
 /// has stored. Rows are never embedded again, so searches would silently miss them.
-///
-/// Writes are not blocked meanwhile. A collection's very first rows can therefore arrive between
-/// the check and the change.
 ///
 /// Immutable; serves one request.
 record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedCollection collection) {
@@ -56,13 +55,20 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
       "The harbor froze in January, and no ship left until spring.";
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
 
+  /// Limits how long the requests of a collection wait if this proxy fails.
+  private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(10);
+
   /// One model's vectors differ slightly between processors and precisions.
   private static final double MIN_PROBE_COSINE = 0.98;
 
-  /// Checks a valid function that is added, or that replaces the one with its name.
+  /// Checks a valid function that `request` adds, or that replaces the one with its name, and then
+  /// sends the request with `submit`.
   ///
   /// @return fails with PARAMETER_INVALID if the collection has rows that another model embedded
-  CompletableFuture<Void> check(FunctionSchema function) {
+  <T> CompletableFuture<T> checkAndSubmit(
+      DdlRequest.Functions request,
+      FunctionSchema function,
+      Function<CallContext, CompletableFuture<T>> submit) {
     FieldSchema output =
         Objects.requireNonNull(collection.schema().field(function.outputs().getFirst().strip()));
     FunctionSchema old =
@@ -71,10 +77,49 @@ record EmbeddingChangeValidator(ProxyDeps deps, CallContext context, CachedColle
             .findFirst()
             .orElse(output.formerFunction());
     if (old == null) {
-      return CompletableFuture.completedFuture(null); // The client has supplied any vectors so far.
+      return submit.apply(context); // The client has supplied any vectors so far.
     }
+    // The first count spares a collection with rows the fence.
     return isEquivalent(old, DdlTask.normalize(function), output)
-        .thenCompose(same -> same ? CompletableFuture.completedFuture(false) : hasRows())
+        .thenCompose(same ->
+            same
+                ? submit.apply(context)
+                : requireNoRows(function)
+                    .thenCompose(_ -> submitFenced(request, function, submit)));
+  }
+
+  /// Counts the rows again and submits the change while no insert can add the first ones. All steps
+  /// share the deadline at which the fence expires.
+  private <T> CompletableFuture<T> submitFenced(
+      DdlRequest.Functions request,
+      FunctionSchema function,
+      Function<CallContext, CompletableFuture<T>> submit) {
+    Deadline deadline =
+        context.deadline().earlier(Deadline.after(deps.retry().clock(), FENCE_TIMEOUT));
+    CallContext fenced = context.withDeadline(deadline);
+    CompletableFuture<T> done =
+        fence(request, deadline, /* lift= */ false)
+            .thenCompose(
+                _ -> new EmbeddingChangeValidator(deps, fenced, collection).requireNoRows(function))
+            .thenCompose(_ -> submit.apply(fenced));
+    return done.handle((_, _) -> true)
+        .thenCompose(_ -> fence(request, deadline, /* lift= */ true))
+        .handle((_, _) -> true) // A fence that cannot be lifted expires.
+        .thenCompose(_ -> done);
+  }
+
+  /// The client's idempotency key is left out, because it belongs to the change itself.
+  private CompletableFuture<?> fence(
+      DdlRequest.Functions request, Deadline deadline, boolean lift) {
+    return deps.services()
+        .catalog()
+        .ddl(
+            new CallContext(deadline, context.requestId()),
+            new DdlRequest.FenceWrites(request.database(), request.collection(), lift));
+  }
+
+  private CompletableFuture<Void> requireNoRows(FunctionSchema function) {
+    return hasRows()
         .thenAccept(conflicts -> {
           if (conflicts) {
             throw DbException.invalid(

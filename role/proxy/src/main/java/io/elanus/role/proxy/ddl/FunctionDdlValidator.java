@@ -13,6 +13,7 @@ import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /// Validates requests that add, alter or drop a function against the collection's schema, and
 /// probes the model of a new or altered embedding function.
@@ -29,28 +30,33 @@ final class FunctionDdlValidator {
     this.schemaValidator = schemaValidator;
   }
 
-  CompletableFuture<DdlRequest> prepare(CallContext context, DdlRequest.Functions request) {
+  /// Validates a request and sends it to the coordinator with `submit`.
+  <T> CompletableFuture<T> validateAndSubmit(
+      CallContext context,
+      DdlRequest.Functions request,
+      BiFunction<CallContext, DdlRequest, CompletableFuture<T>> submit) {
     return switch (request) {
       case DdlRequest.AddFunction add -> {
         requireTextEmbedding(add.function(), "adding");
-        yield checkWithModel(context, add, add.function());
+        yield checkWithModel(context, add, add.function(), submit);
       }
       case DdlRequest.AddFunctionField add ->
           deps.resolveCollection(context, add.database(), add.collection())
-              .thenApply(collection -> prepareFunctionField(add, collection.schema()));
+              .thenCompose(collection ->
+                  submit.apply(context, prepareFunctionField(add, collection.schema())));
       case DdlRequest.AlterFunction alter -> {
         requireTextEmbedding(alter.function(), "alter");
-        yield checkWithModel(context, alter, alter.function());
+        yield checkWithModel(context, alter, alter.function(), submit);
       }
       case DdlRequest.DropFunction drop ->
           deps.resolveCollection(context, drop.database(), drop.collection())
-              .thenApply(collection -> {
+              .thenCompose(collection -> {
                 for (FunctionSchema function : collection.schema().functions()) {
                   if (function.name().equals(drop.name())) {
                     requireTextEmbedding(function, "droping");
                   }
                 }
-                return drop;
+                return submit.apply(context, drop);
               });
     };
   }
@@ -91,8 +97,11 @@ final class FunctionDdlValidator {
   }
 
   /// Validates the schema that results from the request, then probes the model of `added` only.
-  private CompletableFuture<DdlRequest> checkWithModel(
-      CallContext context, DdlRequest.Functions request, FunctionSchema added) {
+  private <T> CompletableFuture<T> checkWithModel(
+      CallContext context,
+      DdlRequest.Functions request,
+      FunctionSchema added,
+      BiFunction<CallContext, DdlRequest, CompletableFuture<T>> submit) {
     return deps.resolveCollection(context, request.database(), request.collection())
         .thenCompose(collection -> {
           CollectionSchema schema = collection.schema();
@@ -104,10 +113,10 @@ final class FunctionDdlValidator {
           return deps.models()
               .embeddings()
               .check(withFunctions(schema, List.of(added)))
-              .thenCompose(
-                  _ -> new EmbeddingChangeValidator(deps, context, collection).check(added));
-        })
-        .thenApply(_ -> request);
+              .thenCompose(_ ->
+                  new EmbeddingChangeValidator(deps, context, collection)
+                      .checkAndSubmit(request, added, call -> submit.apply(call, request)));
+        });
   }
 
   private static CollectionSchema withFunctions(
