@@ -78,8 +78,11 @@ final class DdlRunner {
       DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {
     Ddl ddl = new Ddl(context, request, locks, idempotency, check);
+    // The TSO reports a lasting fault of the metadata store, whose end a broadcast would wait for.
     CompletableFuture<DdlResponse> response =
-        run(ddl, /* relocks= */ 0).exceptionallyCompose(DdlRunner::translateFailure);
+        tso.allocTimestamp(context, new AllocTimestamp(1, /* tickFor= */ null))
+            .thenCompose(_ -> run(ddl, /* relocks= */ 0))
+            .exceptionallyCompose(DdlRunner::translateFailure);
     return withDeadline(context.deadline(), response);
   }
 

@@ -9,6 +9,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.LoopTimeouts;
+import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -31,6 +32,9 @@ final class PersistedBound {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(1));
 
+  /// A fault that outlasts this many retries, about two seconds, is reported to impatient waiters.
+  private static final int PATIENT_RETRIES = 8;
+
   private final String key;
   private final FencedStore store;
   private final Threads threads;
@@ -48,6 +52,10 @@ final class PersistedBound {
 
   @GuardedBy("lock")
   private int failures;
+
+  /// Fails with the next failed write of a lasting fault, and never completes normally.
+  @GuardedBy("lock")
+  private CompletableFuture<Void> nextFailure = new CompletableFuture<>();
 
   /// Creates a bound. `boundFor` adds headroom: it maps the required bound to the one to persist.
   PersistedBound(
@@ -93,6 +101,15 @@ final class PersistedBound {
     return future;
   }
 
+  /// Like [#extend], but also fails with the store's error, as retriable, during a lasting fault.
+  /// It waits for the next attempt first, which paces callers that retry at once.
+  CompletableFuture<?> extendOrFail(long needed) {
+    CompletableFuture<Void> extended = extend(needed);
+    synchronized (lock) {
+      return CompletableFuture.anyOf(extended, nextFailure);
+    }
+  }
+
   /// Persists a bound that satisfies all current waiters, plus headroom.
   private void write() {
     long target;
@@ -133,13 +150,20 @@ final class PersistedBound {
   private void onWriteFailed(Throwable cause) {
     Map<Long, CompletableFuture<Void>> abandoned = new TreeMap<>();
     int attempt;
+    CompletableFuture<Void> impatient = null;
     synchronized (lock) {
       attempt = failures++;
       if (store.isDeposed()) {
         abandoned.putAll(waiting);
         waiting.clear();
         writing = false;
+      } else if (attempt >= PATIENT_RETRIES) {
+        impatient = nextFailure;
+        nextFailure = new CompletableFuture<>();
       }
+    }
+    if (impatient != null) {
+      impatient.completeExceptionally(WireStatus.classify(cause).asRetriable());
     }
     DbException deposed =
         DbException.withMessageSuffix(ErrorCode.SERVICE_NOT_READY, "coordinator deposed")

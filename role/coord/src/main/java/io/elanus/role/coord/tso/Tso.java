@@ -199,8 +199,13 @@ public final class Tso implements TsoService, AutoCloseable {
 
   private CompletableFuture<TimestampRange> waitForWindow(
       CallContext context, AllocTimestamp request, long needed) {
+    // Background work has no deadline, and waits until the metadata store recovers.
+    CompletableFuture<?> extended =
+        context.deadline().isNone()
+            ? timestampBound.extend(needed)
+            : timestampBound.extendOrFail(needed);
     CompletableFuture<TimestampRange> granted =
-        timestampBound.extend(needed).thenComposeAsync(_ -> allocTimestamp(context, request), loop);
+        extended.thenComposeAsync(_ -> allocTimestamp(context, request), loop);
     return LoopTimeouts.withDeadline(
         context.deadline(), threads, LoopTimeouts.unlessClosed(loop), granted);
   }

@@ -7,6 +7,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.FaultyMetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
@@ -187,6 +188,24 @@ class TsoTest {
 
     assertThat(threads.await(waiting, Duration.ofSeconds(2)).first().physicalMs())
         .isGreaterThanOrEqualTo(ManualClock.START_WALL_MS + 4_000);
+  }
+
+  @Test
+  void lastingMetadataFaultFailsRequestsButNotBackgroundWork() {
+    Tso tso = open();
+    meta.failNext(12, DbException.withMessageSuffix(ErrorCode.IO_FAILED, "disk full"));
+    threads.advance(Duration.ofSeconds(4));
+    AllocTimestamp one = new AllocTimestamp(1, /* tickFor= */ null);
+    CallContext client =
+        new CallContext(Deadline.after(threads.clock(), Duration.ofMinutes(1)), "client");
+
+    CompletableFuture<TimestampRange> background = tso.allocTimestamp(CONTEXT, one);
+
+    assertThatThrownBy(() -> threads.await(tso.allocTimestamp(client, one), Duration.ofSeconds(2)))
+        .hasMessageContaining("disk full")
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue());
+    threads.await(background, Duration.ofSeconds(10));
+    assertThat(tso.allocTimestamp(client, one)).isCompleted();
   }
 
   @Test
