@@ -63,7 +63,8 @@ public final class WalErrors {
             + ": "
             + problem
             + "; acknowledged records are affected: restore the directory from a backup, or"
-            + " move it away to continue without its records");
+            + " give up all unflushed writes: remove the whole wal directory and start once with"
+            + " --set elanus.storage.forceStart=true");
   }
 
   /// Returns DATA_INTEGRITY for a log that ends before a position known to be durable.

@@ -71,8 +71,10 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     RocksDB opened = null;
     RevisionMark openedMark = null;
     try {
-      Files.createDirectories(database);
+      Files.createDirectories(directory);
       openedMark = new RevisionMark(directory);
+      checkComplete(database, openedMark.revision(), acceptsLoss);
+      Files.createDirectories(database);
       syncWrite = own(new WriteOptions().setSync(true));
       dbOptions = options(sizes, countLogs(database));
       if (!acceptsLoss && Files.exists(database.resolve("CURRENT"))) {
@@ -182,6 +184,24 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   private static long countLogs(Path database) throws IOException {
     try (Stream<Path> files = Files.list(database)) {
       return files.filter(file -> file.toString().endsWith(".log")).count();
+    }
+  }
+
+  /// Without its file `CURRENT`, RocksDB would create a new database over the remains.
+  private void checkComplete(Path database, long minRevision, boolean acceptsLoss)
+      throws IOException {
+    Path current = database.resolve("CURRENT");
+    boolean hasLogs = Files.exists(database) && countLogs(database) > 0;
+    if (!Files.notExists(current) || (minRevision <= 0 && !hasLogs)) {
+      return;
+    }
+    if (!acceptsLoss) {
+      throw DbException.withMessageSuffix(
+          ErrorCode.DATA_INTEGRITY,
+          current + " is missing; put it back, or restore the directory from a backup");
+    }
+    if (hasLogs) {
+      Files.move(database, Files.createTempDirectory(directory, "incomplete").resolve("rocks"));
     }
   }
 

@@ -207,6 +207,35 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     assertThat(keys(KeyRange.ALL)).containsExactly("log0", "log1", "log2");
   }
 
+  @ParameterizedTest
+  @CsvSource({"rocks, true", "rocks/CURRENT, true", "rocks/CURRENT, false"})
+  void createsNoDatabaseInPlaceOfAnIncompleteOne(String name, boolean hasMark) throws IOException {
+    fillThreeLogs();
+    Path missing = directory.resolve("meta").resolve(name);
+    Path moved = Files.move(missing, directory.resolve("moved"));
+    if (!hasMark) {
+      Files.delete(directory.resolve("meta/revision.mark"));
+    }
+
+    assertCorrupt();
+
+    Files.move(moved, missing);
+    store = open();
+    assertThat(keys(KeyRange.ALL)).containsExactly("log0", "log1", "log2");
+  }
+
+  @Test
+  void lossOfTheCurrentFileCanBeAccepted() throws IOException {
+    fillThreeLogs();
+    Files.delete(directory.resolve("meta/rocks/CURRENT"));
+
+    RocksMetaStore.acceptLoss(directory.resolve("meta"));
+
+    store = open();
+    put("after", "value");
+    assertThat(keys(KeyRange.ALL)).contains("after");
+  }
+
   /// Makes the database look as if an earlier version had written it.
   private void removeDigest() throws RocksDBException {
     try (Options options =
