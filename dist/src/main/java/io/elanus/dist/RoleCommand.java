@@ -26,6 +26,7 @@ final class RoleCommand {
       Main.printMessage(String.valueOf(e.getMessage()));
       return 1;
     }
+    node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(() -> stop(node));
     System.out.println(readyLine(kind, node));
     HeapTrimmer.forThisJvm().runUntil(signal.closed());

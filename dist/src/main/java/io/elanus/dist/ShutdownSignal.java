@@ -33,6 +33,14 @@ final class ShutdownSignal {
     return signal;
   }
 
+  /// Ends the process without closing the server, which would wait for the failed store.
+  static void halt(Throwable cause) {
+    log.atError().setCause(cause).log("exiting after a storage failure");
+    Main.printMessage(String.valueOf(cause.getMessage()));
+    Logging.flush();
+    Runtime.getRuntime().halt(1);
+  }
+
   /// Returns a future that completes once the server is closed.
   CompletableFuture<Void> closed() {
     return closed;

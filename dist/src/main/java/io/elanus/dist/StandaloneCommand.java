@@ -5,15 +5,11 @@ import io.elanus.server.config.StartupException;
 import io.elanus.server.node.StandaloneNode;
 import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Implements `elanus standalone`, which runs all roles in one process until SIGTERM.
 ///
 /// Confined to the main thread.
 final class StandaloneCommand {
-  private static final Logger log = LoggerFactory.getLogger(StandaloneCommand.class);
-
   private StandaloneCommand() {}
 
   /// Blocks until the server stops and returns the exit code.
@@ -30,19 +26,11 @@ final class StandaloneCommand {
       Main.printMessage(String.valueOf(e.getMessage()));
       return 1;
     }
-    node.failure().thenAccept(StandaloneCommand::halt);
+    node.failure().thenAccept(ShutdownSignal::halt);
     ShutdownSignal signal = ShutdownSignal.closing(node);
     System.out.println(readyLine(node));
     HeapTrimmer.forThisJvm().runUntil(signal.closed());
     return 0;
-  }
-
-  /// Ends the process without closing the server, which would wait for the failed disk.
-  private static void halt(Throwable cause) {
-    log.atError().setCause(cause).log("exiting after a storage failure");
-    Main.printMessage(String.valueOf(cause.getMessage()));
-    Logging.flush();
-    Runtime.getRuntime().halt(1);
   }
 
   /// Configures logging and starts a server.

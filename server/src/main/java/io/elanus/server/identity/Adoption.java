@@ -1,6 +1,5 @@
 package io.elanus.server.identity;
 
-import io.elanus.engine.log.WalIdentity;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -19,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// @param hasUnknownCollections whether there are segments of collections that the metadata does
 ///   not know. An earlier version may have run on after losing its metadata, but a dropped
 ///   collection can leave such segments too.
-record Adoption(@Nullable String mismatch, boolean hasUnknownCollections) {
+/// @param lacksSegments whether any live segment is missing from the object store
+record Adoption(@Nullable String mismatch, boolean hasUnknownCollections, boolean lacksSegments) {
   /// Captures the directory of a segment, its collection id and its segment id.
   private static final Pattern SEGMENT_KEY =
       Pattern.compile(
@@ -45,11 +46,11 @@ record Adoption(@Nullable String mismatch, boolean hasUnknownCollections) {
   /// Reads the stores. A coordinator may be running, so the metadata that must cover the contents
   /// is read after them, and the metadata that they must cover is read before.
   static CompletableFuture<Adoption> inspect(
-      MetaStore meta, WalIdentity wal, ObjectStore objects, Executor blocking) {
+      MetaStore meta, BooleanSupplier hasLogs, ObjectStore objects, Executor blocking) {
     return read(meta, "streaming/", SegmentChange.SEGMENTS)
         .thenCompose(before ->
             CompletableFuture.supplyAsync(
-                    () -> new Contents(segmentsIn(objects), wal.hasLogs()), blocking)
+                    () -> new Contents(segmentsIn(objects), hasLogs.getAsBoolean()), blocking)
                 .thenCompose(contents ->
                     read(
                             meta,
@@ -103,13 +104,16 @@ record Adoption(@Nullable String mismatch, boolean hasUnknownCollections) {
         }
       }
     });
+    Set<String> missing = new HashSet<>(live);
+    contents.segments().forEach(segment -> missing.remove(segment.directory()));
     return new Adoption(
-        mismatch(before, contents, after, live),
-        contents.segments().stream().anyMatch(segment -> !known.contains(segment.collection())));
+        mismatch(before, contents, after, !live.isEmpty() && missing.equals(live)),
+        contents.segments().stream().anyMatch(segment -> !known.contains(segment.collection())),
+        !missing.isEmpty());
   }
 
   private static @Nullable String mismatch(
-      Map<String, byte[]> before, Contents contents, Map<String, byte[]> after, Set<String> live) {
+      Map<String, byte[]> before, Contents contents, Map<String, byte[]> after, boolean lacksAll) {
     List<StoredSegment> segments = contents.segments();
     if (!after.containsKey(FencedStore.TERM_KEY) && (contents.hasLogs() || !segments.isEmpty())) {
       return "the metadata is missing: it is empty, but "
@@ -118,7 +122,7 @@ record Adoption(@Nullable String mismatch, boolean hasUnknownCollections) {
     if (!contents.hasLogs() && before.keySet().stream().anyMatch(key -> key.endsWith("/state"))) {
       return "the WAL is missing: it is empty, but the metadata has checkpoints of it";
     }
-    if (!live.isEmpty() && segments.stream().noneMatch(each -> live.contains(each.directory()))) {
+    if (lacksAll) {
       return "the object store is missing or is not the one that the metadata belongs to: it has"
           + " none of its segments";
     }

@@ -113,22 +113,36 @@ public final class StoreCheck {
     String mismatch =
         witnesses.stream()
             .sorted()
-            .map(witness -> mismatch(witness.label, witnessed.get(witness), record, confirmed))
+            .map(witness -> mismatch(witness, witnessed.get(witness), record, confirmed))
             .filter(Objects::nonNull)
             .findFirst()
             .orElse(null);
+    StoreIdentity stored = witnessed.get(Witness.OBJECTS);
+    if (mismatch == null && stored != null && stored.generation() < confirmed) {
+      // A delayed write can set the object back, so only missing segments prove an older bucket.
+      String older =
+          olderThan(Witness.OBJECTS.label, stored.generation(), "the metadata", confirmed);
+      return Adoption.inspect(meta, () -> true, objects.get(), blocking)
+          .thenApply(found ->
+              new Result(
+                  after,
+                  witnessed,
+                  found.lacksSegments() ? older : null,
+                  /* hasUnknownCollections= */ false));
+    }
     // Only a coordinator, which has all stores, adopts them.
     if (mismatch != null || record.isAdopted() || witnesses.size() < Witness.values().length) {
       return CompletableFuture.completedFuture(
           new Result(after, witnessed, mismatch, /* hasUnknownCollections= */ false));
     }
-    return Adoption.inspect(meta, wal.get(), objects.get(), blocking)
+    return Adoption.inspect(meta, wal.get()::hasLogs, objects.get(), blocking)
         .thenApply(
             found -> new Result(after, witnessed, found.mismatch(), found.hasUnknownCollections()));
   }
 
   private @Nullable String mismatch(
-      String store, @Nullable StoreIdentity found, IdentityRecord record, long confirmed) {
+      Witness witness, @Nullable StoreIdentity found, IdentityRecord record, long confirmed) {
+    String store = witness.label;
     if (found == null) {
       return confirmed == 0
           ? null
@@ -148,8 +162,7 @@ public final class StoreCheck {
     if (found.generation() > record.generation()) {
       return olderThan("the metadata", record.generation(), store, found.generation());
     }
-    // In a cluster, the delayed write of a deposed coordinator can set a witness back.
-    return standalone && found.generation() < confirmed
+    return (standalone || witness == Witness.WAL) && found.generation() < confirmed
         ? olderThan(store, found.generation(), "the metadata", confirmed)
         : null;
   }

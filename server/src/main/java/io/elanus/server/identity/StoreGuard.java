@@ -34,11 +34,15 @@ import org.slf4j.LoggerFactory;
 ///
 /// A *round* compares the stores and then advances the generation: first in the metadata, then in
 /// the object store and the WAL, and last it confirms that in the metadata. A crash at any step
-/// leaves stores that match. A round follows every start and every change of the catalog, so a copy
-/// of the metadata from before that has a lower generation than the other stores.
+/// leaves stores that match. A round follows every start and every change of the catalog, and
+/// precedes every deletion, so an earlier copy of the metadata has a lower generation than the
+/// other stores.
 ///
 /// Thread-safe: `this` guards the scheduling, and rounds do not overlap.
 public final class StoreGuard implements MetadataGuard {
+  /// The component under which a mismatch is reported to the [FaultHandler].
+  public static final String COMPONENT = "store/identity";
+
   private static final Logger log = LoggerFactory.getLogger(StoreGuard.class);
   private static final Set<Witness> ALL = Set.of(Witness.values());
 
@@ -65,6 +69,7 @@ public final class StoreGuard implements MetadataGuard {
   private final Object writeLock = new Object();
 
   private volatile boolean keepsOrphans = true;
+  private volatile boolean started;
   private volatile boolean sawMismatch;
   private volatile boolean closed;
 
@@ -114,6 +119,7 @@ public final class StoreGuard implements MetadataGuard {
         })
         .thenAccept(keeps -> {
           keepsOrphans = keeps || forced;
+          started = true;
           if (forced) {
             log.atWarn().log("the stores are not protected; remove elanus.storage.forceStart");
           }
@@ -238,12 +244,10 @@ public final class StoreGuard implements MetadataGuard {
 
   @Override
   public CompletableFuture<Void> beforeDelete() {
-    synchronized (this) {
-      if (!busy) {
-        return CompletableFuture.completedFuture(null);
-      }
-    }
-    return requestRound();
+    // Even without a change: etcd may have been restored under this coordinator, lease and all.
+    return started
+        ? requestRound()
+        : CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY));
   }
 
   private CompletableFuture<Void> requestRound() {
@@ -310,7 +314,7 @@ public final class StoreGuard implements MetadataGuard {
       return false;
     }
     closed = true;
-    faults.onFault("store/identity", Futures.unwrap(failure));
+    faults.onFault(COMPONENT, Futures.unwrap(failure));
     return true;
   }
 

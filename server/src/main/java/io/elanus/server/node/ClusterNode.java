@@ -17,6 +17,7 @@ import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.identity.StoreCheck;
 import io.elanus.server.identity.StoreCheck.Witness;
+import io.elanus.server.identity.StoreGuard;
 import io.elanus.server.management.LogLevel;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
@@ -65,6 +66,7 @@ public final class ClusterNode implements AutoCloseable {
   private final List<Role> roles;
   private final NodeSettings settings;
   private final ServerRuntime runtime;
+  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   private @Nullable ClusterProcess process;
   private volatile String internalAddress = "";
   private long startupMs;
@@ -117,7 +119,7 @@ public final class ClusterNode implements AutoCloseable {
                 new ClusterProcess.Host(
                     threads,
                     runtime.rng(),
-                    runtime::onFault,
+                    this::onFault,
                     runtime.metrics(),
                     runtime.tracer(),
                     runtime.memory(),
@@ -162,6 +164,19 @@ public final class ClusterNode implements AutoCloseable {
             threads.clock()),
         status,
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
+  }
+
+  private void onFault(String component, Throwable cause) {
+    runtime.onFault(component, cause);
+    if (component.equals(StoreGuard.COMPONENT)) {
+      failure.complete(cause);
+    }
+  }
+
+  /// Returns a future that completes with the error if the coordinator finds that the stores no
+  /// longer belong together. The caller must then end the process.
+  public CompletableFuture<Throwable> failure() {
+    return failure.copy();
   }
 
   /// Refuses to join with a WAL or an object store that does not belong to the metadata.

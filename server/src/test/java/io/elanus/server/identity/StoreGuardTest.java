@@ -3,10 +3,15 @@ package io.elanus.server.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.column.SegmentStats;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalIdentity;
@@ -21,8 +26,11 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.SegmentMeta;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -188,13 +197,62 @@ final class StoreGuardTest {
   }
 
   @Test
+  void clusterRefusesAnOlderWal() {
+    start().close();
+    WalBackend older = new MemoryWal();
+    older.identity(PREFIX).write(wal.identity(PREFIX).read().orElseThrow());
+    start().close();
+
+    wal = older;
+
+    assertRefusedToJoin("the WAL is older than the metadata");
+  }
+
+  @Test
+  void clusterRefusesAnOlderBucketOnlyIfItLacksSegments() {
+    start().close();
+    byte[] older = objects.get(ObjectKeys.IDENTITY);
+    start().close();
+    SegmentMeta.Location location =
+        new SegmentMeta.Location(
+            new CollectionId(5), new PartitionId(6), VChannel.of(PChannel.of(PREFIX, 0)));
+    SegmentMeta segment =
+        SegmentMeta.flushed(new SegmentId(70), location, "segments/5/6/70", SegmentStats.EMPTY);
+    put("catalog/collection/5", "{}");
+    threads.await(
+        meta.txn(Txn.put("segments/seg/5/70", WireJson.write(SegmentRecord.live(segment)))));
+
+    objects.put(ObjectKeys.IDENTITY, older);
+    assertRefusedToJoin("the object store is older than the metadata");
+
+    objects.put(SEGMENT, new byte[1]);
+    threads.await(verifyAll());
+  }
+
+  private void assertRefusedToJoin(String reason) {
+    assertThatThrownBy(() -> threads.await(verifyAll())).hasMessageContaining(reason);
+  }
+
+  private CompletableFuture<Void> verifyAll() {
+    return new StoreCheck(
+            meta, () -> wal.identity(PREFIX), () -> objects, Runnable::run, standalone)
+        .verify(Set.of(StoreCheck.Witness.values()));
+  }
+
+  @Test
+  void permitsNoDeletionBeforeItHasStarted() {
+    StoreGuard guard = guard(new StoreGuard.Stores(meta, wal, objects, standalone));
+
+    assertThat(guard.beforeDelete()).isCompletedExceptionally();
+  }
+
+  @Test
   void stopsDeletingWhenTheMetadataIsRolledBackWhileRunning() {
     start().close();
     byte[] older = threads.await(meta.get(IdentityRecord.KEY)).orElseThrow().value();
     StoreGuard guard = start();
     threads.await(meta.txn(Txn.put(IdentityRecord.KEY, older)));
 
-    guard.onCatalogChanged();
     CompletableFuture<Void> first = guard.beforeDelete();
     threads.advance(Duration.ofSeconds(5));
     CompletableFuture<Void> later = guard.beforeDelete();

@@ -1,6 +1,7 @@
 package io.elanus.testkit;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +16,12 @@ public final class EtcdServer implements AutoCloseable {
   private final List<String> tlsOptions;
   private final int clientPort;
   private final int peerPort;
+  private Path data;
   private @Nullable Process process;
 
   private EtcdServer(Path directory, List<String> tlsOptions) throws IOException {
     this.directory = directory;
+    this.data = directory.resolve("etcd");
     this.program =
         ServerProcesses.findProgram("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
     this.tlsOptions = tlsOptions;
@@ -50,19 +53,18 @@ public final class EtcdServer implements AutoCloseable {
 
   /// Restarts the server after [#kill] with the same ports and data.
   public void start() throws IOException, InterruptedException {
-    String peers = "http://" + ServerProcesses.HOST + ":" + peerPort;
     Path output = directory.resolve("etcd.log");
     String clients = (tlsOptions.isEmpty() ? "http://" : "https://") + endpoint();
     ProcessBuilder builder =
         new ProcessBuilder(
                 program,
                 "--name=one",
-                "--data-dir=" + directory.resolve("etcd"),
+                "--data-dir=" + data,
                 "--listen-client-urls=" + clients,
                 "--advertise-client-urls=" + clients,
-                "--listen-peer-urls=" + peers,
-                "--initial-advertise-peer-urls=" + peers,
-                "--initial-cluster=one=" + peers,
+                "--listen-peer-urls=" + peerUrl(),
+                "--initial-advertise-peer-urls=" + peerUrl(),
+                "--initial-cluster=one=" + peerUrl(),
                 "--logger=zap",
                 "--log-level=error")
             .redirectErrorStream(true)
@@ -71,6 +73,47 @@ public final class EtcdServer implements AutoCloseable {
     Process started = builder.start();
     process = started;
     ServerProcesses.awaitListening(started, clientPort, output);
+  }
+
+  private String peerUrl() {
+    return "http://" + ServerProcesses.HOST + ":" + peerPort;
+  }
+
+  /// Saves a snapshot of the running server with `etcdctl`, and returns its file.
+  public Path snapshot() throws IOException, InterruptedException {
+    Path file = Files.createTempDirectory(directory, "snapshot").resolve("db");
+    etcdctl("--endpoints=" + endpoint(), "snapshot", "save", file.toString());
+    return file;
+  }
+
+  /// Restarts the server on the same ports with the contents of `snapshot`, or empty if it is null.
+  public void restore(@Nullable Path snapshot) throws IOException, InterruptedException {
+    data = Files.createTempDirectory(directory, "restored").resolve("etcd");
+    if (snapshot != null) {
+      etcdctl(
+          "snapshot",
+          "restore",
+          snapshot.toString(),
+          "--name=one",
+          "--data-dir=" + data,
+          "--initial-advertise-peer-urls=" + peerUrl(),
+          "--initial-cluster=one=" + peerUrl());
+    }
+    kill();
+    start();
+  }
+
+  private static void etcdctl(String... arguments) throws IOException, InterruptedException {
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            ServerProcesses.findProgram(
+                "ELANUS_ETCDCTL", "etcdctl", "apt-get install etcd-client"));
+    builder.command().addAll(List.of(arguments));
+    Process command = builder.redirectErrorStream(true).start();
+    List<String> output = command.inputReader().lines().toList();
+    if (command.waitFor() != 0) {
+      throw new IOException(builder.command() + " failed: " + output);
+    }
   }
 
   /// Returns the client address as `host:port`.

@@ -8,6 +8,8 @@ import io.elanus.base.loop.Futures;
 import io.elanus.engine.log.WalIdentity;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,11 +24,14 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
-/// Keeps the identity in the last record of the compacted topic `<channel prefix>_identity`.
+/// Keeps the identity in the compacted topic `<channel prefix>_identity`. Of its last records, the
+/// one with the highest generation counts, because a deposed coordinator's write may arrive late.
 ///
 /// Thread-safe.
 final class IdentityTopic implements WalIdentity {
   private static final byte[] KEY = "identity".getBytes(StandardCharsets.US_ASCII);
+
+  private static final int RECORDS_TO_READ = 8;
 
   /// Records are synced, or a broker that loses power could appear to have lost the WAL.
   private static final Map<String, String> SETTINGS =
@@ -63,15 +68,15 @@ final class IdentityTopic implements WalIdentity {
 
   private Optional<StoreIdentity> readLast(KafkaConsumer<byte[], byte[]> consumer) {
     long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
-    if (end == consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L)) {
-      return Optional.empty();
+    long begin = consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L);
+    List<StoreIdentity> last = new ArrayList<>();
+    consumer.seek(partition, Math.max(begin, end - RECORDS_TO_READ));
+    while (consumer.position(partition) < end) {
+      for (ConsumerRecord<byte[], byte[]> record : consumers.pollOrTimeOut(consumer, partition)) {
+        last.add(StoreIdentity.parse(new String(record.value(), StandardCharsets.US_ASCII)));
+      }
     }
-    consumer.seek(partition, end - 1);
-    StoreIdentity last = StoreIdentity.CORRUPT;
-    for (ConsumerRecord<byte[], byte[]> record : consumers.pollOrTimeOut(consumer, partition)) {
-      last = StoreIdentity.parse(new String(record.value(), StandardCharsets.US_ASCII));
-    }
-    return Optional.of(last);
+    return last.stream().max(Comparator.comparingLong(StoreIdentity::generation));
   }
 
   @Override

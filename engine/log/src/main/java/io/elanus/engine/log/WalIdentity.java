@@ -12,7 +12,8 @@ public interface WalIdentity {
   Optional<StoreIdentity> read();
 
   /// Durably replaces the identity with one of a higher generation. After a failure or a crash,
-  /// either of the two is read.
+  /// either of the two is read. A write that arrives after one of a higher generation has no
+  /// effect.
   void write(StoreIdentity identity);
 
   /// Returns whether the deployment's logs have been created.

@@ -33,6 +33,7 @@ public abstract class PersistentWalBackendContract extends WalBackendContract {
     assertThat(wal.identity(prefix).read()).isEmpty();
     wal.identity(prefix).write(new StoreIdentity(-7, 9));
     wal.identity(prefix).write(new StoreIdentity(-7, 10));
+    wal.identity(prefix).write(new StoreIdentity(-7, 8)); // A delayed write.
     assertThat(wal.identity(prefix).hasLogs()).isFalse();
     log(1);
 

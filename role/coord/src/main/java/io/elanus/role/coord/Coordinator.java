@@ -248,8 +248,13 @@ public final class Coordinator implements AutoCloseable {
     return replicator;
   }
 
+  /// Returns the service that permits the truncation of a log, which is a deletion like any other.
   public WalRetention retention() {
-    return replicator;
+    return (context, request) ->
+        deps.stores()
+            .guard()
+            .beforeDelete()
+            .thenCompose(_ -> replicator.retained(context, request));
   }
 
   /// Returns the service through which WAL consumers acknowledge broadcasts.

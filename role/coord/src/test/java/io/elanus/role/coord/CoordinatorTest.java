@@ -20,6 +20,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.MetadataGuard;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
@@ -30,6 +31,7 @@ import io.elanus.wire.service.CatalogService.ListDatabases;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.elanus.wire.service.TsoService.ChannelTerm;
+import io.elanus.wire.service.WalRetention.FindRetained;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +83,43 @@ class CoordinatorTest {
     second.ddl(newCollection("c"));
     assertThat(second.collection("c").createdTs().isAfter(before.updateTs())).isTrue();
     assertThat(second.collection("c").id().value()).isGreaterThan(before.id().value());
+  }
+
+  @Test
+  void rejectsDdlDuringALastingMetadataFault() {
+    CoordinatorFixture.Instance instance = fixture.start();
+    fixture.meta.failNext(12, DbException.withMessageSuffix(ErrorCode.IO_FAILED, "disk full"));
+    instance.threads.advance(Duration.ofSeconds(4));
+    CallContext client =
+        new CallContext(Deadline.after(instance.threads.clock(), Duration.ofMinutes(1)), "client");
+
+    var rejected = instance.coordinator.catalog().ddl(client, newCollection("c"));
+    assertThatThrownBy(() -> instance.threads.await(rejected, Duration.ofSeconds(2)))
+        .hasMessageContaining("disk full");
+    instance.threads.advance(Duration.ofSeconds(10));
+    assertThat(instance.find(DB, "c")).isNull();
+    instance.ddl(newCollection("c"));
+  }
+
+  @Test
+  void permitsTruncationOnlyOnceTheGuardHasCheckedTheStores() {
+    CompletableFuture<Void> checked = new CompletableFuture<>();
+    fixture.guard =
+        new MetadataGuard() {
+          @Override
+          public CompletableFuture<Void> beforeDelete() {
+            return checked;
+          }
+        };
+    CoordinatorFixture.Instance instance = fixture.start();
+
+    var retained =
+        instance.coordinator.retention().retained(CONTEXT, new FindRetained(PChannel.of("c", 0)));
+    instance.threads.advance(Duration.ofSeconds(1));
+    assertThat(retained).isNotDone();
+
+    checked.complete(null);
+    instance.threads.await(retained);
   }
 
   @Test

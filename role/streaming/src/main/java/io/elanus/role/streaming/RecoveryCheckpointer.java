@@ -3,6 +3,7 @@ package io.elanus.role.streaming;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class RecoveryCheckpointer {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryCheckpointer.class);
 
-  private static final Duration RETENTION_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration RETENTION_TIMEOUT = Duration.ofSeconds(30);
 
   private final WalLog log;
   private final PChannelSequencer sequencer;
@@ -45,7 +46,9 @@ final class RecoveryCheckpointer {
 
   private MessageId persistedPosition;
   private MessageId truncatedBefore = MessageId.NONE;
-  private @Nullable CompletableFuture<Void> running;
+  private CompletableFuture<Void> persisting = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> truncating = CompletableFuture.completedFuture(null);
+  private volatile boolean closed;
 
   /// The channel components that take part in a checkpoint.
   record Deps(
@@ -81,8 +84,20 @@ final class RecoveryCheckpointer {
   }
 
   private void onTimer() {
-    if (running == null || running.isDone()) {
-      running = logFailure(persistState().thenComposeAsync(_ -> truncate(), loop));
+    if (persisting.isDone()) {
+      persisting = logFailure(persistState().thenRunAsync(this::startTruncation, loop));
+    }
+  }
+
+  /// Truncation waits for the coordinator, so neither checkpoints nor a handover wait for it.
+  private void startTruncation() {
+    if (truncating.isDone()) {
+      truncating = truncate();
+      truncating.whenComplete((_, failure) -> {
+        if (failure != null && !closed) {
+          onFailure(failure);
+        }
+      });
     }
   }
 
@@ -93,12 +108,13 @@ final class RecoveryCheckpointer {
   /// Returns a future that never fails: errors are logged and the next checkpoint retries.
   private CompletableFuture<Void> logFailure(CompletableFuture<Void> checkpoint) {
     return checkpoint.exceptionally(e -> {
-      onFailure(e.getCause() == null ? e : e.getCause());
+      onFailure(e);
       return null;
     });
   }
 
-  private void onFailure(Throwable cause) {
+  private void onFailure(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
     LOG.atWarn()
         .addKeyValue("pchannel", log.pchannel())
         .log("checkpoint failed: {}", String.valueOf(cause));
@@ -134,13 +150,12 @@ final class RecoveryCheckpointer {
   }
 
   private CompletableFuture<Void> truncate(MessageId before) {
-    return before.isAfter(truncatedBefore)
+    return !closed && before.isAfter(truncatedBefore)
         ? log.truncate(before).thenRunAsync(() -> truncatedBefore = before, loop)
         : CompletableFuture.completedFuture(null);
   }
 
-  /// Retains everything if the coordinator does not respond promptly, since a handover of the
-  /// channel waits for the running checkpoint.
+  /// Retains everything if the coordinator fails or does not respond.
   private CompletableFuture<WalRetention.Retained> retainedForSecondaries() {
     CompletableFuture<WalRetention.Retained> retained = new CompletableFuture<>();
     Timers.Cancellable timeout =
@@ -166,15 +181,13 @@ final class RecoveryCheckpointer {
   /// Stops the timer and attempts a final checkpoint, after which the future completes. Truncation
   /// is left to the next owner, which is waiting.
   CompletableFuture<Void> close() {
+    closed = true;
     timer.cancel();
     CompletableFuture<Void> last = new CompletableFuture<>();
-    loop.execute(() -> {
-      CompletableFuture<Void> before =
-          running == null ? CompletableFuture.completedFuture(null) : running;
-      before
-          .thenComposeAsync(_ -> logFailure(persistState()), loop)
-          .whenComplete((_, _) -> last.complete(null));
-    });
+    loop.execute(() ->
+        persisting
+            .thenComposeAsync(_ -> logFailure(persistState()), loop)
+            .whenComplete((_, _) -> last.complete(null)));
     return last.thenRun(loop::close);
   }
 }

@@ -175,7 +175,9 @@ class ClusterIT {
     ok("collections/list", "{}");
 
     assertThat(
-            Objects.requireNonNull(cluster).startExpectingExit("coordinator", "etcd.rootPath=typo"))
+            Objects.requireNonNull(cluster)
+                .launch("coordinator", "etcd.rootPath=typo")
+                .awaitFailure())
         .contains("the metadata is missing", "etcd.rootPath");
   }
 

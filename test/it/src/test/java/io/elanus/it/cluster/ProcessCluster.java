@@ -1,18 +1,24 @@
 package io.elanus.it.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.elanus.dist.Main;
 import io.elanus.testkit.S3Server;
 import io.elanus.testkit.ServerProcesses;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import tools.jackson.databind.json.JsonMapper;
 
 /// Runs a cluster as child processes.
 ///
@@ -29,11 +35,11 @@ final class ProcessCluster implements AutoCloseable {
     private final int managementPort;
     private final Process process;
 
-    private Member(String command, String... options) throws IOException {
+    private Member(String command, String... settings) throws IOException {
       this.command = command;
       this.clientPort = command.equals("proxy") ? ServerProcesses.freePort() : -1;
       this.managementPort = ServerProcesses.freePort();
-      this.process = startProcess(command, clientPort, managementPort, options);
+      this.process = startProcess(command, clientPort, managementPort, settings);
     }
 
     /// Returns the client port, or -1 if the process is not a proxy.
@@ -45,7 +51,7 @@ final class ProcessCluster implements AutoCloseable {
       return managementPort;
     }
 
-    private void awaitReady() throws IOException {
+    void awaitReady() throws IOException {
       for (int i = 0; i < MAX_READY_POLLS; i++) {
         try (Socket socket = new Socket()) {
           socket.connect(
@@ -60,6 +66,27 @@ final class ProcessCluster implements AutoCloseable {
       }
       throw new IOException(
           command + " did not start:\n" + Files.readString(directory.resolve(command + ".log")));
+    }
+
+    /// Waits until this coordinator has won the election and recovered.
+    void awaitLeadership() throws IOException {
+      awaitReady();
+      URL info = URI.create("http://127.0.0.1:" + managementPort + "/api/v1/_cluster/info").toURL();
+      while (true) {
+        try (InputStream status = info.openStream()) {
+          if (new JsonMapper().readTree(status).at("/server/coordinatorTerm").asLong(0) > 0) {
+            return;
+          }
+        }
+        LockSupport.parkNanos(50_000_000);
+      }
+    }
+
+    /// Waits for the process to exit with an error, and returns the last line of its role's log.
+    String awaitFailure() throws IOException, InterruptedException {
+      assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s has exited", command).isTrue();
+      assertThat(process.exitValue()).isEqualTo(1);
+      return Files.readAllLines(directory.resolve(command + ".log")).getLast();
     }
 
     /// Sends SIGKILL and waits for the process to exit.
@@ -107,25 +134,22 @@ final class ProcessCluster implements AutoCloseable {
   List<Member> start(String... commands) throws IOException {
     List<Member> started = new ArrayList<>();
     for (String command : commands) {
-      Member member = new Member(command);
-      members.add(member);
+      Member member = launch(command);
       started.add(member);
       member.awaitReady();
     }
     return started;
   }
 
-  /// Starts a process with one setting changed, and returns the log once it has exited.
-  String startExpectingExit(String command, String setting)
-      throws IOException, InterruptedException {
-    Member member = new Member(command, "--set", setting);
+  /// Starts a process with `settings` of the form `key=value`, without waiting for it.
+  Member launch(String command, String... settings) throws IOException {
+    Member member = new Member(command, settings);
     members.add(member);
-    member.process.waitFor();
-    return Files.readString(directory.resolve(command + ".log"));
+    return member;
   }
 
   private Process startProcess(
-      String command, int clientPort, int managementPort, String... options) throws IOException {
+      String command, int clientPort, int managementPort, String... settings) throws IOException {
     List<String> commandLine = new ArrayList<>();
     commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     commandLine.addAll(
@@ -145,7 +169,9 @@ final class ProcessCluster implements AutoCloseable {
             config.toString(),
             "--management-port",
             Integer.toString(managementPort)));
-    commandLine.addAll(List.of(options));
+    for (String setting : settings) {
+      commandLine.addAll(List.of("--set", setting));
+    }
     if (clientPort > 0) {
       commandLine.addAll(List.of("--port", Integer.toString(clientPort)));
     }

@@ -21,7 +21,7 @@ record IdentityFile(FileDirectory root) implements WalIdentity {
   public Optional<StoreIdentity> read() {
     try {
       return names().stream()
-          .map(name -> StoreIdentity.parse(name.substring(PREFIX.length())))
+          .map(IdentityFile::parse)
           .max(Comparator.comparingLong(StoreIdentity::generation));
     } catch (IOException e) {
       throw failed(e);
@@ -31,7 +31,10 @@ record IdentityFile(FileDirectory root) implements WalIdentity {
   @Override
   public void write(StoreIdentity identity) {
     try {
-      List<String> replaced = names();
+      List<String> replaced =
+          names().stream()
+              .filter(name -> parse(name).generation() < identity.generation())
+              .toList();
       root.create(PREFIX + identity).close();
       root.sync();
       for (String name : replaced) {
@@ -49,6 +52,10 @@ record IdentityFile(FileDirectory root) implements WalIdentity {
     } catch (IOException e) {
       throw failed(e);
     }
+  }
+
+  private static StoreIdentity parse(String name) {
+    return StoreIdentity.parse(name.substring(PREFIX.length()));
   }
 
   private List<String> names() throws IOException {

@@ -57,7 +57,10 @@ public final class MemoryWal implements WalBackend {
 
       @Override
       public void write(StoreIdentity identity) {
-        identities.put(channelPrefix, identity);
+        identities.merge(
+            channelPrefix,
+            identity,
+            (old, next) -> next.generation() < old.generation() ? old : next);
       }
 
       @Override

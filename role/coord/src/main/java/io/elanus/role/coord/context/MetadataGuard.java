@@ -19,7 +19,8 @@ public interface MetadataGuard extends AutoCloseable {
   /// Notes that earlier copies of the metadata have become outdated.
   default void onCatalogChanged() {}
 
-  /// Returns a future that completes when objects may be deleted. After a failure, call it again.
+  /// Returns a future that completes when the objects and WAL records that the metadata no longer
+  /// needs may be deleted. After a failure, call it again.
   default CompletableFuture<Void> beforeDelete() {
     return CompletableFuture.completedFuture(null);
   }

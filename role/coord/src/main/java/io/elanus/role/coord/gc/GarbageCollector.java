@@ -28,6 +28,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,8 @@ import org.slf4j.LoggerFactory;
 /// inputs, whose `replacedBy` chains lead through it.
 ///
 /// Orphans are *held* instead of deleted while the metadata may have lost them: if the
-/// [MetadataGuard] says so, or if they trip the [OrphanBreaker].
+/// [MetadataGuard] says so, if they trip the [OrphanBreaker], or if the files of a live segment are
+/// missing, since an orphan may be the segment that replaced it.
 ///
 /// Confined to the coordinator's data loop, except for [#heldOrphans].
 public final class GarbageCollector {
@@ -428,6 +430,7 @@ public final class GarbageCollector {
   /// Lists the data in the object store, removes the orphans that are due, and schedules the next
   /// scan.
   private void scan() {
+    Set<String> expected = livePaths();
     loop.runBlocking(
         () -> {
           TreeMap<String, Long> found = new TreeMap<>();
@@ -440,10 +443,23 @@ public final class GarbageCollector {
         outcome -> {
           // Read the catalog after the listing, so that it covers concurrent writes.
           if (outcome instanceof CallOutcome.Success<TreeMap<String, Long>>(var found)) {
-            removeOrphans(found);
+            expected.retainAll(livePaths());
+            removeOrphans(found, /* hasMissing= */ !found.keySet().containsAll(expected));
           }
           scheduleScan();
         });
+  }
+
+  private Set<String> livePaths() {
+    Set<String> live = new HashSet<>();
+    for (CollectionMeta collection : catalog.collections()) {
+      for (SegmentRecord record : segments.of(collection.id()).records()) {
+        if (record.isLive()) {
+          live.add(ObjectPaths.asDirectory(record.meta().path()));
+        }
+      }
+    }
+    return live;
   }
 
   /// Adds the paths under `prefix` to `sizes`, omitting the files of other applications.
@@ -475,7 +491,7 @@ public final class GarbageCollector {
 
   /// Deletes the listed paths that have been unreferenced for `missingTolerance`. Each ends in a
   /// slash but may denote a single object, so it is deleted both as a prefix and as a key.
-  private void removeOrphans(Map<String, Long> listed) {
+  private void removeOrphans(Map<String, Long> listed, boolean hasMissing) {
     Set<String> referenced = referencedPaths();
     long now = loop.nanoTime();
     orphans.keySet().retainAll(listed.keySet());
@@ -491,12 +507,14 @@ public final class GarbageCollector {
       }
     }
     boolean held =
-        guard.keepsOrphans() || (!config.forceOrphanRemoval() && OrphanBreaker.trips(listed, due));
+        guard.keepsOrphans()
+            || (!config.forceOrphanRemoval() && (hasMissing || OrphanBreaker.trips(listed, due)));
     heldOrphans = held ? due.size() : 0;
     if (heldOrphans > 0) {
       log.atError()
           .addKeyValue("orphans", due.size())
           .addKeyValue("paths", listed.size())
+          .addKeyValue("missingSegments", hasMissing)
           .addKeyValue("first", due.getFirst())
           .log(
               "not deleting unreferenced objects, because the metadata may have lost them; restore"

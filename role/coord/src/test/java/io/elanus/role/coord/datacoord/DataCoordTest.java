@@ -454,6 +454,21 @@ class DataCoordTest {
   }
 
   @Test
+  void holdsAnOrphanThatMayHaveReplacedAMissingSegment() {
+    fixture.flush(1, /* rows= */ 100);
+    String missing = fixture.flush(2, /* rows= */ 100).path() + "/manifest";
+    fixture.objects.delete(missing);
+    fixture.objects.put("segments/2/21/77/manifest", new byte[] {1});
+
+    fixture.threads.advance(Duration.ofHours(27));
+    assertThat(fixture.objects.list("segments/2/21/77/")).hasSize(1);
+
+    fixture.objects.put(missing, new byte[] {1});
+    fixture.threads.advance(Duration.ofHours(2));
+    assertThat(fixture.objects.list("segments/2/21/77/")).isEmpty();
+  }
+
+  @Test
   void keepsWhatSuspectMetadataDoesNotKnow() {
     fixture.flush(1, /* rows= */ 100);
     fixture.objects.put("segments/2/21/77/manifest", new byte[] {1});
