@@ -68,6 +68,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects work because its memory pool {{ $labels.pool }} is full."
+      - alert: ElanusMetadataAlmostFull
+        expr: elanus_metadata_usage_ratio > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.share }} share of the metadata limit is more than 80 % full. See the memory guide."
       - alert: ElanusDiskAlmostFull
         expr: elanus_disk_free_bytes / elanus_disk_size_bytes < 0.1
         for: 5m

@@ -118,6 +118,16 @@ tests:
             exp_annotations: {summary: "a rejects work because its memory pool p is full."}
   - interval: 1m
     input_series:
+      - {series: 'elanus_metadata_usage_ratio{share="catalog"}', values: 0.5x10 0.9x20}
+    alert_rule_test:
+      - {alertname: ElanusMetadataAlmostFull, eval_time: 10m, exp_alerts: []}
+      - alertname: ElanusMetadataAlmostFull
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, share: catalog}
+            exp_annotations: {summary: "The catalog share of the metadata limit is more than 80 % full. See the memory guide."}
+  - interval: 1m
+    input_series:
       - {series: 'elanus_disk_free_bytes{instance="a"}', values: 50x10 5x20}
       - {series: 'elanus_disk_size_bytes{instance="a"}', values: 100x30}
     alert_rule_test:

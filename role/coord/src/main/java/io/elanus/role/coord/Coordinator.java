@@ -118,6 +118,7 @@ public final class Coordinator implements AutoCloseable {
     CoordinatorDeps.Environment runtime = deps.runtime();
     this.store =
         new FencedStore(deps.stores().meta(), deps.stores().guard(), options.maxMetadataBytes());
+    store.budget().registerGauges(runtime.metrics());
     this.quotas = new QuotaCenter(runtime.clock());
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());

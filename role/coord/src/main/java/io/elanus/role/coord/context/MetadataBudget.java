@@ -13,9 +13,12 @@ import io.elanus.engine.storage.meta.Put;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -255,6 +258,17 @@ public final class MetadataBudget {
   private synchronized void release(Map<Share, Long> reserved) {
     for (Map.Entry<Share, Long> entry : reserved.entrySet()) {
       used.merge(entry.getKey(), -entry.getValue(), Long::sum);
+    }
+  }
+
+  /// Exports the usage of the shares that only an operator can free.
+  public void registerGauges(MeterRegistry registry) {
+    for (Share share : List.of(Share.CATALOG, Share.SEGMENTS)) {
+      Gauge.builder(
+              "elanus_metadata_usage_ratio", () -> (double) usedBytes(share) / limitBytes(share))
+          .description("Estimated size of the stored metadata, divided by its limit.")
+          .tag("share", share.name().toLowerCase(Locale.ROOT))
+          .register(registry);
     }
   }
 

@@ -29,6 +29,7 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CatalogService.FindImports;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import io.micrometer.core.instrument.Gauge;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
@@ -101,6 +102,19 @@ class MetadataLimitTest {
 
     assertThat(admitted).isGreaterThan(3);
     assertThat(fill(start(LIMIT_BYTES), i -> requests.apply(admitted + i))).isZero();
+  }
+
+  @Test
+  void reportsUsageAsGauge() {
+    Instance instance = start(LIMIT_BYTES);
+    Gauge usage =
+        instance.metrics.get("elanus_metadata_usage_ratio").tag("share", "catalog").gauge();
+
+    int admitted = fill(instance, i -> newCollection("c" + i));
+    assertThat(usage.value()).isBetween(0.9, 1.4);
+
+    IntStream.range(0, admitted).forEach(i -> instance.ddl(drop("c" + i)));
+    assertThat(usage.value()).isLessThan(0.5);
   }
 
   @Test
