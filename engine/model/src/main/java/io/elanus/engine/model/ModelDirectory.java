@@ -49,7 +49,7 @@ record ModelDirectory(
           .build();
 
   /// Maximum tokens per inference call including padding, and therefore per input. Attention memory
-  /// grows quadratically with length.
+  /// grows quadratically with length. Stored vectors depend on this limit (decision 0013).
   static final int MAX_TOKENS = 512;
 
   /// That of a vector field.

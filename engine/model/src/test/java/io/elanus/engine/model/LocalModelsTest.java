@@ -116,6 +116,19 @@ class LocalModelsTest {
     assertThat(embed("embedder", List.of("b b a a a a a")).getFirst()).containsExactly(0, 1);
   }
 
+  /// Another limit would give vectors that differ from those in existing collections.
+  @Test
+  void longContextModelsRead512Tokens() throws IOException {
+    Files.writeString(embedder.resolve("sentence_bert_config.json"), "{\"max_seq_length\": 8192}");
+    String rest = "a ".repeat(5000);
+
+    List<float[]> vectors =
+        embed("embedder", List.of("b ".repeat(511) + rest, "b ".repeat(512) + rest));
+
+    assertThat(vectors.get(0)).containsExactly(new float[] {0.0014677f, 0.999999f}, within(1e-6f));
+    assertThat(vectors.get(1)).containsExactly(0, 1);
+  }
+
   @Test
   void longTextsHaveTheResultsOfTheirFirstTokens() {
     String gap = " \n".repeat(1 << 20);
