@@ -56,6 +56,11 @@ def count_rows(server, **collection):
     return server.rest("entities/query", **collection, filter="", outputFields=["count(*)"], consistencyLevel="Strong")[0]["count(*)"]
 
 
+def shard_facts(state):
+    """Returns the facts of a script that stem from DDL in the logs of the collection's shards."""
+    return {fact: value for fact, value in state.items() if fact.split()[0] not in ("rows", "loaded", "index", "alias")}
+
+
 class Route:
     """Finds the primary as an application would: by trying the other cluster when one says that it is not."""
 
@@ -213,7 +218,9 @@ class Script(Worker):
         if not matches:
             raise Failure(f"the promoted {server.name} has {found}, which is not the result of whole DDLs: {self.history}")
         lost = len(self.history) - 1 - max(i for i, state in enumerate(self.history) if state in matches)
-        self.use_and_drop(server, found, max(state.get("rows", 0) for state in matches))
+        # A write can overtake DDL that only the control channel carries, but none that its own shard does.
+        max_rows = max(state.get("rows", 0) for state in self.history if shard_facts(state) == shard_facts(found))
+        self.use_and_drop(server, found, max_rows)
         if left := self.observe(server, with_rows=False):
             raise Failure(f"the promoted {server.name} still has {left} after it was dropped")
         self.restart()
