@@ -7,9 +7,13 @@ package io.elanus.common.ingest;
 /// Thread-safe: stateless.
 public final class JsonHeapEstimator {
   private static final int VALUE_BYTES = 24;
-  private static final int MEMBER_BYTES = 40;
+  private static final int MEMBER_BYTES = 8;
   private static final int ARRAY_BYTES = 96;
   private static final int OBJECT_BYTES = 152;
+
+  /// Half of the headers of a string and its array. For a name, which the parser usually shares
+  /// between objects, this covers the map entry instead.
+  private static final int QUOTE_BYTES = 20;
 
   private JsonHeapEstimator() {}
 
@@ -23,6 +27,7 @@ public final class JsonHeapEstimator {
             case ' ', '\n', '\r', '\t' -> 0;
             case ',' -> VALUE_BYTES;
             case ':' -> MEMBER_BYTES;
+            case '"' -> QUOTE_BYTES;
             case '[' -> ARRAY_BYTES;
             case '{' -> OBJECT_BYTES;
             case '\\' -> isBracketEscape(json, i, offset + length) ? OBJECT_BYTES : 1;

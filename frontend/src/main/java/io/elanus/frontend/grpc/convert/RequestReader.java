@@ -93,6 +93,7 @@ public final class RequestReader {
   public static HybridSearchRequest readHybridSearch(
       io.elanus.wire.proto.milvus.SearchRequest request, String database) {
     UnsupportedFields.checkNewer(request);
+    HybridSearchRequest.checkSearchCount(request.getSubReqsCount());
     request.getSubReqsList().forEach(UnsupportedFields::checkNewer);
     rejectUnsupportedInHybridSearch(request);
     return readHybridSearch(toHybridMessage(request), database);
@@ -140,6 +141,7 @@ public final class RequestReader {
     UnsupportedFields.checkNamespace(request.getNamespace());
     UnsupportedFields.checkNewer(request);
     UnsupportedFields.checkTimeTravel("travel_timestamp", request.getTravelTimestamp());
+    HybridSearchRequest.checkSearchCount(request.getRequestsCount());
     List<SearchRequest> searches = new ArrayList<>();
     request
         .getRequestsList()

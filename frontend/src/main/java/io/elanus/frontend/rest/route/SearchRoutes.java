@@ -175,7 +175,9 @@ final class SearchRoutes {
   private CompletableFuture<ObjectNode> hybridSearch(RestCall call) {
     call.requireString("collectionName"); // Reported before any other error.
     call.requireNode("search");
-    for (JsonNode sub : JsonMembers.getObjects(call.body(), "search")) {
+    List<ObjectNode> subSearches = JsonMembers.getObjects(call.body(), "search");
+    HybridSearchRequest.checkSearchCount(subSearches.size());
+    for (JsonNode sub : subSearches) {
       RestSearchParams.rejectUnsupportedInSubSearch(sub);
       RowMembers.check("a sub-search", sub, SUB_SEARCH_MEMBERS);
     }

@@ -16,10 +16,12 @@ import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
+import io.elanus.wire.proto.milvus.SubSearchRequest;
 import io.elanus.wire.proto.newer.MetricAggSpec;
 import io.elanus.wire.proto.newer.SearchAggregationSpec;
 import io.elanus.wire.proto.newer.SearchRequestPart;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -219,6 +221,14 @@ class AllocationFuzzIT {
                     .addQueryParams(pair("limit", 10))
                     .build()))
         .isTrue();
+  }
+
+  @Test
+  void countsSubSearchesBeforeConvertingThem() {
+    SearchRequest.Builder search = search("graphs", "HNSW", 8);
+    search.addAllSubReqs(Collections.nCopies(600_000, SubSearchRequest.getDefaultInstance()));
+
+    assertThat(succeeds(search.build())).isFalse();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.api;
 
+import io.elanus.base.error.DbException;
 import java.util.List;
 import java.util.Map;
 
@@ -18,6 +19,21 @@ public record HybridSearchRequest(
     Map<String, String> rankParams,
     Consistency consistency,
     FunctionScore functionScore) {
+  private static final int MAX_SEARCHES = 1024;
+
+  /// Throws PARAMETER_INVALID if a request has too many sub-searches. Decoders call this before
+  /// they convert them, because an empty one expands a hundredfold.
+  public static void checkSearchCount(int count) {
+    if (count > MAX_SEARCHES) {
+      throw invalidSearchCount(count);
+    }
+  }
+
+  /// Returns the error for a request with no sub-searches or too many, in Milvus's wording.
+  public static DbException invalidSearchCount(int count) {
+    return DbException.invalid(
+        "maximum of ann search requests is " + MAX_SEARCHES + ", but got " + count);
+  }
 
   /// Creates a request that is ranked by the `strategy` in `rankParams`.
   public HybridSearchRequest(

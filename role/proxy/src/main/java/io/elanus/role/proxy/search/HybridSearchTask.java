@@ -45,7 +45,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class HybridSearchTask {
-  private static final int MAX_SEARCHES = 1024;
   private static final int MAX_BOOSTS = 16_384;
 
   private final ProxyDeps deps;
@@ -341,9 +340,9 @@ public final class HybridSearchTask {
 
   private RerankPlan planRerank(CachedCollection collection, HybridSearchRequest request) {
     int count = request.searches().size();
-    if (count < 1 || count > MAX_SEARCHES) {
-      throw DbException.invalid(
-          "maximum of ann search requests is " + MAX_SEARCHES + ", but got " + count);
+    HybridSearchRequest.checkSearchCount(count);
+    if (count == 0) {
+      throw HybridSearchRequest.invalidSearchCount(count);
     }
     Map<String, String> params = request.rankParams();
     UnsupportedOptionValidator.checkRead(params);
