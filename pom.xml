@@ -105,7 +105,7 @@
     <uplot.version>1.6.30</uplot.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>
-    <test.jvm.flags>--add-modules jdk.incubator.vector -Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>
+    <test.jvm.flags>--add-modules jdk.incubator.vector -Djdk.incubator.vector.VECTOR_ACCESS_OOB_CHECK=0 -Delanus.checkedMemory=true --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>
     <!-- Most test JVMs exit before the optimizing compiler pays off. Modules with compute-bound tests set 4. -->
     <test.jit.level>1</test.jit.level>
     <unit.excludedTags>full</unit.excludedTags>

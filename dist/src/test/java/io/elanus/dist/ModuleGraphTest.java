@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -195,6 +196,30 @@ class ModuleGraphTest {
     assertThat(violations.stream().distinct())
         .containsExactlyInAnyOrder(
             "io.elanus.base.loop.SystemThreads", "io.elanus.dist.ShutdownSignal");
+  }
+
+  /// The checked mode of `NativeMemory` sees only addresses that it has handed out. The other
+  /// classes listed here compute alignments, or pass addresses to the operating system.
+  @Test
+  void onlyNativeMemoryHandsOutAddressesAndRemovesBounds() {
+    List<JavaMethodCall> calls =
+        MODULES.keySet().stream()
+            .flatMap(module -> classesOf(module).stream())
+            .flatMap(source -> source.getMethodCallsFromSelf().stream())
+            .filter(call -> call.getTargetOwner().isEquivalentTo(MemorySegment.class))
+            .toList();
+
+    assertThat(callersOf("address", calls))
+        .containsExactlyInAnyOrder("NativeMemory", "LiveRanges", "SpillArena", "PageAdvice");
+    assertThat(callersOf("reinterpret", calls)).containsExactly("NativeMemory");
+  }
+
+  private static List<String> callersOf(String method, List<JavaMethodCall> calls) {
+    return calls.stream()
+        .filter(call -> call.getName().equals(method))
+        .map(call -> call.getOriginOwner().getSimpleName())
+        .distinct()
+        .toList();
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.index.ChunkScanner;
 import io.elanus.engine.index.vector.dense.NormWriter;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -155,7 +156,8 @@ public final class GrowingColumn {
   ///   is a multiple of 8
   /// @param rows the current number of rows
   public void moveTo(MemorySegment memory, long offset, Capacity capacity, int rows) {
-    long padding = type.isVector() ? -(memory.address() + offset) & (VECTOR_ALIGNMENT - 1) : 0;
+    long padding =
+        type.isVector() ? -(NativeMemory.addressOf(memory) + offset) & (VECTOR_ALIGNMENT - 1) : 0;
     Region from = region;
     Region to =
         new Region(memory, offset + padding, capacity.rows, capacity.dataBytes, from.hasNulls);
@@ -205,11 +207,19 @@ public final class GrowingColumn {
     if (!NormWriter.isNeeded(type)) {
       return;
     }
-    RowMatrix vectors = new RowMatrix(target.data().address(), width, dim, firstOrdinal + count);
+    RowMatrix vectors =
+        new RowMatrix(NativeMemory.addressOf(target.data()), width, dim, firstOrdinal + count);
     try (Arena scratch = Arena.ofConfined()) {
-      long wideRow = type == DataType.FLOAT_VECTOR ? 0 : scratch.allocate(4L * dim, 64).address();
+      long wideRow =
+          type == DataType.FLOAT_VECTOR
+              ? 0
+              : NativeMemory.addressOf(scratch.allocate(4L * dim, 64));
       new NormWriter(type, wideRow)
-          .write(vectors, firstOrdinal, count, norms(target).address() + 4L * firstOrdinal);
+          .write(
+              vectors,
+              firstOrdinal,
+              count,
+              NativeMemory.addressOf(norms(target)) + 4L * firstOrdinal);
     }
   }
 

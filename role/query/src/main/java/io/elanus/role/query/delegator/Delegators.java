@@ -4,6 +4,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.trace.Span;
+import io.elanus.engine.index.vector.kernel.SimdSupport;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
@@ -59,6 +60,8 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         deps.threads().pool("query/deletes", DELETE_THREADS, MAX_QUEUED_DELETE_TASKS);
     this.encoder = new GrowingEncoder(deps.threads());
     this.warmer = new KernelWarmer(deps.threads());
+    deps.metrics()
+        .gauge("elanus_querynode_simd_bits", SimdSupport.class, _ -> SimdSupport.vectorBits());
     deps.metrics()
         .gauge("milvus_querynode_read_task_ready_len", deps.pool(), pool -> pool.queued());
     deps.metrics()

@@ -40,7 +40,7 @@ public final class FastScanVectors extends QuantizedVectors {
       MemorySegment codes) {
     super(type, quantization, quantizer, rows, codes);
     long padded = padded(rows);
-    factors = codes.address() + padded * codeBytes;
+    factors = NativeMemory.addressOf(codes) + padded * codeBytes;
     corrections = factors + (isScaled ? 4 * padded : 0);
   }
 
@@ -78,7 +78,8 @@ public final class FastScanVectors extends QuantizedVectors {
     // Scores the whole span from the enclosing group on, then picks the requested positions.
     int first = from / LANES * LANES;
     int n = (ids == null ? from + count : ids[count - 1] + 1) - first;
-    float[] products = query.dotProducts(codes.address() + (long) codeBytes * first, codeBytes, n);
+    float[] products =
+        query.dotProducts(NativeMemory.addressOf(codes) + (long) codeBytes * first, codeBytes, n);
     if (isScaled) {
       float[] rowFactors = query.copyFloats(factors + 4L * first, n);
       for (int i = 0; i < n; i++) {
@@ -99,11 +100,11 @@ public final class FastScanVectors extends QuantizedVectors {
 
   @Override
   void write(int position, MemorySegment code, float factor) {
-    long group = codes.address() + (long) codeBytes * LANES * (position / LANES);
+    long group = NativeMemory.addressOf(codes) + (long) codeBytes * LANES * (position / LANES);
     long lane = group + FastScanKernels.laneOf(position % LANES);
     for (int i = 0; i < codeBytes; i++) {
       byte nibbles = code.get(ValueLayout.JAVA_BYTE, i);
-      NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, lane + (long) LANES * i, nibbles);
+      NativeMemory.putByte(lane + (long) LANES * i, nibbles);
     }
     if (isScaled) {
       NativeMemory.putFloat(factors + 4L * position, factor);

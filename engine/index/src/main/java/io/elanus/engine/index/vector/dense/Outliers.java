@@ -60,7 +60,7 @@ public final class Outliers {
     }
     BitSet found = new BitSet();
     try (Workspace temporary = workspace.phase()) {
-      long buffer = temporary.allocate(vectors.queryBytes()).address();
+      long buffer = NativeMemory.addressOf(temporary.allocate(vectors.queryBytes()));
       for (int row = 0; row < vectors.count(); row++) {
         temporary.checkCancelled();
         if (Float.isNaN(vectors.queryFactor(vectors.asQuery(row, buffer)))) {

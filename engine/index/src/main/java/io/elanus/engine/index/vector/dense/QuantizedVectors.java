@@ -111,7 +111,7 @@ public abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanV
   /// @param code a scratch buffer of `codeBytes` bytes
   void encode(int position, float[] vector, MemorySegment code) {
     code.fill((byte) 0);
-    float squaredNorm = quantizer.encode(vector, code.address());
+    float squaredNorm = quantizer.encode(vector, NativeMemory.addressOf(code));
     write(position, code, quantizer.scale(squaredNorm, vector));
     if (isL2) {
       NativeMemory.putFloat(correctionAddress(position), -squaredNorm);

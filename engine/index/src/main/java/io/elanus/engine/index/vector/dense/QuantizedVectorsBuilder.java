@@ -103,7 +103,8 @@ public final class QuantizedVectorsBuilder {
         Math.clamp(
             ordinaryCount(), 1, Math.clamp(SAMPLE_BYTES / stride, MIN_SAMPLE_ROWS, SAMPLE_ROWS));
     RowMatrix sample =
-        new RowMatrix(training.allocate(stride * count).address(), stride, rows.dim(), count);
+        new RowMatrix(
+            NativeMemory.addressOf(training.allocate(stride * count)), stride, rows.dim(), count);
     MemorySegment buffer = training.allocate(rows.queryBytes());
     float[] vector = new float[rows.dim()];
     for (int i = 0; i < count && rows.count() > 0; i++) {
@@ -120,7 +121,7 @@ public final class QuantizedVectorsBuilder {
     float factor = rows.rowFactor(row);
     Arrays.fill(vector, 0);
     try {
-      long address = rows.asQuery(row, buffer.address());
+      long address = rows.asQuery(row, NativeMemory.addressOf(buffer));
       long centroid = lists == null ? 0 : lists.centroidAddress(listOfPosition.get(position));
       for (int i = 0; i < rows.dim(); i++) {
         float origin = centroid == 0 ? 0 : NativeMemory.floatAt(centroid + 4L * i);

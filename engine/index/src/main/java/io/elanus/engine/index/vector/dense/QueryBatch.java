@@ -76,7 +76,7 @@ public final class QueryBatch {
 
   /// Returns the native address of query `i` of the batch.
   public long address(int i) {
-    return memory.address() + (long) queryBytes * i;
+    return NativeMemory.addressOf(memory) + (long) queryBytes * i;
   }
 
   /// Returns the inverse norm of query `i` for COSINE, otherwise 1.

@@ -52,7 +52,7 @@ final class ReproducibleScan {
     Cancellation cancellation = WorkScope.cancellation();
     NarrowKernels narrow = NarrowKernels.of(rows.column().type());
     try (Arena arena = Arena.ofConfined()) {
-      long widened = arena.allocate(4L * dim, 64).address();
+      long widened = NativeMemory.addressOf(arena.allocate(4L * dim, 64));
       for (int row = 0; row < rows.count(); row++) {
         if (filter != null && !filter.contains(firstRow + row)) {
           continue;

@@ -27,7 +27,11 @@ public final class RowMajorVectors extends QuantizedVectors {
       MemorySegment codes) {
     super(type, quantization, quantizer, rows, codes);
     matrix =
-        new RowMatrix(codes.address(), strideBytes(quantization, rows), rows.dim(), rows.count());
+        new RowMatrix(
+            NativeMemory.addressOf(codes),
+            strideBytes(quantization, rows),
+            rows.dim(),
+            rows.count());
   }
 
   private static int strideBytes(Quantization quantization, VectorRows rows) {
@@ -68,7 +72,7 @@ public final class RowMajorVectors extends QuantizedVectors {
   @Override
   void write(int position, MemorySegment code, float factor) {
     long address = matrix.addressOf(position);
-    MemorySegment.copy(code, 0, NativeMemory.ALL, address, codeBytes);
+    NativeMemory.copy(code, 0, address, codeBytes);
     if (isScaled) {
       NativeMemory.putFloat(address + codeBytes, factor);
     }

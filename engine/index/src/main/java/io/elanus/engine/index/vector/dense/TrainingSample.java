@@ -23,10 +23,14 @@ public record TrainingSample(MemorySegment memory, RowMatrix matrix) {
     for (int row = 0; row < count && taken < n; row++) {
       workspace.checkCancelled();
       if (random.nextInt(count - row) < n - taken) {
-        copyRow(rows, rows.outliers().ordinaryRowAt(row), memory.address() + stride * taken++);
+        copyRow(
+            rows,
+            rows.outliers().ordinaryRowAt(row),
+            NativeMemory.addressOf(memory) + stride * taken++);
       }
     }
-    return new TrainingSample(memory, new RowMatrix(memory.address(), stride, rows.dim(), n));
+    return new TrainingSample(
+        memory, new RowMatrix(NativeMemory.addressOf(memory), stride, rows.dim(), n));
   }
 
   /// Copies a row as float32 to address `to`, normalized for COSINE.

@@ -16,9 +16,7 @@ import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.lang.ref.Reference;
-import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /// Scores queries against a dense vector column in native memory. It computes *similarities*, for
@@ -38,8 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class VectorRows {
   private static final VectorKernels KERNELS = VectorKernels.BEST;
-  private static final ValueLayout.OfShort SHORT =
-      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final Column column;
   private final MetricType metric;
@@ -67,7 +63,7 @@ public final class VectorRows {
     this.matrix = matrix;
     this.memory = memory;
     this.norms = norms;
-    this.normsAddress = norms == null ? 0 : norms.address();
+    this.normsAddress = norms == null ? 0 : NativeMemory.addressOf(norms);
     this.isFloat32 = column.type() == DataType.FLOAT_VECTOR;
     this.isDistance = !metric.isLargerBetter();
     this.narrow = NarrowKernels.of(column.type());
@@ -88,8 +84,8 @@ public final class VectorRows {
     MemorySegment norms = workspace.allocate(4L * column.rows());
     MemorySegment wide = workspace.allocate(4L * column.dim());
     try {
-      NormWriter writer = new NormWriter(column.type(), wide.address());
-      writer.write(rows.matrix, 0, column.rows(), norms.address());
+      NormWriter writer = new NormWriter(column.type(), NativeMemory.addressOf(wide));
+      writer.write(rows.matrix, 0, column.rows(), NativeMemory.addressOf(norms));
     } finally {
       Reference.reachabilityFence(wide);
     }
@@ -115,14 +111,16 @@ public final class VectorRows {
         data.byteSize() >= stride * column.rows(),
         "column data is too short: %d bytes",
         data.byteSize());
-    RowMatrix matrix = new RowMatrix(data.address(), stride, column.dim(), column.rows());
+    RowMatrix matrix =
+        new RowMatrix(NativeMemory.addressOf(data), stride, column.dim(), column.rows());
     return new VectorRows(column, metric, matrix, data, norms, Outliers.NONE);
   }
 
   /// Returns a view that reads row `i` at `offset + i × strideBytes` of `copy`. Use it only for
   /// scoring; queries must be prepared with the original instance.
   public VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
-    RowMatrix relocated = new RowMatrix(copy.address() + offset, strideBytes, dim(), count());
+    RowMatrix relocated =
+        new RowMatrix(NativeMemory.addressOf(copy) + offset, strideBytes, dim(), count());
     return new VectorRows(column, metric, relocated, copy, norms, outliers);
   }
 
@@ -236,10 +234,10 @@ public final class VectorRows {
   void putQuery(Column queries, int row, MemorySegment buffer, long to) {
     long rowBytes = matrix.strideBytes();
     if (narrow == null) {
-      MemorySegment.copy(queries.data(), rowBytes * row, NativeMemory.ALL, to, rowBytes);
+      NativeMemory.copy(queries.data(), rowBytes * row, to, rowBytes);
     } else {
       MemorySegment.copy(queries.data(), rowBytes * row, buffer, 0, rowBytes);
-      narrow.widen(buffer.address(), matrix.dim(), to);
+      narrow.widen(NativeMemory.addressOf(buffer), matrix.dim(), to);
     }
   }
 
@@ -344,9 +342,9 @@ public final class VectorRows {
       return NativeMemory.floatAt(row + 4L * i);
     }
     if (column.type() == DataType.INT8_VECTOR) {
-      return NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + i);
+      return NativeMemory.byteAt(row + i);
     }
-    short bits = NativeMemory.ALL.get(SHORT, row + 2L * i);
+    short bits = NativeMemory.shortAt(row + 2L * i);
     return column.type() == DataType.FLOAT16_VECTOR
         ? Float.float16ToFloat(bits)
         : Float.intBitsToFloat(bits << 16);

@@ -30,7 +30,7 @@ final class RowDistances {
     }
     float factor = rows.rowFactor(row);
     try {
-      rows.scoreRows(rows.asQuery(row, buffer.address()), factor, others, count, out);
+      rows.scoreRows(rows.asQuery(row, NativeMemory.addressOf(buffer)), factor, others, count, out);
     } finally {
       Reference.reachabilityFence(buffer);
     }
@@ -54,11 +54,6 @@ final class RowDistances {
   /// Returns whether two rows have the same bytes.
   boolean areEqual(int a, int b) {
     RowMatrix matrix = rows.matrix();
-    long from = matrix.addressOf(a);
-    long to = matrix.addressOf(b);
-    long bytes = matrix.strideBytes();
-    return MemorySegment.mismatch(
-            NativeMemory.ALL, from, from + bytes, NativeMemory.ALL, to, to + bytes)
-        < 0;
+    return NativeMemory.areEqual(matrix.addressOf(a), matrix.addressOf(b), matrix.strideBytes());
   }
 }

@@ -31,18 +31,18 @@ record DiskNodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
     try {
       for (int row = 0; row < rows.count(); row++) {
         workspace.checkCancelled();
-        long to = blocks.memory.address() + (long) stride * row;
-        copy(graph.list0(row), to, blocks.linkBytes);
-        copy(rows.matrix().addressOf(row), to + blocks.linkBytes, rows.matrix().strideBytes());
+        long to = (long) stride * row;
+        NativeMemory.copyOut(graph.list0(row), blocks.memory, to, blocks.linkBytes);
+        NativeMemory.copyOut(
+            rows.matrix().addressOf(row),
+            blocks.memory,
+            to + blocks.linkBytes,
+            rows.matrix().strideBytes());
       }
     } finally {
       rows.keepAlive();
     }
     return blocks;
-  }
-
-  private static void copy(long from, long to, long bytes) {
-    MemorySegment.copy(NativeMemory.ALL, from, NativeMemory.ALL, to, bytes);
   }
 
   /// Returns a view of `graph` that reads level 0 from these blocks.

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
@@ -65,8 +66,8 @@ final class HnswBuilder implements GraphRepair.Graph {
       upperCount += level > 0 ? 1 : 0;
       listCount += level;
     }
-    MemorySegment upperRows = context.allocate(4L * upperCount);
-    MemorySegment upperStarts = context.allocate(4L * (upperCount + 1));
+    IntArray upperRows = IntArray.allocate(context.workspace(), upperCount);
+    IntArray upperStarts = IntArray.allocate(context.workspace(), upperCount + 1);
     int slot = 0;
     int start = 0;
     int maxLevel = 0;
@@ -75,8 +76,8 @@ final class HnswBuilder implements GraphRepair.Graph {
     for (int row = 0; row < count; row++) {
       int level = levelOf(seed, row, scale);
       if (level > 0) {
-        NativeMemory.putInt(upperRows.address() + 4L * slot, row);
-        NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
+        upperRows.set(slot, row);
+        upperStarts.set(slot, start);
         start += level;
         if (level > maxLevel) {
           maxLevel = level;
@@ -86,14 +87,16 @@ final class HnswBuilder implements GraphRepair.Graph {
         slot++;
       }
     }
-    NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
+    upperStarts.set(slot, start);
     table0 = new NeighborTable(count, 2 * m, context.workspace(), temporary);
     upperTable = new NeighborTable(listCount, m, context.workspace(), temporary);
     entryRow = entry;
     graph =
         new HnswGraph(
             new HnswGraph.Shape(m, efConstruction, count, upperCount, maxLevel, entrySlot),
-            new MemorySegment[] {table0.links, upperRows, upperStarts, upperTable.links});
+            new MemorySegment[] {
+              table0.links, upperRows.memory(), upperStarts.memory(), upperTable.links
+            });
   }
 
   /// Builds the graph over the rows in `nodes`, in the context's workspace.
@@ -180,7 +183,7 @@ final class HnswBuilder implements GraphRepair.Graph {
     }
 
     int @Nullable [] probe(int row, int width) {
-      searcher.setQuery(rows.asQuery(row, query.address()), rows.rowFactor(row));
+      searcher.setQuery(rows.asQuery(row, NativeMemory.addressOf(query)), rows.rowFactor(row));
       searcher.descend(0);
       searcher.searchLevel0(width);
       int[] best = new int[scratch.pool.size];
@@ -192,7 +195,7 @@ final class HnswBuilder implements GraphRepair.Graph {
     private void connectAll(int row) {
       int slot = graph.slotOfRow(row);
       int level = slot < 0 ? 0 : graph.levelOfSlot(slot);
-      searcher.setQuery(rows.asQuery(row, query.address()), rows.rowFactor(row));
+      searcher.setQuery(rows.asQuery(row, NativeMemory.addressOf(query)), rows.rowFactor(row));
       searcher.descend(level);
       for (int l = Math.min(level, graph.maxLevel); l > 0; l--) {
         searcher.searchUpperLevel(l, ef);

@@ -1,11 +1,11 @@
 package io.elanus.engine.index.vector.hnsw;
 
+import io.elanus.base.memory.IntArray;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.dense.DenseSections;
 import io.elanus.engine.index.vector.dense.QuantizedVectors;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.graph.NearDuplicates;
-import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.PageAdvice;
 import io.elanus.engine.index.vector.spi.IndexCodec;
 import io.elanus.engine.index.vector.spi.IndexFileReader;
@@ -162,7 +162,7 @@ final class HnswCodec implements IndexCodec {
       throw file.corrupt("invalid graph " + shape);
     }
     MemorySegment starts = file.section(UPPER_STARTS, 4L * (upperCount + 1));
-    long listCount = NativeMemory.intAt(starts.address() + 4L * upperCount);
+    long listCount = new IntArray(starts).get(upperCount);
     MemorySegment[] sections = {
       file.section(level0Section(file.kind()), linkStrideBytes * rows),
       file.section(UPPER_ROWS, 4L * upperCount),

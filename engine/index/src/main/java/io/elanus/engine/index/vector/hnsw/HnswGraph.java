@@ -57,10 +57,10 @@ final class HnswGraph {
     upperRows = sections[1];
     upperStarts = sections[2];
     upperLinks = sections[3];
-    links0Address = links0.address();
-    upperRowsAddress = upperRows.address();
-    upperStartsAddress = upperStarts.address();
-    upperLinksAddress = upperLinks.address();
+    links0Address = NativeMemory.addressOf(links0);
+    upperRowsAddress = NativeMemory.addressOf(upperRows);
+    upperStartsAddress = NativeMemory.addressOf(upperStarts);
+    upperLinksAddress = NativeMemory.addressOf(upperLinks);
   }
 
   /// The parameters and sizes of a graph, as stored in the file header.

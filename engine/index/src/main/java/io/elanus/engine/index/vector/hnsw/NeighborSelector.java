@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector.hnsw;
 
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
 /// Selects a node's neighbors with the diversity heuristic (Malkov and Yashunin, algorithm 4,
@@ -115,7 +116,7 @@ final class NeighborSelector {
 
   /// Returns whether the candidate is closer to one of `kept[first, keptCount)` than to the node.
   private boolean isOccluded(int candidate, int first, int keptCount) {
-    long query = rows.asQuery(rowIds[candidate], wideRow.address());
+    long query = rows.asQuery(rowIds[candidate], NativeMemory.addressOf(wideRow));
     float factor = rows.rowFactor(rowIds[candidate]);
     boolean isKnownDiverse = diverse[candidate];
     int n = 0;

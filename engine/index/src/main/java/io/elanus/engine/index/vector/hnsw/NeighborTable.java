@@ -47,17 +47,18 @@ final class NeighborTable {
   }
 
   int idAt(int list, int i) {
-    return NativeMemory.intAt(links.address() + 4L * ((long) list * width + i));
+    return NativeMemory.intAt(NativeMemory.addressOf(links) + 4L * ((long) list * width + i));
   }
 
   float similarityAt(int list, int i) {
-    return NativeMemory.floatAt(similarities.address() + 4L * ((long) list * width + i));
+    return NativeMemory.floatAt(
+        NativeMemory.addressOf(similarities) + 4L * ((long) list * width + i));
   }
 
   void put(int list, int i, int id, float similarity) {
     long pos = 4L * ((long) list * width + i);
-    NativeMemory.putFloat(similarities.address() + pos, similarity);
-    NativeMemory.putInt(links.address() + pos, id);
+    NativeMemory.putFloat(NativeMemory.addressOf(similarities) + pos, similarity);
+    NativeMemory.putInt(NativeMemory.addressOf(links) + pos, id);
   }
 
   /// Returns the number of neighbors in a list.
@@ -72,7 +73,7 @@ final class NeighborTable {
   /// Clears the entries of a list from index `from` on.
   void truncate(int list, int from) {
     for (int i = from; i < width && idAt(list, i) >= 0; i++) {
-      NativeMemory.putInt(links.address() + 4L * ((long) list * width + i), -1);
+      NativeMemory.putInt(NativeMemory.addressOf(links) + 4L * ((long) list * width + i), -1);
     }
   }
 }

@@ -33,7 +33,7 @@ final class BinaryKMeans {
   }
 
   private long centroid(int c) {
-    return memory.address() + (long) bytes * c;
+    return NativeMemory.addressOf(memory) + (long) bytes * c;
   }
 
   /// Trains on every `step`-th row and returns `k` binary centroids.
@@ -41,7 +41,7 @@ final class BinaryKMeans {
     int sampled = (rows.rows() + step - 1) / step;
     for (int c = 0; c < k && sampled > 0; c++) {
       long row = rows.addressOf((int) ((long) c * sampled / k) * step);
-      MemorySegment.copy(NativeMemory.ALL, row, NativeMemory.ALL, centroid(c), bytes);
+      NativeMemory.copyOut(row, memory, (long) bytes * c, bytes);
     }
     for (int i = 0; i < ITERATIONS; i++) {
       try (Workspace iteration = context.workspace().phase()) {
@@ -73,14 +73,14 @@ final class BinaryKMeans {
         for (int bit = 0; bit < 8; bit++) {
           value |= 2 * counts[8 * b + bit] > members[c].length ? 1 << bit : 0;
         }
-        NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, centroid(c) + b, (byte) value);
+        memory.set(ValueLayout.JAVA_BYTE, (long) bytes * c + b, (byte) value);
       }
     }
   }
 
   private void addBitCounts(long row, int[] counts) {
     for (int b = 0; b < bytes; b++) {
-      int value = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + b);
+      int value = NativeMemory.byteAt(row + b);
       for (int bit = 0; bit < 8; bit++) {
         counts[8 * b + bit] += value >> bit & 1;
       }

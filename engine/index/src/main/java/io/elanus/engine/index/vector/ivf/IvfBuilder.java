@@ -69,30 +69,28 @@ final class IvfBuilder {
     for (int row = 0; row < lists.length(); row++) {
       next[lists.get(row) + 1]++;
     }
-    MemorySegment starts = context.allocate(4L * (nlist + 1));
+    IntArray starts = IntArray.allocate(context.workspace(), nlist + 1);
     for (int i = 0; i < nlist; i++) {
       next[i + 1] += next[i];
-      NativeMemory.putInt(starts.address() + 4L * (i + 1), next[i + 1]);
+      starts.set(i + 1, next[i + 1]);
     }
-    MemorySegment ids = context.allocate(4L * lists.length());
+    IntArray ids = IntArray.allocate(context.workspace(), lists.length());
     long stride = rows.matrix().strideBytes();
     MemorySegment vectors = context.allocate(withVectors ? stride * lists.length() : 0);
     for (int row = 0; row < lists.length(); row++) {
       context.checkCancelled();
       int position = next[lists.get(row)]++;
-      NativeMemory.putInt(ids.address() + 4L * position, row);
-      long to = vectors.address() + stride * position;
+      ids.set(position, row);
       if (!withVectors) {
         continue;
       }
       if (rows.isFloat32()) {
-        TrainingSample.copyRow(rows, row, to);
+        TrainingSample.copyRow(rows, row, NativeMemory.addressOf(vectors) + stride * position);
       } else {
-        long from = rows.matrix().addressOf(row);
-        MemorySegment.copy(NativeMemory.ALL, from, NativeMemory.ALL, to, stride);
+        NativeMemory.copyOut(rows.matrix().addressOf(row), vectors, stride * position, stride);
       }
     }
-    MemorySegment[] sections = {centroids, starts, ids, vectors};
+    MemorySegment[] sections = {centroids, starts.memory(), ids.memory(), vectors};
     return new IvfLists(rows, nlist, sections);
   }
 }

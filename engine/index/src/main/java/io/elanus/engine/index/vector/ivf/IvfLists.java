@@ -47,11 +47,12 @@ final class IvfLists implements CoarseClustering {
     rowIds = sections[2];
     vectors = sections[3];
     isL2 = rows.isL2();
-    centroidMatrix = new RowMatrix(centroids.address(), rows.queryBytes(), rows.dim(), nlist);
+    centroidMatrix =
+        new RowMatrix(NativeMemory.addressOf(centroids), rows.queryBytes(), rows.dim(), nlist);
     long stride = rows.matrix().strideBytes();
-    listVectors = new RowMatrix(vectors.address(), stride, rows.dim(), rows.count());
-    startsAddress = starts.address();
-    rowIdsAddress = rowIds.address();
+    listVectors = new RowMatrix(NativeMemory.addressOf(vectors), stride, rows.dim(), rows.count());
+    startsAddress = NativeMemory.addressOf(starts);
+    rowIdsAddress = NativeMemory.addressOf(rowIds);
   }
 
   /// Returns `nlist`, reduced if there are too few rows to train that many centroids.

@@ -39,7 +39,7 @@ final class KMeans {
     this.context = context;
     int dim = sample.dim();
     memory = context.allocate(4L * dim * k);
-    centroids = new RowMatrix(memory.address(), 4L * dim, dim, k);
+    centroids = new RowMatrix(NativeMemory.addressOf(memory), 4L * dim, dim, k);
     halfNorms = new float[k];
   }
 
@@ -48,12 +48,8 @@ final class KMeans {
     for (int c = 0; c < k; c++) {
       // The sample is uniform, so evenly spaced rows are an unbiased initialization.
       int row = (int) ((long) c * sample.rows() / k);
-      MemorySegment.copy(
-          NativeMemory.ALL,
-          sample.addressOf(row),
-          memory,
-          c * sample.strideBytes(),
-          sample.strideBytes());
+      NativeMemory.copyOut(
+          sample.addressOf(row), memory, c * sample.strideBytes(), sample.strideBytes());
     }
     finishCentroids();
     IntArray nearest = IntArray.allocate(training, sample.rows());
@@ -149,7 +145,7 @@ final class KMeans {
           MemorySegment buffer = context.allocate(bufferBytes);
           return row -> {
             try {
-              nearest.set(row, nearest(rows.addressOf(row, buffer.address()), dots));
+              nearest.set(row, nearest(rows.addressOf(row, NativeMemory.addressOf(buffer)), dots));
             } finally {
               Reference.reachabilityFence(buffer);
             }

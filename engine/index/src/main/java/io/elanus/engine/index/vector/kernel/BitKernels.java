@@ -1,26 +1,18 @@
 package io.elanus.engine.index.vector.kernel;
 
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
+import static io.elanus.engine.index.vector.kernel.NativeMemory.longAt;
 
 /// Distances between binary vectors at native addresses, computed 64 bits at a time.
 ///
 /// Thread-safe: stateless.
 public final class BitKernels {
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-
   private BitKernels() {}
-
-  private static long longAt(long address) {
-    return NativeMemory.ALL.get(LONG, address);
-  }
 
   /// Reads fewer than 8 trailing bytes individually, because the memory after them may be unmapped.
   private static long tailAt(long address, int bytes) {
     long value = 0;
     for (int i = 0; i < bytes; i++) {
-      value |= (NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, address + i) & 0xFFL) << (8 * i);
+      value |= (NativeMemory.byteAt(address + i) & 0xFFL) << (8 * i);
     }
     return value;
   }

@@ -7,28 +7,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/// Selects the SIMD or scalar kernels once per process. The SIMD classes cannot be linked without
-/// the `jdk.incubator.vector` module, so they are loaded only if it is present.
+/// Creates the kernels that [SimdSupport] has chosen. The SIMD classes cannot be linked without the
+/// `jdk.incubator.vector` module, so they are loaded only if they are used.
 ///
 /// Thread-safe: stateless.
 final class KernelProvider {
   private KernelProvider() {}
 
-  private static final boolean USES_SIMD = hasVectorApi() && Simd.isUseful();
-
-  /// Looks for a class instead of the module, because the launcher may provide the API on the boot
-  /// class path.
-  private static boolean hasVectorApi() {
-    try {
-      Class.forName("jdk.incubator.vector.Vector", /* initialize= */ false, /* loader= */ null);
-      return true;
-    } catch (ClassNotFoundException e) {
-      return false;
-    }
-  }
+  private static final boolean USES_SIMD = SimdSupport.vectorBits() > 0;
 
   static VectorKernels best() {
-    return USES_SIMD ? Simd.kernels() : new ScalarKernels();
+    VectorKernels kernels = USES_SIMD ? Simd.kernels() : new ScalarKernels();
+    return NativeMemory.IS_CHECKED ? new CheckedKernels(kernels) : kernels;
   }
 
   static FastScanKernels bestFastScan() {
@@ -60,10 +50,6 @@ final class KernelProvider {
   /// Isolates all references to the SIMD classes, so that they are loaded lazily.
   private static final class Simd {
     private Simd() {}
-
-    static boolean isUseful() {
-      return SimdKernels.lanes() >= 4;
-    }
 
     static NarrowKernels narrowKernels(DataType type) {
       return switch (type) {

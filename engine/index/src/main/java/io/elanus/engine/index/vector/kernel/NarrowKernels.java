@@ -16,6 +16,12 @@ public abstract class NarrowKernels {
   private static final NarrowKernels BFLOAT16 = KernelProvider.narrow(DataType.BFLOAT16_VECTOR);
   private static final NarrowKernels INT8 = KernelProvider.narrow(DataType.INT8_VECTOR);
 
+  private final int elementBytes;
+
+  NarrowKernels(int elementBytes) {
+    this.elementBytes = elementBytes;
+  }
+
   /// Returns the fastest kernels for `type`, or null if it is not a narrow vector type.
   public static @Nullable NarrowKernels of(DataType type) {
     return switch (type) {
@@ -39,10 +45,26 @@ public abstract class NarrowKernels {
     public int indexOf(int i) {
       return ids == null ? from + i : ids[i];
     }
+
+    /// In checked mode, fails unless the entries are rows of the matrix, and they and the float32
+    /// query are in live memory.
+    void check(long query, int elementBytes) {
+      if (!NativeMemory.IS_CHECKED) {
+        return;
+      }
+      NativeMemory.check(query, 4L * matrix.dim());
+      for (int i = 0; i < count; i++) {
+        if (indexOf(i) < 0 || indexOf(i) >= matrix.rows()) {
+          throw new AssertionError("row " + indexOf(i) + " is outside " + matrix);
+        }
+        NativeMemory.check(addressOf(i), (long) elementBytes * matrix.dim());
+      }
+    }
   }
 
   /// Stores the dot product of the query and entry `i` in `out[i]`.
   public final void dots(long query, Rows rows, float[] out) {
+    rows.check(query, elementBytes);
     for (int i = 0; i < rows.count(); i += 4) {
       dot4(query, rows, i, out);
     }
@@ -50,6 +72,7 @@ public abstract class NarrowKernels {
 
   /// Stores the squared Euclidean distance between the query and entry `i` in `out[i]`.
   public final void squaredL2s(long query, Rows rows, float[] out) {
+    rows.check(query, elementBytes);
     for (int i = 0; i < rows.count(); i += 4) {
       squaredL2x4(query, rows, i, out);
     }
@@ -62,5 +85,11 @@ public abstract class NarrowKernels {
   abstract void squaredL2x4(long query, Rows rows, int pos, float[] out);
 
   /// Converts the `dim` elements at address `from` to float32 values at address `to`.
-  public abstract void widen(long from, int dim, long to);
+  public final void widen(long from, int dim, long to) {
+    NativeMemory.check(from, (long) elementBytes * dim);
+    NativeMemory.check(to, 4L * dim);
+    widenUnchecked(from, dim, to);
+  }
+
+  abstract void widenUnchecked(long from, int dim, long to);
 }

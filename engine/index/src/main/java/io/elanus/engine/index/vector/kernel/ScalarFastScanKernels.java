@@ -11,6 +11,7 @@ import java.lang.foreign.ValueLayout;
 public final class ScalarFastScanKernels implements FastScanKernels {
   @Override
   public int scoreGroup(Group group, byte[] table, int floor, short[] out, int pos) {
+    NativeMemory.check(group.codes(), 8L * group.subspaces());
     for (int v = 0; v < 16; v++) {
       out[pos + v] = 0;
     }

@@ -1,15 +1,18 @@
 package io.elanus.engine.index.vector.kernel;
 
-import static io.elanus.engine.index.vector.kernel.NativeMemory.floatAt;
-
-/// The fallback for [SimdKernels] when the Vector API is unavailable. Four independent accumulators
-/// hide the latency of the additions.
+/// The fallback for [SimdKernels] where the Vector API is unavailable or slow. Four independent
+/// accumulators hide the latency of the additions.
 ///
 /// Thread-safe: stateless.
 public final class ScalarKernels implements VectorKernels {
   @Override
   public String name() {
     return "plain";
+  }
+
+  /// Needs no check of its own, because [CheckedKernels] checks whole rows.
+  private static float floatAt(long address) {
+    return NativeMemory.ALL.get(NativeMemory.FLOAT, address);
   }
 
   @Override

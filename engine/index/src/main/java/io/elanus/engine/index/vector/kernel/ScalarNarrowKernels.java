@@ -15,6 +15,7 @@ final class ScalarNarrowKernels extends NarrowKernels {
   private final DataType type;
 
   ScalarNarrowKernels(DataType type) {
+    super(type == DataType.INT8_VECTOR ? Byte.BYTES : Short.BYTES);
     this.type = type;
   }
 
@@ -36,7 +37,7 @@ final class ScalarNarrowKernels extends NarrowKernels {
       long row = rows.addressOf(r);
       float sum = 0;
       for (int i = 0; i < rows.matrix().dim(); i++) {
-        sum += NativeMemory.floatAt(query + 4L * i) * elementAt(row, i);
+        sum += NativeMemory.ALL.get(NativeMemory.FLOAT, query + 4L * i) * elementAt(row, i);
       }
       out[r] = sum;
     }
@@ -48,7 +49,7 @@ final class ScalarNarrowKernels extends NarrowKernels {
       long row = rows.addressOf(r);
       float sum = 0;
       for (int i = 0; i < rows.matrix().dim(); i++) {
-        float d = NativeMemory.floatAt(query + 4L * i) - elementAt(row, i);
+        float d = NativeMemory.ALL.get(NativeMemory.FLOAT, query + 4L * i) - elementAt(row, i);
         sum += d * d;
       }
       out[r] = sum;
@@ -56,7 +57,7 @@ final class ScalarNarrowKernels extends NarrowKernels {
   }
 
   @Override
-  public void widen(long from, int dim, long to) {
+  void widenUnchecked(long from, int dim, long to) {
     for (int i = 0; i < dim; i++) {
       NativeMemory.putFloat(to + 4L * i, elementAt(from, i));
     }

@@ -8,6 +8,7 @@ import java.lang.foreign.ValueLayout;
 final class ScalarRaBitQKernels implements RaBitQKernels {
   @Override
   public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {
+    NativeMemory.check(group, RaBitQKernels.groupBytes(table.dim));
     byte[] entries = table.entries;
     int mask = 0;
     for (int v = 0; v < GROUP; v++) {

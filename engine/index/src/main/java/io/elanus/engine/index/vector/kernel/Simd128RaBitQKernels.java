@@ -18,6 +18,7 @@ final class Simd128RaBitQKernels implements RaBitQKernels {
 
   @Override
   public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {
+    NativeMemory.check(group, RaBitQKernels.groupBytes(table.dim));
     return estimateHalf(group, 0, table, base, floor, out, pos)
         | estimateHalf(group, 4, table, base, floor, out, pos);
   }

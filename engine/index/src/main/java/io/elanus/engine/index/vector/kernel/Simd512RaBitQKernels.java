@@ -31,6 +31,7 @@ final class Simd512RaBitQKernels implements RaBitQKernels {
 
   @Override
   public int estimate(long group, SignTable table, float base, float floor, float[] out, int pos) {
+    NativeMemory.check(group, RaBitQKernels.groupBytes(table.dim));
     sumEntries(group + FACTOR_BYTES, table.entries, 4 * table.dim, out, pos);
     return applyFactors(group, table, base, floor, out, pos)
         | applyFactors(group + FACTOR_BYTES / 2, table, base, floor, out, pos + 16) << 16;

@@ -26,6 +26,10 @@ final class SimdBFloat16Kernels extends NarrowKernels {
   private final ScalarNarrowKernels scalarFallback =
       new ScalarNarrowKernels(DataType.BFLOAT16_VECTOR);
 
+  SimdBFloat16Kernels() {
+    super(Short.BYTES);
+  }
+
   private static FloatVector load(long address) {
     IntVector bits =
         (IntVector)
@@ -121,7 +125,7 @@ final class SimdBFloat16Kernels extends NarrowKernels {
   }
 
   @Override
-  public void widen(long from, int dim, long to) {
+  void widenUnchecked(long from, int dim, long to) {
     if (dim < LANES) {
       scalarFallback.widen(from, dim, to);
       return;

@@ -33,6 +33,7 @@ public final class SimdFastScanKernels implements FastScanKernels {
 
   @Override
   public int scoreGroup(Group group, byte[] table, int floor, short[] out, int pos) {
+    NativeMemory.check(group.codes(), 8L * group.subspaces());
     long codes = group.codes();
     int subspaces = group.subspaces();
     ShortVector all = ShortVector.zero(SHORTS);

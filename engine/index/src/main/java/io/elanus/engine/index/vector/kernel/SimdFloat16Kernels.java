@@ -37,6 +37,10 @@ final class SimdFloat16Kernels extends NarrowKernels {
   private final ScalarNarrowKernels scalarFallback =
       new ScalarNarrowKernels(DataType.FLOAT16_VECTOR);
 
+  SimdFloat16Kernels() {
+    super(Short.BYTES);
+  }
+
   private static FloatVector load(long address) {
     IntVector bits =
         (IntVector)
@@ -141,7 +145,7 @@ final class SimdFloat16Kernels extends NarrowKernels {
   }
 
   @Override
-  public void widen(long from, int dim, long to) {
+  void widenUnchecked(long from, int dim, long to) {
     if (dim < LANES) {
       scalarFallback.widen(from, dim, to);
       return;

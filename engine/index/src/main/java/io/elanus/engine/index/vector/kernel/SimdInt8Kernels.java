@@ -29,6 +29,10 @@ final class SimdInt8Kernels extends NarrowKernels {
   private static final IntVector BYTE_SHIFTS =
       IntVector.fromArray(IntVector.SPECIES_128, new int[] {24, 16, 8, 0}, 0);
 
+  SimdInt8Kernels() {
+    super(Byte.BYTES);
+  }
+
   private static FloatVector load(long address) {
     if (LANES == 4) {
       // The smallest vector shape has 8 bytes, which would read past the end of the last row.
@@ -130,7 +134,7 @@ final class SimdInt8Kernels extends NarrowKernels {
   }
 
   @Override
-  public void widen(long from, int dim, long to) {
+  void widenUnchecked(long from, int dim, long to) {
     if (dim < LANES) {
       scalarFallback.widen(from, dim, to);
       return;

@@ -6,7 +6,7 @@ package io.elanus.engine.index.vector.kernel;
 /// allocate. The summation order is unspecified, so implementations agree only up to rounding.
 ///
 /// Thread-safe: stateless.
-public sealed interface VectorKernels permits SimdKernels, ScalarKernels {
+public sealed interface VectorKernels permits SimdKernels, ScalarKernels, CheckedKernels {
   /// The fastest implementation available to this process. It is a constant, so calls are inlined.
   VectorKernels BEST = KernelProvider.best();
 

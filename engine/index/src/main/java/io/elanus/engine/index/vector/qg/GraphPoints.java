@@ -49,7 +49,7 @@ final class GraphPoints {
 
   private void readAbsolute(int row, float[] point) {
     try {
-      rows.copyRow(row, buffer.address(), point);
+      rows.copyRow(row, NativeMemory.addressOf(buffer), point);
     } finally {
       Reference.reachabilityFence(buffer);
     }

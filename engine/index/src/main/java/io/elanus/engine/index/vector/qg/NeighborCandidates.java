@@ -98,7 +98,7 @@ final class NeighborCandidates {
   }
 
   private long idsOf(int node) {
-    return table.address() + 8L * CAPACITY * node;
+    return NativeMemory.addressOf(table) + 8L * CAPACITY * node;
   }
 
   private void offer(int node, int candidate, float distance) {

@@ -31,7 +31,7 @@ record QuantizedGraph(
 
   /// Returns the address of a node's block, which is also that of its links.
   long block(int row) {
-    return blocks.address() + (long) blockBytes(space) * row;
+    return NativeMemory.addressOf(blocks) + (long) blockBytes(space) * row;
   }
 
   int entryBlockCount() {
@@ -39,7 +39,7 @@ record QuantizedGraph(
   }
 
   long entryBlock(int index) {
-    return entryBlocks.address() + (long) blockBytes(space) * index;
+    return NativeMemory.addressOf(entryBlocks) + (long) blockBytes(space) * index;
   }
 
   static int linkAt(long block, int lane) {

@@ -24,7 +24,7 @@ final class RowQuery {
   boolean set(int row) {
     try {
       return searcher.setQuery(
-          graph, rows, rows.asQuery(row, buffer.address()), rows.rowFactor(row));
+          graph, rows, rows.asQuery(row, NativeMemory.addressOf(buffer)), rows.rowFactor(row));
     } finally {
       Reference.reachabilityFence(buffer);
     }

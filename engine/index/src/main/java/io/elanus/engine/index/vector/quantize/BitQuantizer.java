@@ -4,7 +4,6 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -103,8 +102,8 @@ final class BitQuantizer extends Quantizer {
   }
 
   private static void or(long address, int value) {
-    byte old = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, address);
-    NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, address, (byte) (old | value));
+    byte old = NativeMemory.byteAt(address);
+    NativeMemory.putByte(address, (byte) (old | value));
   }
 
   @Override

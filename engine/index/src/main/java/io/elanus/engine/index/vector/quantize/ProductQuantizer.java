@@ -45,7 +45,7 @@ final class ProductQuantizer extends Quantizer {
     this.starts = starts(stageBits, subspaces, subDim);
     this.codeBytes = codeBytes(quantization, dim);
     this.codebooks = codebooks;
-    this.address = codebooks.address();
+    this.address = NativeMemory.addressOf(codebooks);
   }
 
   /// Returns the bit width of each stage after splitting, at most 8.
@@ -225,9 +225,9 @@ final class ProductQuantizer extends Quantizer {
         int k = nearest(vector, subspace * subDim, start, 1 << bits, distances, coordinates);
         subtract(vector, subspace * subDim, start, 1 << bits, k);
         long address = pos + subspace / perByte;
-        int old = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, address);
+        int old = NativeMemory.byteAt(address);
         byte value = (byte) (old | (k << (bits * (subspace % perByte))));
-        NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, address, value);
+        NativeMemory.putByte(address, value);
       }
       pos += (subspaces + perByte - 1) / perByte;
     }

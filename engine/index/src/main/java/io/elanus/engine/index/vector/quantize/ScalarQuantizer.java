@@ -6,8 +6,6 @@ import io.elanus.engine.index.vector.kernel.NarrowKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 final class ScalarQuantizer extends Quantizer {
   /// Subtracted from a level to store it as a signed byte.
   private static final int BIAS = 128;
-
-  private static final ValueLayout.OfShort SHORT =
-      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final Quantization.Kind kind;
   private final int dim;
@@ -83,18 +78,18 @@ final class ScalarQuantizer extends Quantizer {
       case FP16 -> {
         float clamped = Math.clamp(value, -65504f, 65504f);
         short half = Float.floatToFloat16(clamped);
-        NativeMemory.ALL.set(SHORT, to + 2L * i, half);
+        NativeMemory.putShort(to + 2L * i, half);
         yield Float.float16ToFloat(half);
       }
       case BF16 -> {
         int bits = Float.floatToRawIntBits(value);
         int rounded = bits + 0x7FFF + (bits >>> 16 & 1) & 0xFFFF0000;
-        NativeMemory.ALL.set(SHORT, to + 2L * i, (short) (rounded >>> 16));
+        NativeMemory.putShort(to + 2L * i, (short) (rounded >>> 16));
         yield Float.intBitsToFloat(rounded);
       }
       default -> {
         int level = QuantizationRanges.level(value, parameters[i], parameters[dim + i], 255);
-        NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, to + i, (byte) (level - BIAS));
+        NativeMemory.putByte(to + i, (byte) (level - BIAS));
         yield parameters[i] + level * parameters[dim + i];
       }
     };
@@ -105,7 +100,7 @@ final class ScalarQuantizer extends Quantizer {
   @Override
   public void prepareQuery(long query, QuantizedQuery out) {
     out.ensureWeights(dim);
-    long weights = out.weights.address();
+    long weights = NativeMemory.addressOf(out.weights);
     float offset = 0;
     int bias = kind == Quantization.Kind.SQ8 ? BIAS : 0;
     for (int i = 0; i < dim; i++) {
@@ -124,7 +119,10 @@ final class ScalarQuantizer extends Quantizer {
       int from,
       int count,
       float[] out) {
-    kernels.dots(query.weights.address(), new NarrowKernels.Rows(codes, ids, from, count), out);
+    kernels.dots(
+        NativeMemory.addressOf(query.weights),
+        new NarrowKernels.Rows(codes, ids, from, count),
+        out);
     float offset = query.offset;
     for (int i = 0; i < count; i++) {
       out[i] += offset;

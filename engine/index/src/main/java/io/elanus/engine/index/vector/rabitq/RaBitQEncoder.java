@@ -5,7 +5,6 @@ import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.lang.ref.Reference;
 import java.util.Arrays;
 
@@ -79,7 +78,7 @@ public final class RaBitQEncoder {
     }
     NativeMemory.copy(factors, address);
     long codes = address + RaBitQKernels.FACTOR_BYTES;
-    MemorySegment.copy(signs, 0, NativeMemory.ALL, ValueLayout.JAVA_BYTE, codes, signs.length);
+    NativeMemory.copy(MemorySegment.ofArray(signs), 0, codes, signs.length);
   }
 
   /// Stores the signs of a row and returns its packed factors.
@@ -108,7 +107,7 @@ public final class RaBitQEncoder {
 
   private void read(int row, float[] out) {
     try {
-      rows.copyRow(row, buffer.address(), out);
+      rows.copyRow(row, NativeMemory.addressOf(buffer), out);
     } finally {
       Reference.reachabilityFence(buffer);
     }

@@ -109,7 +109,7 @@ public final class RaBitQQuery {
     if (buffer.byteSize() < rows.queryBytes()) {
       buffer = NativeMemory.allocate(rows.queryBytes());
     }
-    long address = rows.asQuery(row, buffer.address());
+    long address = rows.asQuery(row, NativeMemory.addressOf(buffer));
     return VectorKernels.BEST.dot(address, address, rows.dim());
   }
 

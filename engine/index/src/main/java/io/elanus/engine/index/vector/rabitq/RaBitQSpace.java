@@ -64,7 +64,7 @@ public final class RaBitQSpace {
     float[] vector = new float[dim];
     float[][] sample = new float[Math.min(dim, SAMPLE_DIMS)][count];
     try (Arena arena = Arena.ofConfined()) {
-      long buffer = arena.allocate(rows.queryBytes()).address();
+      long buffer = NativeMemory.addressOf(arena.allocate(rows.queryBytes()));
       for (int from = 0; from < dim; from += sample.length) {
         int width = Math.min(sample.length, dim - from);
         for (int i = 0; i < count; i++) {

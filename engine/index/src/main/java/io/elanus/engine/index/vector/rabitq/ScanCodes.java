@@ -11,6 +11,7 @@ import io.elanus.engine.index.vector.dense.SearchScratch;
 import io.elanus.engine.index.vector.dense.VectorRows;
 import io.elanus.engine.index.vector.kernel.ArrayKernels;
 import io.elanus.engine.index.vector.kernel.NarrowKernels;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RaBitQKernels;
 import io.elanus.engine.index.vector.util.CandidatePool;
 import io.elanus.engine.index.vector.util.ScoredId;
@@ -89,7 +90,7 @@ public final class ScanCodes {
   }
 
   private long groupAddress(int row) {
-    return groups.address() + (long) (row / GROUP) * space.groupBytes();
+    return NativeMemory.addressOf(groups) + (long) (row / GROUP) * space.groupBytes();
   }
 
   /// Offers the competitive rows to the collector of each query in `scratch`, like [ExactScan].

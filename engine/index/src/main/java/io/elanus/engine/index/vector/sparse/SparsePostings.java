@@ -53,13 +53,13 @@ final class SparsePostings {
   SparsePostings(MemorySegment[] sections) {
     this.sections = sections;
     termCount = (int) (sections[0].byteSize() / 4);
-    terms = sections[0].address();
-    starts = sections[1].address();
-    rows = sections[2].address();
-    values = sections[3].address();
-    skipStarts = sections[4].address();
-    skipData = sections[5].address();
-    lengths = sections[6].address();
+    terms = NativeMemory.addressOf(sections[0]);
+    starts = NativeMemory.addressOf(sections[1]);
+    rows = NativeMemory.addressOf(sections[2]);
+    values = NativeMemory.addressOf(sections[3]);
+    skipStarts = NativeMemory.addressOf(sections[4]);
+    skipData = NativeMemory.addressOf(sections[5]);
+    lengths = NativeMemory.addressOf(sections[6]);
   }
 
   /// Returns the number of blocks of a term that occurs in `postings` out of `rows` rows.

@@ -122,9 +122,12 @@ final class SparsePostingsBuilder {
   /// Fills the rows (section 2), values (3) and document lengths (6). `next` holds the next free
   /// posting of each term id.
   private void writePostings(MemorySegment[] sections, IntArray next) {
+    IntArray postingRows = new IntArray(sections[2]);
+    IntArray valueBits = new IntArray(sections[3]);
+    IntArray lengthBits = new IntArray(sections[6]);
     for (int row = 0; row < rows.count(); row++) {
       if (hasLengths) {
-        NativeMemory.putFloat(sections[6].address() + 4L * row, rows.length(row));
+        lengthBits.set(row, Float.floatToRawIntBits(rows.length(row)));
       }
       long end = rows.entriesAddress(row + 1);
       for (long address = rows.entriesAddress(row);
@@ -132,9 +135,8 @@ final class SparsePostingsBuilder {
           address += SparseRows.ENTRY_BYTES) {
         workspace.checkCancelled();
         int posting = next.getAndIncrement(terms.idOf(NativeMemory.intAt(address)));
-        float value = NativeMemory.floatAt(address + 4);
-        NativeMemory.putInt(sections[2].address() + 4L * posting, row);
-        NativeMemory.putFloat(sections[3].address() + 4L * posting, value);
+        postingRows.set(posting, row);
+        valueBits.set(posting, NativeMemory.intAt(address + 4));
       }
     }
   }

@@ -51,7 +51,8 @@ public final class SparseRows {
 
   /// Returns the address of a row's first entry. The row ends where the next one starts.
   long entriesAddress(int row) {
-    return data.address() + NativeMemory.intAt(offsets.address() + 4L * row);
+    return NativeMemory.addressOf(data)
+        + NativeMemory.intAt(NativeMemory.addressOf(offsets) + 4L * row);
   }
 
   /// Returns the sum of a row's values, which for term frequencies is the document length.

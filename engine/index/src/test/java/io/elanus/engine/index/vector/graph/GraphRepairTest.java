@@ -20,7 +20,7 @@ class GraphRepairTest {
 
     @Override
     public long links(int node) {
-      return table.address() + 8L * node;
+      return NativeMemory.addressOf(table) + 8L * node;
     }
 
     @Override

@@ -42,7 +42,8 @@ class FastScanKernelsTest {
         for (FastScanKernels kernels :
             new FastScanKernels[] {new SimdFastScanKernels(), new ScalarFastScanKernels()}) {
           short[] out = new short[20];
-          FastScanKernels.Group lanes = new FastScanKernels.Group(group.address(), subspaces);
+          FastScanKernels.Group lanes =
+              new FastScanKernels.Group(NativeMemory.addressOf(group), subspaces);
           int above = kernels.scoreGroup(lanes, table, floor, out, 2);
           for (int v = 0; v < 16; v++) {
             int sum = 0;
@@ -67,7 +68,8 @@ class FastScanKernelsTest {
           new FastScanKernels[] {new SimdFastScanKernels(), new ScalarFastScanKernels()}) {
         short[] out = new short[16];
         int above =
-            kernels.scoreGroup(new FastScanKernels.Group(group.address(), 512), table, -1, out, 0);
+            kernels.scoreGroup(
+                new FastScanKernels.Group(NativeMemory.addressOf(group), 512), table, -1, out, 0);
         assertThat(out).containsOnly((short) (63 * 512));
         assertThat(above).isEqualTo(0xFFFF);
       }

@@ -37,7 +37,7 @@ class NarrowKernelsTest {
       }
       MemorySegment wide = arena.allocate(4L * values);
       Objects.requireNonNull(NarrowKernels.of(type))
-          .widen(stored.address(), values, wide.address());
+          .widen(NativeMemory.addressOf(stored), values, NativeMemory.addressOf(wide));
       for (int i = 0; i < values; i++) {
         float expected =
             switch (type) {
@@ -72,7 +72,7 @@ class NarrowKernelsTest {
     int rows = 7;
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment memory = arena.allocate((long) width * rows + 128).fill((byte) 0x7F);
-      long base = memory.address() + 64;
+      long base = NativeMemory.addressOf(memory) + 64;
       MemorySegment query = arena.allocate(4L * dim);
       float[][] values = new float[rows][dim];
       for (int i = 0; i < dim; i++) {
@@ -87,11 +87,16 @@ class NarrowKernelsTest {
         float[] dots = new float[8];
         float[] distances = new float[8];
         float[] block = new float[8];
-        kernels.dots(query.address(), new NarrowKernels.Rows(matrix, ids, 0, count), dots);
-        kernels.squaredL2s(
-            query.address(), new NarrowKernels.Rows(matrix, ids, 0, count), distances);
         kernels.dots(
-            query.address(), new NarrowKernels.Rows(matrix, null, rows - count, count), block);
+            NativeMemory.addressOf(query), new NarrowKernels.Rows(matrix, ids, 0, count), dots);
+        kernels.squaredL2s(
+            NativeMemory.addressOf(query),
+            new NarrowKernels.Rows(matrix, ids, 0, count),
+            distances);
+        kernels.dots(
+            NativeMemory.addressOf(query),
+            new NarrowKernels.Rows(matrix, null, rows - count, count),
+            block);
         for (int i = 0; i < count; i++) {
           String description = type + " dim " + dim + " row " + i + " of " + count;
           assertNear(description, dots[i], query, values[ids[i]], /* isL2= */ false);

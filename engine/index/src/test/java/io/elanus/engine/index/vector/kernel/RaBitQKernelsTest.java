@@ -57,7 +57,9 @@ class RaBitQKernelsTest {
         List.of(
             new ScalarRaBitQKernels(), new Simd128RaBitQKernels(), new Simd512RaBitQKernels())) {
       float[] out = new float[34];
-      int above = kernels.estimate(group.address(), table, /* base= */ 3, /* floor= */ 19, out, 2);
+      int above =
+          kernels.estimate(
+              NativeMemory.addressOf(group), table, /* base= */ 3, /* floor= */ 19, out, 2);
       // Equal values round alike, so their errors add up instead of averaging out.
       double tolerance = dim == 8192 ? dim / 100.0 : 2.5 * Math.sqrt(table.roundingVariance());
       for (int v = 0; v < expected.length; v++) {

@@ -8,9 +8,15 @@ import java.io.File;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Compares the float32 kernels with float64 arithmetic and tests how they are selected.
 class VectorKernelsTest {
@@ -26,7 +32,7 @@ class VectorKernelsTest {
     for (long i = 0; i + 4 <= memory.byteSize(); i += 4) {
       memory.set(ValueLayout.JAVA_FLOAT, i, Float.NaN);
     }
-    long base = memory.address() + 64 + misalignBytes;
+    long base = NativeMemory.addressOf(memory) + 64 + misalignBytes;
     for (int r = 0; r < count; r++) {
       for (int i = 0; i < dim; i++) {
         NativeMemory.putFloat(base + 4L * (r * strideFloats + i), random.nextFloat() * 2 - 1);
@@ -122,29 +128,58 @@ class VectorKernelsTest {
 
   @Test
   void fallsBackToScalarWithoutVectorModule() throws Exception {
-    String java =
-        System.getProperty("java.home") + File.separator + "bin" + File.separator + "java";
-    Process process =
-        new ProcessBuilder(
-                java,
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                PrintKernels.class.getName())
-            .redirectErrorStream(true)
-            .start();
-
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
-    assertThat(output).isEqualTo("plain 25.0");
+    assertThat(kernelsOfJvm("-XX:TieredStopAtLevel=4")).isEqualTo("plain 25.0");
   }
 
-  /// The main class of the child process that runs without the Vector API.
+  @Test
+  void fallsBackToScalarWithoutC2() throws Exception {
+    assertThat(kernelsOfJvm("--add-modules=jdk.incubator.vector", "-XX:TieredStopAtLevel=3"))
+        .isEqualTo("plain 25.0");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TieredStopAtLevel, 1, remove -XX:TieredStopAtLevel=1",
+    "UseCompiler, false, remove -Xint",
+    "CompilationMode, quick-only, remove -XX:CompilationMode",
+    "UseJVMCICompiler, true, HotSpot",
+    "UseSuperWord, '', HotSpot"
+  })
+  void saysWhichOptionDisablesC2(String name, String value, String advice) {
+    Map<String, String> options =
+        new HashMap<>(
+            Map.of("UseSuperWord", "true", "TieredCompilation", "true", "TieredStopAtLevel", "4"));
+    assertThat(SimdSupport.compilerObstacle(key -> options.getOrDefault(key, ""))).isEmpty();
+
+    options.put(name, value);
+
+    assertThat(SimdSupport.compilerObstacle(key -> options.getOrDefault(key, "")).orElseThrow())
+        .contains(advice);
+  }
+
+  private static String kernelsOfJvm(String... options) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(System.getProperty("java.home") + File.separator + "bin" + File.separator + "java");
+    command.addAll(List.of(options));
+    command.addAll(
+        List.of(
+            "--enable-native-access=ALL-UNNAMED",
+            "-cp",
+            System.getProperty("java.class.path"),
+            PrintKernels.class.getName()));
+    Process process =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+
+    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+    return new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+  }
+
+  /// The main class of the child process that reports its kernels.
   static final class PrintKernels {
     public static void main(String[] args) {
       try (Arena arena = Arena.ofConfined()) {
         MemorySegment v = arena.allocateFrom(ValueLayout.JAVA_FLOAT, 3f, 4f);
-        float dot = VectorKernels.BEST.dot(v.address(), v.address(), 2);
+        float dot = VectorKernels.BEST.dot(NativeMemory.addressOf(v), NativeMemory.addressOf(v), 2);
         System.out.println(VectorKernels.BEST.name() + " " + dot);
       }
     }
