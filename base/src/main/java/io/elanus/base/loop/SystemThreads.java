@@ -180,6 +180,11 @@ public final class SystemThreads implements Threads {
   }
 
   @Override
+  public long diskReadBytes() {
+    return ThreadDiskReads.bytes();
+  }
+
+  @Override
   public void close() {
     List<SystemWorkPool> open;
     synchronized (this) {

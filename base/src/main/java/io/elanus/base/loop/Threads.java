@@ -38,6 +38,12 @@ public interface Threads extends AutoCloseable {
   /// Returns the node's source of time.
   Clock clock();
 
+  /// Returns the bytes that the calling thread has read from storage devices so far, or 0 if they
+  /// are not counted.
+  default long diskReadBytes() {
+    return 0;
+  }
+
   /// Stops the timers and all threads, waiting a bounded time for running tasks. Idempotent.
   @Override
   void close();

@@ -90,6 +90,11 @@ public final class RecordedSpan implements Span {
   }
 
   @Override
+  public synchronized void add(String key, long value) {
+    with(key, attributes.get(key) instanceof Long sum ? sum + value : value);
+  }
+
+  @Override
   public synchronized Span failed(Throwable cause) {
     failure = ErrorText.abbreviate(cause.getMessage());
     delegate.failed(cause);

@@ -53,6 +53,9 @@ public interface Span {
   /// Sets a numeric attribute and returns this span.
   Span with(String key, long value);
 
+  /// Adds to a numeric attribute. Only a [RecordedSpan] keeps such sums.
+  default void add(String key, long value) {}
+
   /// Marks this span as failed without ending it, and returns it.
   Span failed(Throwable cause);
 

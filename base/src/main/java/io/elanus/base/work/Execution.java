@@ -34,6 +34,8 @@ public final class Execution {
   private final Reservation memory;
   private long usedBytes;
   private long reservedBytes;
+  private WorkCounts counts = WorkCounts.NONE;
+  private volatile boolean countsDiskReads;
 
   /// Creates an execution.
   ///
@@ -53,6 +55,27 @@ public final class Execution {
 
   public Cancellation cancellation() {
     return cancellation;
+  }
+
+  /// Makes [#counts] include the disk reads of all later steps, at the cost of two system calls per
+  /// step. Returns this execution.
+  public Execution countingDiskReads() {
+    countsDiskReads = true;
+    return this;
+  }
+
+  /// Returns the total of the calling thread, of which a step counts the increase.
+  long threadDiskReadBytes() {
+    return countsDiskReads ? pool.diskReadBytes() : 0;
+  }
+
+  /// Returns the work of the steps that have ended.
+  public synchronized WorkCounts counts() {
+    return counts;
+  }
+
+  synchronized void add(WorkCounts step) {
+    counts = counts.plus(step);
   }
 
   /// Binds this execution to the calling thread until the returned scope is closed.

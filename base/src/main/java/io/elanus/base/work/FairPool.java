@@ -61,7 +61,7 @@ public final class FairPool implements AutoCloseable {
 
   private final Workers regular;
   private final Workers spare;
-  private final Clock clock;
+  private final Threads source;
   private final int queueBound;
   private final Map<Object, Lane> lanes = new HashMap<>();
 
@@ -74,7 +74,7 @@ public final class FairPool implements AutoCloseable {
   public FairPool(Threads threads, String name, int size, int queueBound) {
     this.regular = new Workers(threads.pool(name, size, size));
     this.spare = new Workers(threads.pool(name + "/spare", SPARE_THREADS, SPARE_THREADS));
-    this.clock = threads.clock();
+    this.source = threads;
     this.queueBound = queueBound;
   }
 
@@ -232,7 +232,11 @@ public final class FairPool implements AutoCloseable {
 
   /// Returns the clock by which tasks measure their time slices.
   public Clock clock() {
-    return clock;
+    return source.clock();
+  }
+
+  long diskReadBytes() {
+    return source.diskReadBytes();
   }
 
   /// Waits for running tasks and stops the threads. Idempotent.

@@ -4,8 +4,8 @@ import io.elanus.base.cancel.Cancellation;
 import org.jspecify.annotations.Nullable;
 
 /// Gives the code on a thread access to the [Execution] that it runs for, so that scans, filters
-/// and column builders can poll for cancellation and reserve memory without a parameter through
-/// every layer. Outside a scope all methods do nothing.
+/// and column builders can poll for cancellation, reserve memory and count their work without a
+/// parameter through every layer. Outside a scope all methods do nothing.
 ///
 /// A scope is confined to the thread that opened it and is closed with try-with-resources.
 public final class WorkScope implements AutoCloseable {
@@ -17,6 +17,13 @@ public final class WorkScope implements AutoCloseable {
   private final boolean temporary;
   private long bytes;
 
+  /// The outermost scope of the same execution on this thread, which holds the counts below.
+  private final WorkScope step;
+
+  private final long diskReadBytesAtStart;
+  private long scannedCandidates;
+  private long rescoredRows;
+
   private WorkScope(
       @Nullable Execution execution,
       Cancellation cancellation,
@@ -26,6 +33,9 @@ public final class WorkScope implements AutoCloseable {
     this.cancellation = cancellation;
     this.outer = outer;
     this.temporary = temporary;
+    this.step = outer != null && outer.execution == execution ? outer.step : this;
+    this.diskReadBytesAtStart =
+        execution != null && step == this ? execution.threadDiskReadBytes() : 0;
   }
 
   private WorkScope bind() {
@@ -89,6 +99,33 @@ public final class WorkScope implements AutoCloseable {
     }
   }
 
+  /// Adds to [WorkCounts#scannedCandidates]. Call it once per batch rather than per row.
+  public static void countScanned(long candidates) {
+    WorkScope scope = CURRENT.get();
+    if (scope != null) {
+      scope.step.scannedCandidates += candidates;
+    }
+  }
+
+  /// Adds to [WorkCounts#rescoredRows]. Call it once per batch rather than per row.
+  public static void countRescored(long rows) {
+    WorkScope scope = CURRENT.get();
+    if (scope != null) {
+      scope.step.rescoredRows += rows;
+    }
+  }
+
+  /// Returns the work that the current step of an execution has done so far.
+  public static WorkCounts counts() {
+    WorkScope scope = CURRENT.get();
+    return scope == null ? WorkCounts.NONE : scope.step.ownCounts();
+  }
+
+  private WorkCounts ownCounts() {
+    long diskReadBytes = execution == null ? 0 : execution.threadDiskReadBytes();
+    return new WorkCounts(scannedCandidates, rescoredRows, diskReadBytes - diskReadBytesAtStart);
+  }
+
   private void releaseOwn(long released) {
     if (execution != null && released > 0) {
       execution.charge(-released);
@@ -101,6 +138,8 @@ public final class WorkScope implements AutoCloseable {
     CURRENT.set(outer);
     if (temporary) {
       releaseOwn(bytes);
+    } else if (execution != null && step == this) {
+      execution.add(ownCounts());
     }
   }
 }

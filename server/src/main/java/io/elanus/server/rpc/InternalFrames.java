@@ -40,7 +40,7 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 final class InternalFrames {
-  private static final int VERSION = 6;
+  private static final int VERSION = 7;
   private static final int SUCCESS = 0;
   private static final int FAILURE = 1;
   private static final int FLAG_INPUT_ERROR = 1;

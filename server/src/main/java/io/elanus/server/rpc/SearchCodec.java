@@ -13,6 +13,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
 import io.elanus.wire.service.QueryNodeService.RowRef;
@@ -146,7 +147,7 @@ final class SearchCodec {
     Wait waited = cost.waited();
     out.i64(hits.searchedRows()).i64(cost.readTs().value()).i64(cost.serviceUs());
     out.string(waited.vchannel().name()).i64(waited.tick().value()).i64(waited.us());
-    out.i32(cost.queued());
+    write(cost.work(), out.i32(cost.queued()));
   }
 
   private static Hits readHits(ByteReader in, AttachmentReader attachments) {
@@ -160,7 +161,8 @@ final class SearchCodec {
             readTs(in),
             in.i64(),
             new Wait(new VChannel(in.string()), readTs(in), in.i64()),
-            in.i32()));
+            in.i32(),
+            readWork(in)));
   }
 
   private static void write(SearchSegments request, ByteWriter out, AttachmentWriter attachments) {
@@ -187,7 +189,7 @@ final class SearchCodec {
     attachments.attach(long[].class, hits.rowTs());
     attachments.attach(RowRef[].class, hits.rows());
     attachments.attach(ColumnBatch.class, hits.groups());
-    out.i64(hits.searched());
+    write(hits.work(), out.i64(hits.searched()));
   }
 
   private static SegmentHits readSegmentHits(ByteReader in, AttachmentReader attachments) {
@@ -198,7 +200,16 @@ final class SearchCodec {
         attachments.next(long[].class),
         attachments.next(RowRef[].class),
         attachments.next(ColumnBatch.class),
-        in.i64());
+        in.i64(),
+        readWork(in));
+  }
+
+  private static void write(WorkCounts work, ByteWriter out) {
+    out.i64(work.scannedCandidates()).i64(work.rescoredRows()).i64(work.diskReadBytes());
+  }
+
+  private static WorkCounts readWork(ByteReader in) {
+    return new WorkCounts(in.i64(), in.i64(), in.i64());
   }
 
   private static HybridTs readTs(ByteReader in) {

@@ -17,6 +17,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.wire.service.QueryNodeService.ApplyDeletes;
 import io.elanus.wire.service.QueryNodeService.FetchedRows;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
@@ -92,7 +93,8 @@ class InternalFramesTest {
     int bytes = 1000 * 768 * Float.BYTES;
     MemorySegment data = MemorySegment.ofArray(new byte[bytes]);
     Column vectors = Column.fixed(DataType.FLOAT_VECTOR, 768, 1000, data, null);
-    FetchedRows rows = new FetchedRows(new ColumnBatch(1000, Map.of(FIELD, vectors)));
+    FetchedRows rows =
+        new FetchedRows(new ColumnBatch(1000, Map.of(FIELD, vectors)), WorkCounts.NONE);
     body(encode(rows, FetchedRows.class)).decode(FetchedRows.class); // Initializes the mapper.
 
     long before = allocatedBytes();
@@ -102,7 +104,7 @@ class InternalFramesTest {
 
     assertThat(allocatedBytes() - before).isLessThan(bytes * 3L / 2);
     assertThat(decoded.fields().sizeBytes()).isEqualTo(bytes);
-    assertThat(frame.limit()).isBetween(bytes, bytes + 100);
+    assertThat(frame.limit()).isBetween(bytes, bytes + 200);
     assertThat(body.heapBytes()).isLessThan(1000);
     assertThat(body.retainedBytes()).isEqualTo(frame.limit() + body.heapBytes());
   }
@@ -141,7 +143,8 @@ class InternalFramesTest {
     strings.addString("text");
     byte[] frame =
         encode(
-            new FetchedRows(new ColumnBatch(1, Map.of(FIELD, strings.build()))), FetchedRows.class);
+            new FetchedRows(new ColumnBatch(1, Map.of(FIELD, strings.build())), WorkCounts.NONE),
+            FetchedRows.class);
     int lastOffset = new String(frame, ISO_8859_1).indexOf("text") + 8;
     assertThat(new ByteReader(frame, lastOffset, frame.length).i32()).isEqualTo(4);
 

@@ -16,6 +16,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.SystemClock;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.server.transport.PortServer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
@@ -358,7 +359,8 @@ class RpcConnectionTest {
         new ReadResponse.Rows(
             PrimaryKeys.of(new long[1000]),
             new ColumnBatch(1000, Map.of()),
-            new ReadResponse.Cost(HybridTs.ZERO, /* serviceUs= */ 1, wait, /* queued= */ 0));
+            new ReadResponse.Cost(
+                HybridTs.ZERO, /* serviceUs= */ 1, wait, /* queued= */ 0, WorkCounts.NONE));
     Object delegator =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),

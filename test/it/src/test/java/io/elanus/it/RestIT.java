@@ -116,6 +116,11 @@ class RestIT {
     assertThat(segment.get("rows").getAsInt()).isEqualTo(3);
     assertThat(segment.get("rows.passed").getAsInt()).isEqualTo(2);
     assertThat(segment.get("rows.indexed").getAsInt()).isZero();
+    for (JsonObject step : List.of(response.getAsJsonObject("explain"), shard)) {
+      assertThat(step.get("rows.rescored").getAsInt()).isEqualTo(2);
+      assertThat(step.get("candidates.scanned").getAsInt()).isZero();
+      assertThat(step.get("bytes.read").getAsLong()).isNotNegative();
+    }
   }
 
   /// Returns the child of an explain step that has the given name.

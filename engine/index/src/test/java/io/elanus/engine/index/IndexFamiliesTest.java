@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkCounts;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.TypedVectors;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorMetrics;
@@ -20,6 +24,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,13 +68,60 @@ class IndexFamiliesTest {
     assertThat(combinations).isPositive();
   }
 
+  @ParameterizedTest
+  @EnumSource(IndexType.class)
+  void countsTheWorkOfASearch(IndexType type) {
+    IndexFamily family = IndexFamilies.of(type);
+    DataType dataType =
+        Stream.of(DataType.FLOAT_VECTOR, DataType.BINARY_VECTOR, DataType.SPARSE_FLOAT_VECTOR)
+            .filter(each -> family.supports(type, each))
+            .findFirst()
+            .orElseThrow();
+    MetricType metric =
+        Stream.of(MetricType.values())
+            .filter(
+                each -> VectorMetrics.supports(dataType, each) && family.supportsMetric(type, each))
+            .findFirst()
+            .orElseThrow();
+    // Enough rows that no index prefers an exact scan.
+    Column vectors = vectors(dataType, /* rows= */ 600);
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            IndexParams.parseBuild(type, Map.of()),
+            metric,
+            vectors,
+            BuildContext.singleThreaded(/* seed= */ 1));
+
+    WorkCounts counts;
+    try (var _ = WorkScope.detached()) {
+      index.search(
+          vectors,
+          /* query= */ 0,
+          /* k= */ 1,
+          SearchParams.ofEf(2),
+          /* filter= */ null,
+          new TopK());
+      counts = WorkScope.counts();
+    }
+
+    assertThat(counts.rescoredRows()).isPositive();
+    if (family.isBruteForce()) {
+      assertThat(counts).isEqualTo(new WorkCounts(0, vectors.rows(), 0));
+    } else {
+      assertThat(counts.scannedCandidates()).isPositive();
+    }
+  }
+
+  private static Column vectors(DataType dataType, int rows) {
+    return dataType == DataType.SPARSE_FLOAT_VECTOR
+        ? SparseTestVectors.random(
+            /* seed= */ 1, rows, /* terms= */ 50, /* entries= */ 10, /* integerValues= */ true)
+        : TypedVectors.clustered(dataType, /* seed= */ 1, rows, DIM, /* clusters= */ 4);
+  }
+
   private static void assertRoundTrip(IndexType type, DataType dataType, MetricType metric)
       throws IOException {
-    Column vectors =
-        dataType == DataType.SPARSE_FLOAT_VECTOR
-            ? SparseTestVectors.random(
-                /* seed= */ 1, ROWS, /* terms= */ 50, /* entries= */ 10, /* integerValues= */ true)
-            : TypedVectors.clustered(dataType, /* seed= */ 1, ROWS, DIM, /* clusters= */ 4);
+    Column vectors = vectors(dataType, ROWS);
     BuildParams params = IndexParams.parseBuild(type, Map.of());
     byte[] file =
         serialize(

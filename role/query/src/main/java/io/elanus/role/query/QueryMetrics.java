@@ -1,6 +1,7 @@
 package io.elanus.role.query;
 
 import io.elanus.base.id.PChannel;
+import io.elanus.base.work.WorkCounts;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -26,6 +27,9 @@ public final class QueryMetrics {
   private final Timer waitTime;
   private final Timer loadTime;
   private final Counter consumed;
+  private final Counter scannedCandidates;
+  private final Counter rescoredRows;
+  private final Counter diskReadBytes;
   private final AtomicLong segments = new AtomicLong();
   private final AtomicLong entities = new AtomicLong();
   private final AtomicLong entityBytes = new AtomicLong();
@@ -46,6 +50,9 @@ public final class QueryMetrics {
         Counter.builder(PREFIX + "consume_msg_count")
             .description("WAL messages applied by shard delegators")
             .register(registry);
+    this.scannedCandidates = workCounter("scanned_candidates", "Rows that vector indexes examined");
+    this.rescoredRows = workCounter("rescored_rows", "Rows scored with their original vectors");
+    this.diskReadBytes = workCounter("disk_read_bytes", "Bytes that reads fetched from disk");
     registry.gauge(PREFIX + "segment_num", segments);
     registry.gauge(PREFIX + "entity_num", entities);
     registry.gauge(PREFIX + "entity_size", entityBytes);
@@ -67,6 +74,10 @@ public final class QueryMetrics {
         .tag("query_type", type)
         .tag("status", status)
         .register(registry);
+  }
+
+  private Counter workCounter(String name, String description) {
+    return Counter.builder("elanus_querynode_" + name).description(description).register(registry);
   }
 
   private Timer timer(String name, String description, String type) {
@@ -104,6 +115,13 @@ public final class QueryMetrics {
     if (waitNanos > 0) {
       waitTime.record(Duration.ofNanos(waitNanos));
     }
+  }
+
+  /// Records the work that this process did for a read, whether or not the read succeeded.
+  public void recordWork(WorkCounts work) {
+    scannedCandidates.increment((double) work.scannedCandidates());
+    rescoredRows.increment((double) work.rescoredRows());
+    diskReadBytes.increment((double) work.diskReadBytes());
   }
 
   public void recordLoad(long nanos) {

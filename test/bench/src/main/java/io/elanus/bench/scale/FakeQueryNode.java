@@ -4,6 +4,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -63,7 +64,12 @@ final class FakeQueryNode implements QueryNodeService {
   @Override
   public CompletableFuture<SegmentRows> query(CallContext context, QuerySegments request) {
     return CompletableFuture.completedFuture(
-        new SegmentRows(PrimaryKeys.of(new long[0]), new long[0], new RowRef[0], /* count= */ 0));
+        new SegmentRows(
+            PrimaryKeys.of(new long[0]),
+            new long[0],
+            new RowRef[0],
+            /* count= */ 0,
+            WorkCounts.NONE));
   }
 
   @Override

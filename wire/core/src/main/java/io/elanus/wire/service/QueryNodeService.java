@@ -8,6 +8,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.LoadModes;
@@ -168,6 +169,7 @@ public interface QueryNodeService {
   /// @param groups the group values under the grouping field's id, if grouped, and
   ///   [CollectionSchema#ELEMENT] if hits are struct elements
   /// @param searched the number of visible rows that were searched
+  /// @param work the work that the node did
   record SegmentHits(
       int[] counts,
       PrimaryKeys keys,
@@ -175,7 +177,17 @@ public interface QueryNodeService {
       long[] rowTs,
       RowRef[] rows,
       ColumnBatch groups,
-      long searched) {}
+      long searched,
+      @Nullable WorkCounts work) {
+    public SegmentHits {
+      work = WorkCounts.orNone(work);
+    }
+
+    @Override
+    public WorkCounts work() {
+      return Objects.requireNonNull(work);
+    }
+  }
 
   /// The address of a row: its `segment` and its zero-based `offset` there.
   record RowRef(SegmentId segment, int offset) {}
@@ -202,7 +214,18 @@ public interface QueryNodeService {
   /// @param rowTs the insert timestamp of each key
   /// @param rows the address of each key, for [QueryNodeService#fetch]
   /// @param count the number of matching rows or, with a limit, of returned rows
-  record SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count) {}
+  /// @param work the work that the node did
+  record SegmentRows(
+      PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count, @Nullable WorkCounts work) {
+    public SegmentRows {
+      work = WorkCounts.orNone(work);
+    }
+
+    @Override
+    public WorkCounts work() {
+      return Objects.requireNonNull(work);
+    }
+  }
 
   /// Requests the BM25 statistics for `request` from `segments` as of `snapshot`.
   ///
@@ -241,6 +264,15 @@ public interface QueryNodeService {
     }
   }
 
-  /// The requested `fields`, with one row per requested address.
-  record FetchedRows(ColumnBatch fields) {}
+  /// The requested `fields`, with one row per requested address, and the `work` of reading them.
+  record FetchedRows(ColumnBatch fields, @Nullable WorkCounts work) {
+    public FetchedRows {
+      work = WorkCounts.orNone(work);
+    }
+
+    @Override
+    public WorkCounts work() {
+      return Objects.requireNonNull(work);
+    }
+  }
 }

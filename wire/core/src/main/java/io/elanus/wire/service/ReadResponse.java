@@ -4,8 +4,11 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// The response of one shard to a [ReadRequest].
 ///
@@ -38,7 +41,17 @@ public sealed interface ReadResponse {
   ///   duration, unrelated to the shard's ServiceTime
   /// @param waited the wait for the guarantee timestamp
   /// @param queued the number of tasks queued in the node's read pool
-  record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued) {}
+  /// @param work the work of the delegator and of the QueryNodes that it called
+  record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued, @Nullable WorkCounts work) {
+    public Cost {
+      work = WorkCounts.orNone(work);
+    }
+
+    @Override
+    public WorkCounts work() {
+      return Objects.requireNonNull(work);
+    }
+  }
 
   /// The time that a read waited for a shard's ServiceTime (rule P-04).
   ///

@@ -8,6 +8,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.trace.Span;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
@@ -315,9 +316,15 @@ public final class ShardReader {
   /// Reports an unknown leader as a failed future, so that the route is refreshed.
   private CompletableFuture<ReadResponse> send(
       CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
-
     try {
-      return deps.services().delegators().node(shard.leader()).read(context, request);
+      CompletableFuture<ReadResponse> read =
+          deps.services().delegators().node(shard.leader()).read(context, request);
+      return context.span().equals(Span.NONE)
+          ? read
+          : read.thenApply(response -> {
+            response.cost().work().describe(context.span()::add);
+            return response;
+          });
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }

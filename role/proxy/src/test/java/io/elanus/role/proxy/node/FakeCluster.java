@@ -20,6 +20,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.context.ProxyConfig;
@@ -257,7 +258,8 @@ public final class FakeCluster {
         readTs == null ? guarantee : readTs,
         /* serviceUs= */ 0,
         new ReadResponse.Wait(request.scope().vchannel(), guarantee, /* us= */ 0),
-        /* queued= */ 0);
+        /* queued= */ 0,
+        WorkCounts.NONE);
   }
 
   public static ReadResponse emptyResponse(ReadRequest request) {

@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.role.proxy.cache.ReplicaSelector;
 import io.elanus.role.proxy.context.RequestRetrier;
 import io.elanus.testkit.TestThreads;
@@ -43,7 +44,8 @@ class HedgedReadTest {
     return () ->
         CompletableFuture.completedFuture(
             new ReadResponse.Counted(
-                /* rows= */ 1, new ReadResponse.Cost(HybridTs.ZERO, serviceUs, wait, queued)));
+                /* rows= */ 1,
+                new ReadResponse.Cost(HybridTs.ZERO, serviceUs, wait, queued, WorkCounts.NONE)));
   }
 
   private static Supplier<CompletableFuture<ReadResponse>> failing(ErrorCode code) {

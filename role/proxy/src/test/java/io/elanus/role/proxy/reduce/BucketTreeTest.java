@@ -11,6 +11,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Bucket;
 import io.elanus.wire.service.ReadResponse;
@@ -49,7 +50,11 @@ class BucketTreeTest {
     // Placeholder statistics, which do not affect the result.
     ReadResponse.Cost cost =
         new ReadResponse.Cost(
-            HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
+            HybridTs.ZERO,
+            0,
+            new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0),
+            0,
+            WorkCounts.NONE);
     ReadResponse.Hits hits =
         new ReadResponse.Hits(
             new int[] {6},

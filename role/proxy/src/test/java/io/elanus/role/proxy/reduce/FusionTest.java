@@ -11,6 +11,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.wire.service.ReadResponse;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +29,11 @@ class FusionTest {
   /// Placeholder statistics, which do not affect the result.
   private static final ReadResponse.Cost COST =
       new ReadResponse.Cost(
-          HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
+          HybridTs.ZERO,
+          0,
+          new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0),
+          0,
+          WorkCounts.NONE);
 
   /// Returns the hits of one query, whose field `n` is 100 times the primary key.
   private static Fusion.Input input(MetricType metric, long[] keys, float... scores) {

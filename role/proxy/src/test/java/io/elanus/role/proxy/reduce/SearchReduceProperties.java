@@ -12,6 +12,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.service.ReadResponse;
 import java.util.ArrayList;
@@ -30,7 +31,11 @@ class SearchReduceProperties {
   /// Placeholder statistics, which do not affect the result.
   private static final ReadResponse.Cost COST =
       new ReadResponse.Cost(
-          HybridTs.ZERO, 0, new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
+          HybridTs.ZERO,
+          0,
+          new ReadResponse.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0),
+          0,
+          WorkCounts.NONE);
 
   private record Hit(long key, float score, long value) {}
 

@@ -52,6 +52,7 @@ final class CountRead extends ShardRead {
     long total = work().count();
     for (CompletableFuture<SegmentRows> call : calls) {
       total += call.join().count();
+      addRemoteWork(call.join().work());
     }
     return CompletableFuture.completedFuture(new ReadResponse.Counted(total, cost()));
   }

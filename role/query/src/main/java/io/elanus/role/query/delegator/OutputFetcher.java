@@ -8,6 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.Execution;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.engine.segment.Segment;
 import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.SegmentTarget;
@@ -95,13 +96,17 @@ final class OutputFetcher {
       }
     }
     if (refs.isEmpty()) {
-      return CompletableFuture.completedFuture(new FetchedRows(ColumnBatch.EMPTY));
+      return CompletableFuture.completedFuture(new FetchedRows(ColumnBatch.EMPTY, WorkCounts.NONE));
     }
     return read.shard()
         .deps()
         .nodes()
         .node(origin.node)
-        .fetch(read.context(), new FetchRows(refs.toArray(new RowRef[0]), fields, limit));
+        .fetch(read.context(), new FetchRows(refs.toArray(new RowRef[0]), fields, limit))
+        .thenApply(fetched -> {
+          read.addRemoteWork(fetched.work());
+          return fetched;
+        });
   }
 
   private static Segment.FieldReader readerOf(ColumnBatch batch, FieldSchema field) {

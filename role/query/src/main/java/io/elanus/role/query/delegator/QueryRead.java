@@ -72,6 +72,7 @@ final class QueryRead extends ShardRead {
     List<OutputFetcher.Remote> remote = new ArrayList<>(calls.size());
     for (Call call : calls) {
       SegmentRows rows = call.result.join();
+      addRemoteWork(rows.work());
       // A remote row is identified by its index in the node's response.
       int[] indexes = new int[rows.rows().length];
       for (int i = 0; i < indexes.length; i++) {

@@ -105,6 +105,7 @@ final class SearchRead extends ShardRead {
       sources.add(new RemoteHits(hits));
       remote.add(new OutputFetcher.Remote(call.node, hits.rows()));
       searched += hits.searched();
+      addRemoteWork(hits.work());
     }
     long visible = searched;
     OutputFetcher outputs =

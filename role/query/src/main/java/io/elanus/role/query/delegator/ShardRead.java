@@ -12,6 +12,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
 import io.elanus.base.work.Execution;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.memory.ReadEpochs;
@@ -76,6 +77,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private final AtomicInteger pendingParts = new AtomicInteger();
 
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final AtomicReference<WorkCounts> remoteWork = new AtomicReference<>(WorkCounts.NONE);
   private @Nullable ShardReadView view;
   private ReadEpochs.Pin growingRowsPin = () -> {};
   private Cancellation.Registration callerRegistration = () -> {};
@@ -86,7 +88,10 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     this.shard = shard;
     this.callerCancellation = context.cancellation();
     this.context = context.withCancellation(new Cancellation());
-    this.execution = this.context.execution(shard.deps().pool(), request.scope().collectionId());
+    this.execution =
+        this.context
+            .execution(shard.deps().pool(), request.scope().collectionId())
+            .countingDiskReads();
     this.request = request;
     this.clock = shard.deps().threads().clock();
     this.arrivedNanos = clock.nanoTime();
@@ -383,6 +388,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     growingRowsPin.close();
     view().unpin();
     mergeSpan.end();
+    shard.deps().metrics().recordWork(execution.counts());
+    totalWork().describe(context.span()::with);
     unregister(response != null);
     if (response != null) {
       result.complete(response);
@@ -405,14 +412,25 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         .recordRead(request instanceof ReadRequest.Search, succeeded, now - arrivedNanos, waited);
   }
 
-  /// Returns the read's execution and wait times, in microseconds.
+  /// Adds the work that a remote node has reported to the read's [#cost].
+  final void addRemoteWork(WorkCounts work) {
+    remoteWork.accumulateAndGet(work, WorkCounts::plus);
+  }
+
+  private WorkCounts totalWork() {
+    return execution.counts().plus(remoteWork.get());
+  }
+
+  /// Returns the read's execution and wait times, in microseconds, and the work of its finished
+  /// steps.
   final Cost cost() {
     long now = clock.nanoTime();
     return new Cost(
         readTs,
         (now - readyNanos) / 1000,
         new ReadResponse.Wait(shard.vchannel(), requiredTs, (readyNanos - arrivedNanos) / 1000),
-        shard.deps().pool().queued());
+        shard.deps().pool().queued(),
+        totalWork());
   }
 
   /// Returns whether [#prepare] and [#callRemote] take only microseconds without local segments.

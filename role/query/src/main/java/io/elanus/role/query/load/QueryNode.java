@@ -11,6 +11,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
@@ -58,6 +59,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private final SealedSegmentManager segments;
   private final FairPool pool;
   private final FilterCache filters;
+  private final QueryMetrics metrics;
 
   public QueryNode(
       SegmentLoader loader,
@@ -68,6 +70,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     this.segments = new SealedSegmentManager(loader, threads, metrics);
     this.pool = pool;
     this.filters = filters;
+    this.metrics = metrics;
   }
 
   @Override
@@ -144,7 +147,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     Execution execution = execution(context, acquired);
     CompletableFuture<Done> scanned = new CompletableFuture<>();
     CompletableFuture<T> result =
-        scanned.thenCompose(_ -> execution.run(job.mergeBytes(), job::result));
+        scanned.thenCompose(_ -> execution.run(job.mergeBytes(), () -> job.result(execution)));
     Consumer<@Nullable Throwable> onComplete =
         failure -> {
           if (failure == null) {
@@ -160,12 +163,24 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         onComplete);
     return execution
         .finishAfter(result, job::sizeBytes)
-        .whenComplete((_, _) -> LoadedSegment.releaseAll(acquired));
+        .whenComplete((_, _) -> finish(execution, acquired));
+  }
+
+  private void finish(Execution execution, List<LoadedSegment> acquired) {
+    LoadedSegment.releaseAll(acquired);
+    metrics.recordWork(execution.counts());
+  }
+
+  /// Returns the work of an execution, including that of its step on the calling thread.
+  private static WorkCounts workSoFar(Execution execution) {
+    return execution.counts().plus(WorkScope.counts());
   }
 
   /// Schedules fairly by collection. Reads without segments share this node as their key.
   private Execution execution(CallContext context, List<LoadedSegment> acquired) {
-    return context.execution(pool, acquired.isEmpty() ? this : acquired.getFirst().collection());
+    return context
+        .execution(pool, acquired.isEmpty() ? this : acquired.getFirst().collection())
+        .countingDiskReads();
   }
 
   /// The per-segment work of a read and the merge that builds its response.
@@ -175,7 +190,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     /// Returns the bytes to reserve before calling [#result].
     long mergeBytes();
 
-    T result();
+    T result(Execution execution);
 
     long sizeBytes(T result);
   }
@@ -230,7 +245,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
 
     @Override
-    public SegmentHits result() {
+    public SegmentHits result(Execution execution) {
       MergedHits merged = work.merge(work.hits(), hasStringKeys);
       work.clear();
       return new SegmentHits(
@@ -240,7 +255,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           merged.rowTs(),
           refs(acquired, merged.sources(), merged.rows()),
           merged.withElements(strategy.groupsOf(merged, targets)),
-          work.searchedRows());
+          work.searchedRows(),
+          workSoFar(execution));
     }
   }
 
@@ -289,11 +305,12 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
 
     @Override
-    public SegmentRows result() {
+    public SegmentRows result(Execution execution) {
       boolean stringKeys = hasStringKeys(request.snapshot());
       if (request.countOnly()) {
         PrimaryKeys none = stringKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
-        return new SegmentRows(none, new long[0], new RowRef[0], work.count());
+        return new SegmentRows(
+            none, new long[0], new RowRef[0], work.count(), workSoFar(execution));
       }
       RowMerge.Merged merged = work.merge(List.of(), stringKeys);
       work.clear();
@@ -301,7 +318,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           merged.keys(),
           merged.rowTs(),
           refs(acquired, merged.sources(), merged.rows()),
-          merged.size());
+          merged.size(),
+          workSoFar(execution));
     }
   }
 
@@ -337,7 +355,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
 
     @Override
-    public SegmentTerms result() {
+    public SegmentTerms result(Execution execution) {
       TermStatistics total = work.total();
       return new SegmentTerms(total.docCount(), total.sumTotalTermFreq(), total.docFreqs());
     }
@@ -366,8 +384,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
             .thenCompose(outputs -> outputs.fetchIn(execution));
     return execution
         .finishAfter(fields, ColumnBatch::sizeBytes)
-        .whenComplete((_, _) -> LoadedSegment.releaseAll(acquired))
-        .thenApply(FetchedRows::new);
+        .whenComplete((_, _) -> finish(execution, acquired))
+        .thenApply(batch -> new FetchedRows(batch, execution.counts()));
   }
 
   private static OutputMaterializer outputs(

@@ -95,7 +95,7 @@ public final class SegmentScan implements SegmentWork {
         results[unit] = rows(segment, selection);
       }
     } finally {
-      segmentSpan.end();
+      SegmentTarget.endSpan(segmentSpan);
     }
   }
 

@@ -169,7 +169,7 @@ public final class SegmentSearch implements SegmentWork {
       search(state, selection, from, to);
       state.onUnitComplete();
     } finally {
-      segmentSpan.end();
+      SegmentTarget.endSpan(segmentSpan);
     }
   }
 

@@ -2,6 +2,7 @@ package io.elanus.role.query.search;
 
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
@@ -19,6 +20,14 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) 
       span.with(
           "filter.plan",
           segment instanceof SealedSegment sealed ? sealed.describePlan(filter) : "scan");
+    }
+  }
+
+  /// Ends the span of a unit of work, with the counts of that unit.
+  static void endSpan(Span span) {
+    if (!span.equals(Span.NONE)) {
+      WorkScope.counts().describe(span::with);
+      span.end();
     }
   }
 

@@ -11,6 +11,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkCounts;
 import io.elanus.role.query.delegator.TestShard.Row;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.testkit.TestThreads;
@@ -89,6 +90,8 @@ class RemoteSegmentsTest {
     ReadResponse.Hits hits =
         (ReadResponse.Hits) threads.await(shard.search(shard.tail.lastTick(), 9, Map.of(), 0f));
     assertThat(hits.counts()).containsExactly(3);
+    assertThat(hits.cost().work()).isEqualTo(new WorkCounts(0, 3, 0));
+    assertThat(shard.meters.counter("elanus_querynode_rescored_rows").count()).isEqualTo(3);
     ReadResponse old =
         threads.await(
             shard.query(
@@ -108,6 +111,16 @@ class RemoteSegmentsTest {
     // A row's only term is its tag, and the live rows have the tags 1, 2 and 3.
     assertThat(terms.rowsWithTerm()).containsExactly(1, 1, 1, 0);
     assertThat(remote.calls()).contains("countTerms");
+  }
+
+  @Test
+  void costIncludesTheWorkOfRemoteNodesOnce() {
+    serveFrom(new InterceptedQueryNode(shard.node), new Row(10, 1, 1), new Row(11, 2, 1));
+
+    ReadResponse hits = threads.await(shard.search(shard.tail.lastTick(), 1, Map.of(), 0f, 1f, 2f));
+
+    assertThat(hits.cost().work().rescoredRows()).isEqualTo(6);
+    assertThat(shard.meters.counter("elanus_querynode_rescored_rows").count()).isEqualTo(6);
   }
 
   @Test

@@ -1,7 +1,7 @@
 // A search by text, vector or row, with its hits beside the steps of its execution.
 
 import * as api from '../api.js';
-import {Card, Empty, Field, Loaded, Select, Span, Table, duration, html, link, number, physicalMs, rowColumns, useLoad, useState} from '../ui.js';
+import {Card, Empty, Field, Loaded, Select, Span, Table, bytes, duration, html, link, number, physicalMs, rowColumns, useLoad, useState} from '../ui.js';
 import {DatabaseSelect, useCollectionNames} from './collections.js';
 
 const MAX_STEPS = 200;
@@ -20,16 +20,18 @@ function stepName(step) {
   }
 }
 
-function stepDetails({step, startUs, us, steps, failure, ...facts}) {
+function stepDetails({step, startUs, us, steps, failure, 'candidates.scanned': scanned, 'rows.rescored': rescored, 'bytes.read': read, ...facts}) {
+  const work = [scanned && `${number(scanned)} candidates scanned`, rescored && `${number(rescored)} rows rescored`, read && `${bytes(read)} read from disk`];
   const has = (name, text) => facts[name] !== undefined && facts[name] !== '' && text(facts[name]);
   const parts = step.startsWith('Segment-') ? [
     has('rows.passed', passed => `${number(passed)} of ${number(facts.rows)} rows passed`),
     has('filter.plan', plan => `filter by ${plan}`),
     has('index', index => `index ${index}`),
     has('rows.indexed', rows => `${number(rows)} vectors quantized`),
+    ...work,
   ] : step === 'Delegator-waitTSafe' ? [
     has('guarantee.timetick', tick => `until a time tick advanced it by ${duration(physicalMs(tick) - physicalMs(facts['service.timetick']))} or more`),
-  ] : Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`);
+  ] : [...Object.entries(facts).filter(([, value]) => value !== '').map(([name, value]) => `${name.replace('message.', '')} ${value}`), ...work];
   return [...parts, failure && `failed: ${failure}`].filter(Boolean).join(' · ');
 }
 

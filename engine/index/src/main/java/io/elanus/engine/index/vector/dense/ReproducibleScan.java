@@ -50,6 +50,7 @@ final class ReproducibleScan {
   /// Offers the rows of `filter`, or all if it is null, numbered from `firstRow`.
   void scan(int firstRow, @Nullable RowSet filter, TopK out) {
     Cancellation cancellation = WorkScope.cancellation();
+    WorkScope.countRescored(filter == null ? rows.count() : filter.count(firstRow, rows.count()));
     NarrowKernels narrow = NarrowKernels.of(rows.column().type());
     try (Arena arena = Arena.ofConfined()) {
       long widened = NativeMemory.addressOf(arena.allocate(4L * dim, 64));

@@ -8,6 +8,7 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.Scores;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.VectorMetrics;
 import io.elanus.engine.index.vector.kernel.BitKernels;
@@ -253,11 +254,12 @@ public final class VectorRows {
     return normsAddress == 0 ? 1 : NativeMemory.floatAt(normsAddress + 4L * row);
   }
 
-  /// Computes the similarities of the first `count` rows in `ids`.
+  /// Computes the similarities of the first `count` rows in `ids`, and counts them as rescored.
   ///
   /// @param factor the query's inverse norm for COSINE, otherwise 1
   /// @param out receives the results; its length is at least `count` rounded up to a multiple of 4
   public void scoreRows(long query, float factor, int[] ids, int count, float[] out) {
+    WorkScope.countRescored(count);
     if (!isFloat32) {
       scoreNonFloat32(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
     } else if (isDistance) {
@@ -278,6 +280,7 @@ public final class VectorRows {
 
   /// Like [#scoreRows], for the rows `[from, from + count)`.
   void scoreRange(long query, float factor, int from, int count, float[] out) {
+    WorkScope.countRescored(count);
     if (!isFloat32) {
       scoreNonFloat32(query, new NarrowKernels.Rows(matrix, null, from, count), out);
     } else if (isDistance) {

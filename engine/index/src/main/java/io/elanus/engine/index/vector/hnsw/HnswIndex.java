@@ -184,9 +184,11 @@ public final class HnswIndex implements DenseIndex {
         searcher.searchTwoHop(nodes, FilterPlanner.twoHopEf(ef));
       } else if (!searcher.searchFiltered(
           nodes, params, ef, FilterPlanner.visitLimit(graph, accepted))) {
+        WorkScope.countScanned(searcher.visitedNodes());
         return false;
       }
     }
+    WorkScope.countScanned(searcher.visitedNodes());
     collect(scratch, params, accepted);
     rows.outliers().offer(rows, params, accepted, scratch);
     return true;

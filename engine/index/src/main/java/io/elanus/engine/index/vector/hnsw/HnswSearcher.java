@@ -47,6 +47,8 @@ final class HnswSearcher {
   private int entrySlot;
   private float entrySimilarity;
 
+  private long visitedNodes;
+
   HnswSearcher(HnswGraph graph, VectorRows rows, SearchScratch scratch) {
     this(graph, rows, scratch, WorkScope.cancellation());
   }
@@ -65,14 +67,20 @@ final class HnswSearcher {
     factor = queryFactor;
   }
 
-  /// Makes [#descend] and [#searchLevel0] use quantized vectors. Keys then hold estimated
+  /// Makes [#descend] and the searches of level 0 use quantized vectors. Keys then hold estimated
   /// similarities.
   void useQuantized(QuantizedVectors quantized) {
     codes = quantized;
     quantized.prepareQuery(query, scratch.quantizedQuery);
   }
 
+  /// Returns the number of nodes that [#descend] and the searches of level 0 have scored.
+  long visitedNodes() {
+    return visitedNodes;
+  }
+
   private void score(int[] ids, int count) {
+    visitedNodes += count;
     QuantizedVectors quantized = codes;
     if (quantized == null) {
       rows.scoreRows(query, factor, ids, count, scratch.similarities);
@@ -273,7 +281,7 @@ final class HnswSearcher {
       }
       pool.keys[cursor++] = key | EXPANDED;
       int n = acceptedWithinTwoHops(ScoredId.id(key), filter);
-      rows.scoreRows(query, factor, ids, n, similarities);
+      score(ids, n);
       for (int i = 0; i < n; i++) {
         if (similarities[i] > floor) {
           cursor = Math.min(cursor, pool.insert(ScoredId.pack(similarities[i], ids[i])));
@@ -360,7 +368,7 @@ final class HnswSearcher {
       if (scored > visitLimit) {
         return false;
       }
-      rows.scoreRows(query, factor, ids, n, similarities);
+      score(ids, n);
       for (int i = 0; i < n; i++) {
         if (!canPrune(similarities[i], params)) {
           long next = ScoredId.pack(similarities[i], ids[i]);

@@ -292,6 +292,7 @@ public final class IvfIndex implements DenseIndex {
         int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
         missingRows -= n;
         int[] positions = accepted == null ? null : scratch.auxIds;
+        WorkScope.countScanned(n);
         quantized.estimate(scratch.quantizedQuery, base, positions, from, n, scratch.similarities);
         offer(scratch, n);
       }
@@ -347,9 +348,13 @@ public final class IvfIndex implements DenseIndex {
   private void score(SearchScratch scratch, int query, @Nullable RowSet accepted, int from, int n) {
     long address = scratch.queries.address(query);
     float factor = scratch.queries.factor(query);
+    WorkScope.countScanned(n);
     if (codes != null) {
       scoreVectors(scratch, n);
-    } else if (accepted == null) {
+      return;
+    }
+    WorkScope.countRescored(n);
+    if (accepted == null) {
       lists.scoreRange(address, factor, from, n, scratch.similarities);
     } else {
       lists.scorePositions(address, factor, scratch.auxIds, n, scratch.similarities);

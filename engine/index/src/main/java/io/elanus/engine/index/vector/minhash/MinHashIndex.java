@@ -153,9 +153,10 @@ public final class MinHashIndex implements VectorIndex {
     long key = key(signature, band, rows.bandBytes);
     long end = (band + 1L) * rows.count();
     Cancellation cancellation = WorkScope.cancellation();
-    for (long position = lowerBound(entries, end - rows.count(), end, key);
-        position < end;
-        position++) {
+    long first = lowerBound(entries, end - rows.count(), end, key);
+    long position = first;
+    int scored = 0;
+    for (; position < end; position++) {
       cancellation.check();
       long entry = entries.getAtIndex(ENTRY, position);
       if (entry >>> 32 != key >>> 32) {
@@ -164,8 +165,11 @@ public final class MinHashIndex implements VectorIndex {
       int row = (int) entry;
       if ((filter == null || filter.contains(row)) && rows.firstMatchingBand(query, row) == band) {
         out.offer(row, byJaccard ? rows.jaccard(query, row) : 1);
+        scored++;
       }
     }
+    WorkScope.countScanned(position - first);
+    WorkScope.countRescored(scored);
   }
 
   private static long lowerBound(MemorySegment entries, long from, long to, long key) {

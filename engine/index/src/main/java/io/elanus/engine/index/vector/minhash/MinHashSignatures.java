@@ -99,6 +99,7 @@ public final class MinHashSignatures {
   public void scan(
       MemorySegment query, int firstRow, boolean byJaccard, @Nullable RowSet filter, TopK out) {
     Cancellation cancellation = WorkScope.cancellation();
+    WorkScope.countRescored(filter == null ? count() : filter.count(firstRow, count()));
     for (int row = 0; row < count(); row++) {
       cancellation.check();
       if (filter == null || filter.contains(firstRow + row)) {

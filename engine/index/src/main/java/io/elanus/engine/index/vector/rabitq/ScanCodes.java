@@ -191,9 +191,11 @@ public final class ScanCodes {
       // The pool's insertions take linear time, so large result sets get only a partial head start.
       seeds.clear(Math.min(2 * target.queries.out(queryIndex).k() + BATCH, 512));
       float seedFloor = floor;
+      int scanned = 0;
       for (int row = from; row < to; row += GROUP) {
         int lanes = target.acceptedAt(row);
         if (lanes != 0) {
+          scanned += Integer.bitCount(lanes);
           long group = target.codes.groupAddress(row);
           lanes &= query.estimate(group, query.centerEstimate(), seedFloor, bounds, row - from);
         }
@@ -205,6 +207,7 @@ public final class ScanCodes {
           }
         }
       }
+      WorkScope.countScanned(scanned);
     }
 
     /// Scores the most promising rows first, which raises the floor almost to its final value.

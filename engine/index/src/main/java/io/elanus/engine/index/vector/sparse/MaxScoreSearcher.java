@@ -84,11 +84,13 @@ final class MaxScoreSearcher {
       int essential = partitionTerms(base, threshold);
       if (essential < termCount) {
         addEssential(essential, base);
+        WorkScope.countScanned(candidateCount);
         collect(base, filter, threshold - boundOf(essential));
         for (int i = essential - 1; i >= 0; i--) {
           cancellation.check();
           addToCandidates(terms[i], threshold - boundOf(i));
         }
+        WorkScope.countRescored(candidateCount); // Their sums now include every term.
         for (int i = 0; i < candidateCount; i++) {
           if (candidateSums[i] * ROUNDING_SLACK >= threshold(out)) {
             float score = scoreOf(candidates[i], candidateSums[i]);

@@ -94,6 +94,7 @@ public final class SparseRows {
       SparseQuery query, int firstRow, SearchParams params, @Nullable RowSet filter, TopK out) {
     SparseParams scoring = params.sparse();
     Cancellation cancellation = WorkScope.cancellation();
+    WorkScope.countRescored(filter == null ? count() : filter.count(firstRow, count()));
     for (int row = 0; row < count(); row++) {
       cancellation.check();
       if (filter == null || filter.contains(firstRow + row)) {
